@@ -11,9 +11,11 @@
 mod advice;
 mod after_error;
 mod diagnosis;
+mod duplicate;
 mod history;
+mod one_effect;
 mod repeat;
-mod rules;
+mod retry_response;
 mod separate;
 
 pub(super) use advice::{Cause, Defect};

@@ -113,21 +113,21 @@ impl Judge<'_> {
         retry.is_marked_replay() || results.is_some_and(|(reply, original)| reply.names_same_object(original))
     }
 
-    /// Judges the retry of a completed request under `circumstances` such as "after the restart". Harmless deviations,
+    /// Judges the retry of a completed request under `when` such as "after the restart". Harmless deviations,
     /// such as another status, are left to `replay`.
-    pub(super) fn later_retry(&self, circumstances: &str) -> OrFinding<Finding> {
+    pub(super) fn later_retry(&self, when: &str) -> OrFinding<Finding> {
         self.require_first_success()?;
         self.ensure_no_duplicate()?;
-        self.ensure_retry_is_answered(circumstances)?;
+        self.ensure_retry_is_answered(when)?;
         self.ensure_one_effect_is_proven()?;
 
-        // If even a plain retry loses the id, `replay` reports that, and the circumstances are not to blame.
+        // If even a plain retry loses the id, `replay` reports that, and the when are not to blame.
         let mut replay_trials = self.observations.trials_of(Check::Replay).iter();
         let plain_retry_has_id = replay_trials.all(|trial| Judge { trial, ..*self }.ensure_retry_has_id().is_ok());
         if plain_retry_has_id {
             self.ensure_retry_has_id()?;
         }
-        Ok(pass(format!("1 effect for a retry {circumstances}")))
+        Ok(pass(format!("1 effect for a retry {when}")))
     }
 
     pub(super) fn reordered_json(&self) -> OrFinding<Finding> {

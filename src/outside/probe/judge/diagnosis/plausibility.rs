@@ -1,0 +1,81 @@
+//! Tests a suspected cause against what the probe saw, so that the report does not blame the wrong mistake.
+//!
+//! There are two sources of evidence: the requests on which the check failed, and the *repeats*. After a duplicate, the
+//! probe completes one more request and repeats it many times, to see which repeats run the service's handler again.
+
+use super::Diagnosis;
+use super::experiments::Repeats;
+use crate::probe::Check;
+use crate::probe::judge::{Cause, Defect};
+use crate::probe::trial::Exchange;
+
+impl Diagnosis<'_> {
+    pub(super) fn is_plausible(&self, cause: Cause, check: Check, defect: Defect) -> bool {
+        let is_ruled_out = self.repeats.is_some_and(|repeats| repeats.rule_out(cause, defect));
+        !is_ruled_out && self.fits_responses(cause, check, defect)
+    }
+
+    fn fits_responses(&self, cause: Cause, check: Check, defect: Defect) -> bool {
+        let Some(trial) = self.failed_trial(check) else { return false };
+        let retry_got_response = trial.last().reply().is_some();
+        match cause {
+            // A refusal can be blamed only if there was one.
+            Cause::RefusalChangesKey => {
+                trial.exchanges.iter().filter_map(Exchange::reply).any(|reply| !reply.is_success())
+            }
+            Cause::HandlerRunsOnRefusal => trial.last().is_refused(),
+            // These say that the service took a retry with other headers or reordered JSON for another request. Only a
+            // response shows how the service took it.
+            Cause::VolatileFingerprint | Cause::RawFingerprint => retry_got_response,
+            // A second or restarted instance that does not know the key would run the retry, and not refuse it.
+            Cause::LocalKeys => matches!(defect, Defect::Duplicate | Defect::OtherResult),
+            // A service that stored only part of its response gives the retry another result, or an error. An error
+            // counts only in `replay`: after a wait or a restart, it may just as well come from an expired login.
+            Cause::ResponseIncomplete => {
+                defect == Defect::OtherResult || (check == Check::Replay && retry_got_response)
+            }
+            // If the service found repeats by their payload, another payload would get a result of its own.
+            Cause::KeyedByPayload => !self.replays_to_every_request(),
+            // The other causes need no particular response.
+            _ => true,
+        }
+    }
+
+    /// Whether even another payload under a new key got the result of an earlier request.
+    fn replays_to_every_request(&self) -> bool {
+        let [trial, under_new_key, ..] = self.observations.trials_of(Check::ChangedBody) else { return false };
+        let results = trial.first().success().zip(under_new_key.first().success());
+        results.is_some_and(|(original, fresh)| fresh.names_same_object(original))
+    }
+}
+
+impl Repeats {
+    fn rule_out(self, cause: Cause, defect: Defect) -> bool {
+        match cause {
+            // If the key were ignored, every repeat would run.
+            Cause::KeyIgnored => matches!(self, Self::NoneRuns | Self::FewRunThenStop | Self::SomeKeepRunning),
+            // If a replay deleted the key, the next repeat would run and store it again. So every second one would run.
+            Cause::ReplayDeletesKey => self != Self::SomeKeepRunning,
+            // If the handler ran behind each replay, the repeats would have had effects.
+            Cause::HandlerRunsOnReplay => self == Self::NoneRuns,
+            // These blame something special, such as a race, a hang-up or a restart. That explains no duplicate
+            // if ordinary repeats make duplicates too.
+            Cause::ClaimNotAtomic
+            | Cause::ClaimOrRefusal
+            | Cause::GapInLock
+            | Cause::HangUpReleasesKey
+            | Cause::IncompleteBody
+            | Cause::ErrorReleasesKey
+            | Cause::VolatileFingerprint
+            | Cause::RawFingerprint
+            | Cause::LocalKeys
+            | Cause::RefusalChangesKey => defect == Defect::Duplicate && self.some_ran_again(),
+            _ => false,
+        }
+    }
+
+    /// Whether a repeat ran, other than by reaching a worker whose own key store had not seen the key yet.
+    const fn some_ran_again(self) -> bool {
+        !matches!(self, Self::NoneRuns | Self::OnePerWorker)
+    }
+}

@@ -1,0 +1,76 @@
+//! Traces a failed check to a simpler check that found the same mistake, so that the report names that mistake once.
+//!
+//! For example, a service that ignores keys makes a duplicate in nearly every check. All of those are traced to
+//! `replay`, which sends a *plain* retry: a completed request, unchanged.
+
+use super::Diagnosis;
+use crate::probe::Check;
+use crate::probe::judge::{Cause, Defect};
+use crate::probe::trial::Role;
+
+impl Diagnosis<'_> {
+    /// Another check whose failure explains this one.
+    pub(super) fn underlying_check(&self, check: Check, defect: Defect) -> Option<Check> {
+        // If even a plain retry fails in this way, so does every other kind of retry.
+        if check != Check::Replay && self.plain_retry_fails_like(defect) {
+            return Some(Check::Replay);
+        }
+
+        match (check, defect) {
+            // If overlapping requests run twice in `concurrent` too, the hang-up or second instance is not to blame.
+            (Check::Disconnect | Check::SecondInstance, Defect::Duplicate) if self.failed_on_overlap(check) => {
+                self.first_to_find(defect, &[Check::Concurrent])
+            }
+            // The service finds repeats by body: an equal body is replayed under a new key, and another body runs.
+            (Check::ChangedBody | Check::ReorderedJson, Defect::Duplicate)
+                if self.found_defect(Check::NewKey, Defect::WrongReplay) =>
+            {
+                Some(Check::NewKey)
+            }
+            // If even reordered JSON runs again, the bytes of the body are a part of the key.
+            (Check::ChangedBody, Defect::Duplicate) => self.first_to_find(defect, &[Check::ReorderedJson]),
+            (Check::History, _) => self.simpler_check_explaining_history(defect),
+            _ => None,
+        }
+    }
+
+    /// `history` interleaves the retries and hang-ups of several keys. A simpler check may have found the same mistake.
+    fn simpler_check_explaining_history(&self, defect: Defect) -> Option<Check> {
+        let (simpler_check, matching_cause) = match self.suggested_cause(Check::History, defect) {
+            Cause::KeysEvicted => (Check::Retention, Cause::ShortRetention),
+            Cause::RefusalChangesKey => (Check::Concurrent, Cause::RefusalChangesKey),
+            // Operations under different keys disturb each other, and the simpler checks use one key at a time.
+            Cause::SharedState => return None,
+            _ => return self.first_to_find(defect, &[Check::Concurrent, Check::Disconnect]),
+        };
+        let is_same_mistake =
+            self.found_defect(simpler_check, defect) && self.suggested_cause(simpler_check, defect) == matching_cause;
+        is_same_mistake.then_some(simpler_check)
+    }
+
+    fn plain_retry_fails_like(&self, defect: Defect) -> bool {
+        match self.findings[&Check::Replay].defect {
+            // Either way, the retry gets no result.
+            Some(Defect::StuckKey | Defect::RetryFails) => matches!(defect, Defect::StuckKey | Defect::RetryFails),
+            replay_defect => replay_defect == Some(defect),
+        }
+    }
+
+    fn found_defect(&self, check: Check, defect: Defect) -> bool {
+        self.findings[&check].defect == Some(defect)
+    }
+
+    fn first_to_find(&self, defect: Defect, checks: &[Check]) -> Option<Check> {
+        checks.iter().copied().find(|check| self.found_defect(*check, defect))
+    }
+
+    /// Whether a check failed on requests that ran at the same time.
+    fn failed_on_overlap(&self, check: Check) -> bool {
+        let Some(trial) = self.failed_trial(check) else { return false };
+        let [first, second, ..] = trial.exchanges.as_slice() else { return false };
+        // After a hang-up, `disconnect` either retries at once, or gives the handler 1.5 response times to end.
+        let retried_right_after_hang_up =
+            first.role == Role::Abandoned && second.sent < first.sent + self.observations.latency * 3 / 2;
+        first.role == Role::Copy || retried_right_after_hang_up
+    }
+}

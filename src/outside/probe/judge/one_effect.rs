@@ -1,0 +1,50 @@
+//! Decides whether requests that share one key are proven to have had one effect.
+//!
+//! Finding no duplicate is not enough for a pass. If an order and its retry both get `{"ok": true}`, the service may
+//! have made one order or two. Without a count of its effects, the finding is then "unknown".
+
+use super::{Judge, NEEDS_COUNT, NO_EFFECT, OrFinding, unknown};
+use crate::probe::Check;
+use crate::probe::reply::Reply;
+use crate::probe::trial::{Ending, Exchange};
+
+impl Judge<'_> {
+    /// Requires positive evidence: a count, replay markers, or equal responses that identify the operation.
+    /// The caller has already ruled out a count above one.
+    pub(super) fn ensure_one_effect_is_proven(&self) -> OrFinding {
+        if let Some(effects) = self.effects {
+            return if effects == 0 { Err(unknown(NO_EFFECT)) } else { Ok(()) };
+        }
+
+        // Any success that is not marked as a replay may have run the handler, so those must all have one result.
+        let mut unmarked = self.trial.successes().filter(|reply| !reply.is_marked_replay);
+        let Some(original) = unmarked.next() else { return Err(unknown(NEEDS_COUNT)) };
+        let has_one_result = original.is_readable() && unmarked.all(|reply| self.is_same_result(reply, original));
+        if !has_one_result || self.trial.exchanges.iter().any(|exchange| self.may_hide_effect(exchange)) {
+            return Err(unknown(NEEDS_COUNT));
+        }
+        Ok(())
+    }
+
+    /// Whether a request may have taken effect although it got no success.
+    fn may_hide_effect(&self, exchange: &Exchange) -> bool {
+        match &exchange.ending {
+            Ending::Reply(reply) => reply.may_hide_effect() && !self.is_from_key_check(exchange, reply),
+            Ending::NotSent(_) => false,
+            Ending::HungUp | Ending::TimedOut | Ending::Broken(_) => true,
+        }
+    }
+
+    /// Whether an error comes from the service's check of the key, which precedes any effect.
+    fn is_from_key_check(&self, exchange: &Exchange, error: &Reply) -> bool {
+        let says_in_progress = error.is_temporary_error();
+        let says_already_done = self.observations.got_final_answer(exchange);
+        says_in_progress || says_already_done || self.resembles_changed_body_refusal(error)
+    }
+
+    /// Whether the service refused like this when `changed-body` sent another payload under a used key.
+    pub(super) fn resembles_changed_body_refusal(&self, reply: &Reply) -> bool {
+        let usual = self.observations.trials_of(Check::ChangedBody).first().and_then(|trial| trial.last().reply());
+        reply.is_refusal() && usual.is_some_and(|usual| reply.resembles(usual))
+    }
+}

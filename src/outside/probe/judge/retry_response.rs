@@ -1,0 +1,82 @@
+//! The rules for the response to a retry, which is the last request of a trial.
+//!
+//! If an order got "201, order 7", its retry should get the same. Such a success, which reports the finished operation,
+//! is a *result*. A refusal such as "409, already done" is a final answer too, but "409, in progress" is not.
+//!
+//! A rule returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
+
+use super::{Defect, Finding, Judge, OrFinding, fail, unknown, warn};
+use crate::probe::reply::Reply;
+
+impl Judge<'_> {
+    /// If the service gives each result an id, a successful last retry must have one too, unlike a bare `{"ok": true}`.
+    pub(super) fn ensure_retry_has_id(&self) -> OrFinding {
+        let Some(retry) = self.trial.last().success() else { return Ok(()) };
+        let Some(first) = self.observations.results(self.trial).next() else { return Ok(()) };
+        let original = self.observations.results(self.trial).find(|reply| reply.names_object()).unwrap_or(first);
+
+        // `None` means that the two have no id or `Location` to compare.
+        let has_lost_id = retry.evidence.same_object(&original.evidence).is_none();
+        if has_lost_id && self.comparison.has_unique_ids() {
+            return Err(fail(Defect::OtherResult, "1 effect, but the retry's response lost the id of the result"));
+        }
+        Ok(())
+    }
+
+    /// Warns about harmless differences between a replay and the original response.
+    pub(super) fn ensure_same_response(&self, reply: &Reply, original: &Reply) -> OrFinding {
+        let deviation =
+            if original.location_fingerprint.is_some() && reply.location_fingerprint != original.location_fingerprint {
+                "lost the original Location header".to_owned()
+            } else if reply.status != original.status {
+                format!("got {} instead of {}", reply.describe_status(), original.describe_status())
+            } else if !self.comparison.is_equal_ignoring_retry_changes(reply, original) {
+                "got a different body".to_owned()
+            } else if !reply.is_readable() && reply.location.is_none() {
+                "got a body that could not be decoded and compared".to_owned()
+            } else {
+                return Ok(());
+            };
+        Err(warn(format!("1 effect, but the retry {deviation}")))
+    }
+
+    /// A refused retry says nothing about the key if the service refuses the payload under any key.
+    pub(super) fn ensure_new_keys_are_accepted(&self) -> OrFinding {
+        if !self.observations.accepts_new_operations() {
+            return Err(unknown("the service refuses this payload under any new key; put {{unique}} in --data"));
+        }
+        Ok(())
+    }
+
+    /// Whether the retry got a result, or the usual refusal of a completed repeat, such as "409, already done".
+    pub(super) fn retry_is_answered(&self) -> bool {
+        self.observations.got_final_answer(self.trial.last())
+    }
+
+    /// The retry of a request that is known to have succeeded must get a final answer. `when` is for the
+    /// message, such as "after the restart".
+    pub(super) fn ensure_retry_is_answered(&self, when: &str) -> OrFinding {
+        let retry = self.trial.last();
+        if self.retry_is_answered() {
+            Ok(())
+        } else if retry.is_temporary_error() || retry.success().is_some() {
+            // A success that is no answer only asks the client to wait, as a 202 does.
+            Err(self.stuck_key_finding())
+        } else {
+            Err(fail(Defect::RetryFails, format!("the retry {when} got {}", retry.describe_status())))
+        }
+    }
+
+    pub(super) fn stuck_key_finding(&self) -> Finding {
+        let retry = self.trial.last();
+        let waited = retry.ended.saturating_sub(self.trial.first().ended);
+        let observed = format!("the retry still got {} after {:.1} s", retry.describe_status(), waited.as_secs_f64());
+        match retry.retry_after() {
+            // The probe gave up sooner than the service asked, so the lock may yet expire.
+            Some(requested) if requested > waited => {
+                unknown(format!("{observed}, with Retry-After: {}; raise --lock-wait", requested.as_secs()))
+            }
+            _ => fail(Defect::StuckKey, format!("the key is stuck: {observed}")),
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! Finds out whether a service replayed, executed or refused a second, different request under a used key.
+//!
+//! For example, Ann orders under the key K and gets order 1, the *original* response. Bob then sends K. If he gets
+//! order 1 too, the service has replayed. If he gets 403, he may simply not be allowed to order. So a *control* sends
+//! his request under a fresh key, which shows how the service responds when it does carry it out.
+//!
+//! `self.effects` counts the effects of Ann's and Bob's requests under K. It is `None` without a reliable `--count`.
+
+use crate::probe::Check;
+use crate::probe::comparison::Relation;
+use crate::probe::judge::{Defect, Judge, NEEDS_COUNT, OrFinding, fail, unknown};
+use crate::probe::reply::Reply;
+use crate::probe::trial::Trial;
+
+/// How the service handled the second request of a trial.
+#[derive(PartialEq, Eq)]
+pub(super) enum Handling {
+    Replayed,
+    Executed,
+    Refused,
+    /// A server error without an effect.
+    Failed,
+}
+
+impl Judge<'_> {
+    /// `option` is the flag that changed the request, such as `--other-user`, for the messages. `Err` ends the check
+    /// with that finding.
+    pub(super) fn handling_of_second(
+        &self,
+        original: &Reply,
+        option: &str,
+        control: Option<&Trial>,
+    ) -> OrFinding<Handling> {
+        let second = self.trial.last();
+        if second.reply().is_some_and(|reply| self.is_replay_of(original, reply)) {
+            return Ok(Handling::Replayed);
+        }
+
+        // Without a successful control, a refusal may only mean that the changed request is invalid.
+        let control = control.ok_or_else(|| self.not_accepted_finding())?;
+        let Some(control_reply) = control.first().success() else {
+            return Err(unknown(format!(
+                "{option} must succeed under a new key, but got {}",
+                control.first().describe_status()
+            )));
+        };
+        let Some(reply) = second.success() else { return self.handling_of_unsuccessful_second(option) };
+
+        if self.second_has_effect() {
+            return Ok(Handling::Executed);
+        }
+
+        // Bob's request succeeded, but the count did not rise. That shows a replay only if the count includes Bob's
+        // orders at all, which it does if his control raised it.
+        let control_was_counted = control.count_increase().unwrap_or(0) > 0 || raised_other_users_count(control);
+        if self.effects.is_some() && control_was_counted {
+            return Ok(Handling::Replayed);
+        }
+
+        // Only the responses are left. Equal ones show a replay, unless the control got the same, as with a service
+        // that always says `{"ok": true}`.
+        let are_readable = reply.is_readable() && control_reply.is_readable();
+        if are_readable && reply.has_same_content(original) && !control_reply.has_same_content(original) {
+            Ok(Handling::Replayed)
+        } else if are_readable && self.is_new_result(reply, original, control_reply) {
+            Ok(Handling::Executed)
+        } else {
+            Err(unknown(format!("the response could be a replay or a new result; pass a --count that covers {option}")))
+        }
+    }
+
+    fn second_has_effect(&self) -> bool {
+        self.counted_more_than(1) || (self.effects.is_some() && raised_other_users_count(self.trial))
+    }
+
+    /// Whether `reply` is evidently the original again, so that no control is needed.
+    fn is_replay_of(&self, original: &Reply, reply: &Reply) -> bool {
+        if reply.is_marked_replay && reply.is_success() {
+            return true;
+        }
+
+        // Separate tables can issue the same id, so the content must match too.
+        let has_original_content =
+            self.comparison.is_equal_ignoring_retry_changes(reply, original) || reply.quotes(original);
+        let has_same_id = self.comparison.relation(reply, original) == Relation::Same;
+        if !has_original_content || !has_same_id {
+            return false;
+        }
+
+        // A new effect disproves a replay, unless the `replay` check has shown that this service writes on a retry too.
+        let replay_trials = self.observations.trials_of(Check::Replay);
+        let writes_on_replay =
+            replay_trials.iter().filter_map(|trial| self.observations.effects(trial)).any(|effects| effects > 1);
+        !self.second_has_effect() || writes_on_replay
+    }
+
+    /// What became of a second request that got an error or no response.
+    fn handling_of_unsuccessful_second(&self, option: &str) -> OrFinding<Handling> {
+        let second = self.trial.last();
+        if self.second_has_effect() {
+            Err(fail(Defect::RefusedWrite, format!("{option} got {}, but took effect", second.describe_status())))
+        } else if second.is_refused() {
+            Ok(Handling::Refused)
+        } else if second.reply().is_none() {
+            Err(unknown(format!("{option} got no response; raise --timeout")))
+        } else if self.effects.is_some() {
+            Ok(Handling::Failed)
+        } else {
+            Err(unknown(NEEDS_COUNT))
+        }
+    }
+
+    /// Whether `reply` is the same kind of response as the control got, and clearly differs from `original`.
+    fn is_new_result(&self, reply: &Reply, original: &Reply, control_reply: &Reply) -> bool {
+        let differs = match self.comparison.relation(reply, original) {
+            Relation::Same => false,
+            Relation::Different => true,
+            Relation::Unclear => has_other_words(reply, original) || !reply.fields.has_same_paths(&original.fields),
+        };
+        differs && reply.resembles(control_reply)
+    }
+}
+
+/// "Sent to Bob" after "Sent to Ann" is a new result. But "Sent at 12" after "Sent at 11" may be a replay with a new
+/// time, so a changed number does not count.
+fn has_other_words(reply: &Reply, original: &Reply) -> bool {
+    let is_renumbered = reply.evidence.is_distinct_from(&original.evidence);
+    !reply.has_same_content(original) && !is_renumbered
+}
+
+/// Whether the count rose when read with the other user's credentials. `user-scope` takes this second count because
+/// a service may hide Bob's orders from Ann.
+fn raised_other_users_count(trial: &Trial) -> bool {
+    trial.counted_as_other_user.is_some_and(|increase| increase > 0)
+}
