@@ -1,8 +1,8 @@
 //! One folder for each screen, with its `state`, `actions` and `view`.
 //!
-//! A screen is given what it needs, and returns its effects as a [`Reply`](reply::Reply). It has no `state` if that is
-//! a single index, or belongs to a lower layer. Screens do not import each other, except that a challenge uses the
-//! editor and the game.
+//! A screen is given what it needs, and returns what should happen next as a [`Reply`](reply::Reply). It has no `state`
+//! if that is a single index, or belongs to a lower layer. Screens do not import each other, except that a challenge
+//! uses the editor and the game.
 
 pub(crate) mod reply;
 
@@ -113,7 +113,7 @@ pub(crate) mod summary {
     pub(crate) mod view;
 }
 
-/// The current run after one of the audience's questions.
+/// The current run with one change, such as a restart.
 pub(crate) mod what_if {
     pub(crate) mod actions;
     pub(crate) mod state;

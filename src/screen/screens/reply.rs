@@ -62,13 +62,14 @@ pub(crate) enum Target {
     PreparedAnswers,
     /// The chapter that answers a question from the audience.
     PreparedAnswer(usize),
-    /// The first of those chapters, with the others following in order.
+    /// The first prepared answer, with the others following in order.
     AllPreparedAnswers,
 }
 
 /// A request to write a file. The runtime performs it, because the state does no I/O.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SaveRequest {
+    /// The current run as an HTML page.
     Page,
     Scenario,
     Advice,

@@ -1,6 +1,6 @@
 //! Actions in the list of questions from the audience. Its state is the selected row.
 //!
-//! Each question is the title of an *advanced chapter*: an optional chapter after the main talk, which answers it.
+//! Each question is the title of a *prepared answer*: an advanced chapter, which follows the main talk.
 
 use crate::frame::input::StatusMessage;
 use crate::keys::Action;
@@ -20,9 +20,10 @@ pub(crate) fn act(selected: &mut usize, action: Action, lesson: &LessonState) ->
             *selected = wrapping_step(*selected, chapters.len(), direction.way());
             Reply::Handled
         }
+        // This opens the first answer, and the others follow in order.
         Action::Chapter(_) => Reply::Go(Target::AllPreparedAnswers),
         Action::Close | Action::PageBack | Action::Summary | Action::Lesson => Reply::Close,
-        // The app handles these while the list stays open. Any other action that the list cannot use closes it first.
+        // The app handles these while the list stays open.
         Action::Help | Action::Theme | Action::Blank | Action::Notes | Action::LargeType => Reply::Ignored,
         _ => {
             if action.move_selection(selected, chapters.len()) {

@@ -102,7 +102,8 @@ impl Setting {
             Self::Attempts => [1, 2, 3].map(Attempts::new).map(Value::Attempts).to_vec(),
             Self::Exhausted => [OnExhausted::Failed, OnExhausted::Escalate].map(Value::Exhausted).to_vec(),
         };
-        for value in [self.value_in(challenge, &challenge.start()), self.value_in(challenge, current)] {
+        let initial_run = challenge.start();
+        for value in [self.value_in(challenge, &initial_run), self.value_in(challenge, current)] {
             if !values.contains(&value) {
                 values.push(value);
             }
@@ -110,7 +111,7 @@ impl Setting {
         values
     }
 
-    /// The run with the neighbouring value of this setting, which may be invalid. `None` at the end of the list.
+    /// The run with the neighbouring value of this setting. That run may be invalid. `None` at the end of the list.
     pub(crate) fn step(self, challenge: &ChallengeSpec, run: &RunSpec, way: StepDirection) -> Option<RunSpec> {
         let index = self.index_in(challenge, run)?;
         let neighbour = match way {
@@ -132,7 +133,7 @@ impl Setting {
         self.values(challenge, run).iter().position(|value| *value == current)
     }
 
-    /// The run with the value that has this index, which may be invalid.
+    /// The run with the value that has this index. That run may be invalid.
     pub(crate) fn choose(self, challenge: &ChallengeSpec, run: &RunSpec, index: usize) -> Option<RunSpec> {
         let value = *self.values(challenge, run).get(index)?;
         Some(run.with(|parts| {

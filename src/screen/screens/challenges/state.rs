@@ -7,6 +7,7 @@
 //! win, which a background search finds. If losing one response is enough, the par is 1, and a win with one trick is
 //! optimal, or *at par*.
 
+mod feedback;
 mod games;
 pub(crate) mod grading;
 mod results;
@@ -252,7 +253,7 @@ impl Challenges {
 
     /// The grade of the game on screen, if it is over and has done harm, such as a duplicate charge. `at_par` is false
     /// while the search for the par is still running.
-    pub(crate) fn grade_of_game(&self) -> Option<Grade> {
+    pub(crate) fn current_game_grade(&self) -> Option<Grade> {
         let game = self.game()?.game();
         if !game.is_over() {
             return None;
@@ -264,7 +265,7 @@ impl Challenges {
     /// Grades the game after a move. Returns whether progress needs saving.
     pub(crate) fn grade_game(&mut self) -> bool {
         self.clear_feedback();
-        self.record_grade(self.grade_of_game())
+        self.record_grade(self.current_game_grade())
     }
 
     /// Starts grading a fix, or the claim that nothing breaks the strategy.
@@ -272,19 +273,6 @@ impl Challenges {
         self.clear_feedback();
         let challenge = self.chosen_spec().clone();
         self.grading.submit(&challenge, run, &self.grade_cache, spawner);
-    }
-
-    /// Removes the hint and the grade, and stops any grading.
-    pub(crate) fn clear_feedback(&mut self) {
-        self.grading.cancel_submission();
-        if let Some(open) = &mut self.open {
-            open.judged = None;
-            let shows_hint = open.hints > 0;
-            if shows_hint && self.dismissed_hint.is_none_or(|dismissed| dismissed < open.hints) {
-                self.dismissed_hint = Some(open.hints);
-            }
-            open.hints = 0;
-        }
     }
 
     /// Whether a fix-it challenge is open and shows its short list of settings.
@@ -303,24 +291,6 @@ impl Challenges {
     /// Switches between the challenge's own view and the field editor.
     pub(crate) const fn toggle_field_editor(&mut self) {
         self.shows_field_editor = !self.shows_field_editor;
-    }
-
-    /// Shows the next hint. With two hints, the cycle is hint 1, hint 2, the instructions.
-    ///
-    /// If a move has hidden a hint, the instructions are already on screen. So hint 2 follows a hidden hint 1, and
-    /// hint 1 follows a hidden hint 2.
-    pub fn next_hint(&mut self) {
-        let hint_count = self.selected_challenge().hints.len();
-        let Some(open) = &mut self.open else { return };
-        open.judged = None;
-
-        let previous_hint = match self.dismissed_hint.take() {
-            // The remainder turns the last hint into 0, the number of the instructions, so that hint 1 is next.
-            Some(dismissed) if hint_count > 0 => open.hints.max(dismissed % hint_count),
-            _ => open.hints,
-        };
-        let cycle_length = hint_count + 1;
-        open.hints = (previous_hint + 1) % cycle_length;
     }
 
     /// Grades the current run. Returns whether progress needs saving.

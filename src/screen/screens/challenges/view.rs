@@ -40,6 +40,7 @@ use crate::widgets::list;
 
 /// The headline gets blank rows around it only if this many rows remain for the list and the description.
 const ROWS_MIN: usize = 14;
+const SOLVED_BUT_NOT_OPTIMAL: Glyph = Glyph::Fresh;
 /// The width of the longest name of a kind of challenge.
 const KIND_COLUMNS: usize = 8;
 
@@ -96,13 +97,13 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, challenges: &Challenges, i
         return;
     }
 
-    let mut lines = description(appearance, challenges.chosen_spec(), columns_in(right), right.height.into());
+    let mut text = description(appearance, challenges.chosen_spec(), columns_in(right), right.height.into());
     if selected_mark == Some(Mark::Solved) {
-        let legend = format!("{} Solved, but there is a better solution.", appearance.glyph(Glyph::Fresh));
-        lines.extend(lines::wrapped(appearance, StyleRole::Good, &legend, columns_in(right)));
+        let legend = format!("{} Solved, but there is a better solution.", appearance.glyph(SOLVED_BUT_NOT_OPTIMAL));
+        text.extend(lines::wrapped(appearance, StyleRole::Good, &legend, columns_in(right)));
     }
     let starting_run = challenges.chosen_spec().start().simulate().ok();
-    preview::draw_text_and_run(frame, right, appearance, &lines, starting_run.as_ref());
+    preview::draw_text_and_run(frame, right, appearance, &text, starting_run.as_ref());
 }
 
 /// The recipe and the next step, for a player who has solved everything.
@@ -160,7 +161,7 @@ fn list_row(appearance: Appearance, row: &Row<'_>, name_columns: usize, columns:
 
     let line = match mark {
         Mark::Optimal => line.glyph(StyleRole::Good, Glyph::Done),
-        Mark::Solved => line.glyph(StyleRole::Good, Glyph::Fresh),
+        Mark::Solved => line.glyph(StyleRole::Good, SOLVED_BUT_NOT_OPTIMAL),
         Mark::Unsolved => line.text(StyleRole::Text, " "),
     };
     let line = line.text(StyleRole::Key, format!("{:>3} ", index + 1));
@@ -203,7 +204,7 @@ fn rules_of_fix(spec: &ChallengeSpec) -> String {
 fn rules_of_game(spec: &ChallengeSpec) -> String {
     let rules = spec.rules();
     let tricks = counted(rules.move_limit, "trick");
-    // A *level* is a challenge that lists the tricks that the player may use.
+    // If the challenge lists its tricks, the faults need no description.
     if rules.lists_tricks() {
         let par = rules.par.map(|par| format!(" The best solution needs {par} (par).")).unwrap_or_default();
         return format!("You have {tricks}.{par}");

@@ -7,24 +7,25 @@ use crate::runs::grid::{Cell, Grid};
 use crate::screens::reply::{Reply, Target};
 
 pub(crate) fn act(compare: &mut Compare, action: Action, grid: &Grid) -> Reply {
-    let cell = compare.base();
+    let selected_cell = compare.base();
+    // Each arm either returns early, or builds a new comparison.
     *compare = match action {
         Action::Move(_) | Action::Nth(_) => {
             let runs = &mut compare.runs;
             return Reply::handled_if(action.move_selection(&mut runs.row, runs.rows.len()));
         }
         Action::Open => return Reply::Go(Target::SelectedRun),
-        Action::Fault(way) => {
-            let fault = wrapping_step(cell.fault, grid.faults.len(), way);
-            Compare::new(grid, Cell { fault, ..cell }, compare.by)
+        Action::Fault(direction) => {
+            let fault = wrapping_step(selected_cell.fault, grid.faults.len(), direction);
+            Compare::new(grid, Cell { fault, ..selected_cell }, compare.by)
         }
-        Action::Tab(way) => {
-            let strategy = wrapping_step(cell.strategy, grid.strategies.len(), way);
-            Compare::new(grid, Cell { strategy, ..cell }, compare.by)
+        Action::Tab(direction) => {
+            let strategy = wrapping_step(selected_cell.strategy, grid.strategies.len(), direction);
+            Compare::new(grid, Cell { strategy, ..selected_cell }, compare.by)
         }
         Action::Compare => match compare.by {
-            CompareBy::Strategies => Compare::new(grid, cell, CompareBy::Faults),
-            CompareBy::Faults => Compare::new(grid, cell, CompareBy::Strategies),
+            CompareBy::Strategies => Compare::new(grid, selected_cell, CompareBy::Faults),
+            CompareBy::Faults => Compare::new(grid, selected_cell, CompareBy::Strategies),
         },
         _ => return Reply::Ignored,
     };

@@ -48,7 +48,8 @@ impl Compare {
         Self { by, base, runs: Runs::new(rows, selected) }
     }
 
-    /// The cell of the selected row, or the original cell if that row is a recorded run.
+    /// The cell of the selected row. Despite its released name, this reads the field `base` only if that row is a
+    /// recorded run.
     pub fn base(&self) -> Cell {
         self.runs.rows[self.runs.row].cell.unwrap_or(self.base)
     }

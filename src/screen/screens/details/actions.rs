@@ -1,4 +1,4 @@
-//! Actions in the details. Their state is the index of the first visible paragraph.
+//! Actions on the Details screen, which describes a run in words. Its state is the first visible paragraph's index.
 
 use crate::keys::Action;
 use crate::screens::reply::Reply;

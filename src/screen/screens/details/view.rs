@@ -27,12 +27,12 @@ pub(crate) struct DetailsInput<'a> {
 }
 
 /// `first` is the index of the first visible paragraph.
-pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, content: &DetailsInput<'_>, first: usize, input: &ViewInput<'_>) {
-    let appearance = input.appearance;
+pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, content: &DetailsInput<'_>, first: usize, view: &ViewInput<'_>) {
+    let appearance = view.appearance;
     let trace = content.run;
     let service = trace.knows_contract().then(|| format!("service: {}", wording::service(&trace.scenario().contract)));
     let title = format!("Details  {}  {}", titles::run_name(appearance, trace), service.unwrap_or_default());
-    let body = chrome::draw_title_and_footer(frame, area, input, title.trim_end(), "");
+    let body = chrome::draw_title_and_footer(frame, area, view, title.trim_end(), "");
 
     let columns = columns_in(body).min(COLUMNS_MAX);
     let all = &content.paragraphs;

@@ -1,4 +1,4 @@
-//! The state of the scenario editor. Every change is validated and simulated immediately.
+//! The state of the scenario editor. Every change is validated at once, and the app then simulates the new run.
 //!
 //! The edited run is a `RunSpec`: a scenario, plus the kind of key and the circumstances. To change
 //! a field, the editor writes the run as a JSON *document*, sets the value at a pointer such as
@@ -129,7 +129,7 @@ impl Edit {
 
         // An edited strategy joins the values to step through, so that stepping to a preset and back restores it.
         self.custom_values.remember(&row);
-        row.accepts = self.custom_values.accepted_by(&row);
+        row.accepts = self.custom_values.choices_for(&row);
 
         let candidates = steps::candidates(&row, way).into_iter().map(|value| match value {
             Value::Null => self.spec_without(&row.pointer),
@@ -249,7 +249,8 @@ impl Edit {
     /// Updates the fields that depend on the edited one, and then validates the document like a scenario file.
     fn parse_edited(&self, mut document: Value) -> Result<RunSpec, EditError> {
         key_options::update_after_edit(&mut document, self.spec());
-        // A challenge edits only one `part`, which keeps its name.
+        // An edited `naive-retry` is no longer that preset, so it becomes `naive-retry-edited`. A challenge limits the
+        // editor to one `part` of the document, and keeps the name.
         if self.part.is_empty() {
             document::rename_edited_parts(&mut document, &self.original_document, self.spec());
         }

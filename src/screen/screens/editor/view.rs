@@ -58,6 +58,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, edit: &Edit, input: &ViewI
     let [list, stage] = list_and_stage(body);
     let list_rows = capped_u16(edit.rows().len()).min(list.height.saturating_sub(PANEL_ROWS));
     let [fields, panel] = Layout::vertical([Constraint::Length(list_rows), Constraint::Fill(1)]).areas(list);
+    // A challenge shares `draw_fields` and `draw_panel`, to reword the values and add a status. This screen does
+    // neither.
     draw_fields(frame, fields, appearance, edit, |value, _| value);
     let (role, text) = match &edit.refused {
         Some(refused) => (StyleRole::Bad, labels::replace_field_names(refused)),
@@ -162,14 +164,16 @@ fn padded_label(appearance: Appearance, row: &Row, columns: usize) -> LineBuilde
 
 /// The row's value or, if the field is absent, its default in a dim style.
 fn value_text(row: &Row) -> (StyleRole, String) {
-    if row.kind == RowKind::Addition {
+    let is_add_button = row.kind == RowKind::Addition;
+    if is_add_button {
         return (StyleRole::Dim, String::new());
     }
     let Some(value) = &row.value else {
         return (StyleRole::Dim, row.default.as_ref().map_or_else(|| "none".to_owned(), shown));
     };
     // If a field can only be an object, the rows of that object's fields say everything.
-    if value.is_object() && row.accepts.len() == 1 {
+    let is_always_object = value.is_object() && row.accepts.len() == 1;
+    if is_always_object {
         return (StyleRole::Text, String::new());
     }
 

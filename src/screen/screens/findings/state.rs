@@ -17,6 +17,7 @@ pub struct FindingEntry {
     pub(crate) severity: Severity,
     pub(crate) kind: String,
     pub(crate) headline: String,
+    /// For example `agent.log:12`.
     pub(crate) location: String,
     /// The location for a narrow column.
     pub(crate) short_location: Option<String>,

@@ -103,7 +103,7 @@ fn kind(entry: &FindingEntry, is_narrow: bool) -> &str {
 }
 
 fn row(appearance: Appearance, entry: &FindingEntry, columns: Columns, row_width: usize) -> LineBuilder {
-    // `Late` and `FalseSuccess` are used only for their colour and their symbol (`○`), and say nothing of the finding.
+    // `Late` is used only for its colour, and `FalseSuccess` only for its symbol (`○`).
     let (role, glyph) = match entry.severity {
         Severity::Duplicate => (StyleRole::Bad, Glyph::Failed),
         Severity::Possible => (StyleRole::Late, Glyph::Unsure),

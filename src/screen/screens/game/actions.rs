@@ -1,7 +1,8 @@
 //! Actions in a game.
 //!
 //! Enter (`Open`) and the digits (`Nth`) make moves. `JumpToEvent(Forward)` skips ahead to the next timer or report,
-//! and `Play` shows the fix after a win.
+//! and `Play` shows the fix after a win. `Remove` undoes a move, `Start` restarts the game, and `PageForward` opens the
+//! next challenge.
 //!
 //! `Check` claims that no moves can win. This module only decides whether `Check` and `Hint` are available, and
 //! `challenges::actions` carries them out.
@@ -53,10 +54,13 @@ pub(crate) fn refusal(state: &GameState, action: Action) -> Option<&'static str>
         Action::Play if state.fix().is_none() => "There is no fix to watch.",
         Action::PageForward if !state.is_solved() => "This challenge is not solved yet. Press j for the list.",
         Action::Hint | Action::Check if state.is_solved() => "This challenge is solved.",
-        Action::Check if !state.may_claim_impossible() && !state.claim_needs_trick() => {
-            "Try first: play one game to its end."
+        Action::Check if !state.may_claim_impossible() => {
+            if state.claim_needs_trick() {
+                "Try first: use a trick, and play that game to its end."
+            } else {
+                "Try first: play one game to its end."
+            }
         }
-        Action::Check if !state.may_claim_impossible() => "Try first: use a trick, and play that game to its end.",
         _ => return None,
     })
 }

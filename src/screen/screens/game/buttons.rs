@@ -12,7 +12,7 @@ use crate::keys::step::StepDirection::Forward;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Button {
-    /// The name of its key in the key table, or a digit.
+    /// The name of its key, such as `Enter` or `1`.
     pub key: String,
     pub label: String,
     /// Whether it makes a move. A level has at most six such buttons at a stop.
@@ -111,6 +111,7 @@ fn move_label(game: &Game, game_move: Move) -> String {
         Move::Proceed => match game.stop() {
             Stop::Opening => "start",
             Stop::Message(_) => "deliver",
+            // The model is about to write its retry, which the player could make it reword.
             Stop::Call(_) => "same words",
             Stop::Timer | Stop::Idle | Stop::End => "let time pass",
         }

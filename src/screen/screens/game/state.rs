@@ -1,6 +1,6 @@
 //! A game in progress, with the positions that undo and redo return to.
 //!
-//! A *position* is the game at a *stop*: a moment at which it waits for a move, such as when a message is halfway.
+//! A *position* is the game at a *stop*: a moment at which it waits for a move, such as when a message is in transit.
 
 use retryscope_core::internal::challenge::{Game, Move, Trick};
 use retryscope_core::internal::recipe::fix::{self, RunFix};
@@ -111,6 +111,7 @@ impl GameState {
     /// Forgets the oldest positions except the first, so that at most `steps` can be undone.
     pub(crate) fn limit_undo(&mut self, steps: usize) {
         let forgotten = self.current.saturating_sub(steps);
+        // If `forgotten` is 0, this range is empty.
         self.positions.drain(1..=forgotten);
         self.current -= forgotten;
     }

@@ -10,7 +10,7 @@
 //!  Enter deliver   1 lose   2 hold   3 release request 1   u undo          buttons
 //! ```
 //!
-//! The game waits for a move at each *stop*, such as when a message is halfway. After a move, the game's state is at
+//! The game waits for a move at each *stop*, such as when a message is in transit. After a move, the game's state is at
 //! the next stop at once, but the stage takes a moment to get there. `clock.position` is set during that animation.
 //! When the last animation of a solved game is over, [`win`] draws the screen instead.
 
@@ -168,7 +168,8 @@ fn prompt(input: &GameInput<'_>, columns: usize) -> Vec<Line<'static>> {
 /// For example: "Not this time: 1 charge. You made no trick."
 fn defeat_message(game: &Game) -> String {
     let trace = game.trace();
-    let must_reproduce_result = game.challenge().challenge().kind == Kind::Read;
+    let level = game.challenge();
+    let must_reproduce_result = level.challenge().kind == Kind::Read;
     let result = if must_reproduce_result {
         facts(trace).iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
     } else {

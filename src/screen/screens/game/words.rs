@@ -117,8 +117,8 @@ pub(super) fn deadline(trace: &Trace, kind: DeadlineKind) -> String {
     format!("{} {predicate}", agent_name(trace, agent))
 }
 
-/// Explains a trick that the player meets for the first time. `None` if its button says enough, and pointing at it
-/// would give the solution away.
+/// Explains a trick that the player meets for the first time. `None` for a trick whose mention would give the solution
+/// away.
 pub(super) const fn introduction(trick: Trick) -> Option<&'static str> {
     match trick {
         Trick::Lose => Some("New trick: a message that you lose never arrives."),

@@ -1,4 +1,4 @@
-//! Actions in the list of incidents.
+//! Actions in the list of incidents. Each *case* is one incident, simulated as a run.
 
 use retryscope_core::internal::spec::HasSpec as _;
 

@@ -52,12 +52,12 @@ impl Cases {
     }
 
     /// Cycles the filter. The selected case stays selected if it is still listed.
-    pub(crate) fn cycle_fault_filter(&mut self, way: StepDirection) {
+    pub(crate) fn cycle_fault_filter(&mut self, direction: StepDirection) {
         let chosen = self.selected_run().map(|case| case.scenario().name.clone());
 
         // Position 0 of the cycle is "no filter", and the kinds follow from position 1.
         let position = self.filter.map_or(0, |index| index + 1);
-        self.filter = wrapping_step(position, self.kinds.len() + 1, way).checked_sub(1);
+        self.filter = wrapping_step(position, self.kinds.len() + 1, direction).checked_sub(1);
 
         let index = self.listed().position(|case| Some(&case.scenario().name) == chosen.as_ref());
         self.choice = index.unwrap_or(0);

@@ -30,7 +30,7 @@ use crate::widgets::list;
 use crate::widgets::outcome::{OutcomeStyle, effect_count_text, is_wrong, outcome_label, outcome_style};
 
 /// The headline gets blank rows around it only if this many rows remain for the list and the description.
-const ROWS_MIN: usize = 18;
+const ROWS_NEEDED_BELOW_HEADLINE: usize = 18;
 /// The height from which the legend describes each outcome in full.
 const FULL_LEGEND_FROM: u16 = 24;
 /// With fewer rows, the description makes room for its sources: it omits the name, which the list shows.
@@ -49,7 +49,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cases: &Cases, input: &Vie
     let short = format!("It happens: {} public reports.", cases.all.len());
     let long = format!("It happens: {} public reports, each simulated as a run.", cases.all.len());
     let headline = best_fit(appearance, &[long, short], chrome::headline_columns(body));
-    let body = chrome::headline(frame, body, appearance, &headline, ROWS_MIN);
+    let body = chrome::headline(frame, body, appearance, &headline, ROWS_NEEDED_BELOW_HEADLINE);
 
     let legend = bottom_legend(appearance, &cases.all, body);
     let [body, legend_area] =
@@ -110,7 +110,8 @@ fn draw_tall_list(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, lis
         let case_area = Rect { height: free_area.height.min(ROWS_PER_CASE), ..free_area };
         write_all(frame, case_area, [name_line, project_line]);
         if index == selected {
-            frame.buffer_mut().set_style(indented(case_area), replacing_modifiers(appearance.filled(StyleRole::Key)));
+            let highlight = replacing_modifiers(appearance.filled(StyleRole::Key));
+            frame.buffer_mut().set_style(indented(case_area), highlight);
         }
         free_area = skip_rows(free_area, ROWS_PER_CASE.into());
     }
@@ -175,7 +176,8 @@ fn full_label(kind: OutcomeKind) -> &'static str {
 
 fn compact_label(kind: OutcomeKind) -> &'static str {
     let [full, short] = outcome::words(kind).long_and_short_label;
-    // The short labels would not tell a false success from a false failure.
+    // The short labels would not tell a false success from a false failure, so every wrong outcome keeps its full
+    // label.
     if is_wrong(kind) { full } else { short }
 }
 

@@ -62,7 +62,8 @@ fn instructions(appearance: Appearance, input: JoinInput<'_>, columns: u16) -> V
     let margins = 2;
     let columns = usize::from(columns.saturating_sub(margins));
     let mut lines = vec![Line::styled(phones.address.clone(), appearance.style(StyleRole::Key))];
-    lines.extend(wrapped(appearance, StyleRole::Text, phones.reach, columns));
+    let who_can_connect = phones.reach;
+    lines.extend(wrapped(appearance, StyleRole::Text, who_can_connect, columns));
     if let Some(next) = phones.address_choice.as_ref().and_then(AddressChoice::next) {
         let offer = format!("If phones cannot connect, k tries {}", next.url);
         lines.extend(wrapped(appearance, StyleRole::Dim, &offer, columns));

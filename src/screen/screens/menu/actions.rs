@@ -18,10 +18,12 @@ pub(crate) fn act(selected: &mut usize, action: Action, contents: &Contents<'_>)
         Action::Open if *selected >= screen_count => return Reply::Go(Target::Chapter(*selected - screen_count)),
         Action::Open => return Reply::Go(Target::Screen(contents.entries[*selected].action)),
         Action::Close | Action::Menu => return Reply::Close,
+        // The app handles these while the menu stays open.
         Action::Help | Action::Theme | Action::Blank => return Reply::Ignored,
         _ => {
             let chapter_count = contents.lesson.map_or(0, |lesson| lesson.lesson.chapters.len());
-            if !action.move_selection(selected, screen_count + chapter_count) {
+            let is_movement = action.move_selection(selected, screen_count + chapter_count);
+            if !is_movement {
                 // Any other key is a shortcut, such as `s` for the summary.
                 return Reply::Go(Target::Screen(action));
             }

@@ -71,6 +71,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, selected: usize, input: &M
     let both_lists_fit = body.width >= SCREEN_LIST_COLUMNS + CHAPTER_LIST_COLUMNS;
     if both_lists_fit {
         let [screens_area, right] = split_at_column(body, SCREEN_LIST_COLUMNS);
+        // The chapters are at most as wide as the list beside them.
         let chapters_area = Rect { width: right.width.min(SCREEN_LIST_COLUMNS), ..right };
         draw_screens(frame, screens_area, input, selected, &[]);
         draw_chapters(frame, chapters_area, appearance, lesson, selected_chapter);
@@ -129,6 +130,7 @@ fn entry_row(input: &MenuInput<'_>, entry: &Entry, is_selected: bool, columns: u
     let description = if is_available { entry.description } else { "not available for this run" };
     // Search and Map are two tabs with one key, bound to `Action::SearchAndMap`. Show it beside Search, the first tab.
     let action = if entry.action == Action::SearchAndMapTab(Tab::Search) { Action::SearchAndMap } else { entry.action };
+    // A seat may be a phone, which has no keys.
     let key = if input.view.is_seat() { None } else { keys::key_of(action) };
     LineBuilder::list_row(input.view.appearance, is_selected)
         .text(dim_if_unavailable(StyleRole::Key), format!(" {}", key.unwrap_or_default()))

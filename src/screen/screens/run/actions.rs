@@ -9,7 +9,7 @@ use crate::screens::reply::{Reply, Target};
 pub(crate) fn act(action: Action, grid: &Grid, is_at_end: bool) -> Reply {
     let Cell { strategy, fault } = grid.chosen;
     match action {
-        Action::Nth(strategy) => Reply::SelectCell(Cell { strategy, fault }),
+        Action::Nth(index) => Reply::SelectCell(Cell { strategy: index, fault }),
         Action::Tab(way) => {
             Reply::SelectCell(Cell { strategy: wrapping_step(strategy, grid.strategies.len(), way), fault })
         }

@@ -11,6 +11,7 @@ const NUMBERED_STRATEGIES: usize = 9;
 
 /// Whether the run has a duplicate. `nth` counts the effects of one operation from 1.
 pub(crate) fn is_needed(run: &Trace) -> bool {
+    // A duplicate follows its original, so search from the end.
     run.ledger().iter().rev().any(|effect| effect.nth > 1)
 }
 

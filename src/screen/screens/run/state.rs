@@ -14,7 +14,7 @@ pub(crate) struct RunState {
     pub(crate) code_subject: CodeSubject,
     /// The run that a lesson page shows below its own, for comparison.
     pub(crate) versus: Option<Trace>,
-    /// The fixes of the lesson's earlier pages.
+    /// The fixes that the lesson's earlier pages have tried, which the title row lists.
     pub(crate) earlier_fixes: TriedFixes,
 }
 

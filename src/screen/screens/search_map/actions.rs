@@ -11,6 +11,7 @@ use crate::screens::reply::Reply;
 /// `current` is the run that both tabs vary.
 pub(crate) fn act(tabs: &mut Evidence, action: Action, current: &RunSpec) -> Reply {
     match (action, tabs.tab) {
+        // The app has already refused a digit that is out of range.
         (Action::Nth(n), _) => tabs.turn_to(Tab::SHOWN[n]),
         (Action::Tab(way), tab) => tabs.turn_to(Tab::SHOWN[wrapping_step(tab as usize, Tab::SHOWN.len(), way)]),
         (Action::XAxis(way), _) => tabs.heat.cycle_axis_parameter(X_AXIS, way),

@@ -1,6 +1,8 @@
 //! The state of two tabs that vary the current run. Search tries combinations of faults on its strategy. Map is a heat
 //! map of its outcome over two settings, such as the timeout and a delay.
 //!
+//! [`Evidence`] is the released name of this state. It also keeps the fields of some tabs that have been removed.
+//!
 //! Each tab computes in a background task and caches the result. Rendering only reads it.
 
 #![expect(deprecated, reason = "`Evidence` keeps the fields of the removed tabs")]
@@ -121,7 +123,7 @@ impl Evidence {
     }
 }
 
-/// A search is about a policy, so the run's own fault plan, name and story do not matter.
+/// A search is about a policy, so the run's own fault plan, name and description do not matter.
 pub(crate) fn without_fault(spec: &RunSpec) -> RunSpec {
     spec.with(|parts| {
         parts.base_scenario = Scenario { name: Text::new(""), ..advise::without_fault(&parts.base_scenario) }

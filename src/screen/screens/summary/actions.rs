@@ -8,6 +8,7 @@ use crate::screens::reply::{Reply, Target};
 pub(crate) fn act(grid: &mut Grid, action: Action) -> Reply {
     let sets = grid.sets.clone();
     match action {
+        // The app has already refused a digit that is out of range.
         Action::Nth(strategy) => {
             grid.choice.strategy = strategy;
             Reply::Handled
@@ -21,6 +22,7 @@ pub(crate) fn act(grid: &mut Grid, action: Action) -> Reply {
         Action::EveryStrategy => Reply::ShowSets(Sets { every_strategy: !sets.every_strategy, ..sets }),
         Action::EveryFault => Reply::ShowSets(Sets { every_fault: !sets.every_fault, ..sets }),
         Action::Open => Reply::Go(Target::SelectedRun),
+        // The summary ends the talk, and the chapters after it answer questions from the audience.
         Action::Chapter(StepDirection::Forward) => Reply::Go(Target::PreparedAnswers),
         // A presenter's remote sends the page keys, so they lead back to the talk.
         Action::PageBack | Action::PageForward => Reply::Go(Target::Lesson),

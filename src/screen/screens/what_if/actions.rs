@@ -56,7 +56,6 @@ fn act_on_message(faults: &mut WhatIf, action: Action, grid: &Grid) -> Reply {
     if !faults.move_selection(trace, action) {
         return Reply::Ignored;
     }
-    // `show` puts the newly selected fault's run beside the original run.
     faults.update_comparison(trace);
     Reply::RunsChanged
 }
@@ -76,7 +75,7 @@ fn switch_message(
         let Some(mut faults) = WhatIf::new(trace, asked_at) else {
             return Reply::Message(StatusMessage::News("This run has no messages.".to_owned()));
         };
-        list.first_message = faults.message;
+        list.tab_cycle_start = faults.message;
         if way == StepDirection::Back {
             faults.move_selection(trace, Action::Tab(way));
             faults.update_comparison(trace);
@@ -86,8 +85,8 @@ fn switch_message(
     };
 
     let is_tour_over = match way {
-        StepDirection::Forward => wrapping_step(faults.message, faults.messages.len(), way) == list.first_message,
-        StepDirection::Back => faults.message == list.first_message,
+        StepDirection::Forward => wrapping_step(faults.message, faults.messages.len(), way) == list.tab_cycle_start,
+        StepDirection::Back => faults.message == list.tab_cycle_start,
     };
     if is_tour_over {
         *open_faults = None;

@@ -26,7 +26,7 @@ pub(crate) struct QuestionList {
     pub(crate) reason: String,
     /// Tab leaves this list, and cycles through the run's messages to offer faults for each. This is the index of the
     /// message at which the cycle started, so that Tab can return to the list after one round.
-    pub(crate) first_message: usize,
+    pub(crate) tab_cycle_start: usize,
 }
 
 /// The current run after the change that a question asks for.
@@ -38,12 +38,13 @@ pub(crate) struct Variation {
 }
 
 impl QuestionList {
-    /// Simulates every question, and selects the first. Only the selected run is kept as a trace.
+    /// Simulates every question on the grid's current run, and selects the first. Only the selected run is kept as a
+    /// trace.
     pub(crate) fn new(grid: &Grid, rewording: Option<&Rewording>) -> Self {
         let answers =
             Question::ALL.par_iter().map(|question| Variation::simulate(grid, *question, rewording)).collect();
         let runs = Runs::new(Vec::new(), 0);
-        let mut list = Self { answers, selected: 0, runs, reason: String::new(), first_message: 0 };
+        let mut list = Self { answers, selected: 0, runs, reason: String::new(), tab_cycle_start: 0 };
         list.select(grid, 0);
         list
     }
@@ -70,6 +71,7 @@ impl QuestionList {
 
         self.reason = match &self.answers[index] {
             Ok(variation) => {
+                // `Variation::simulate` has already run this spec, so it cannot fail now.
                 let changed = Arc::new(variation.spec.simulate().expect("the same run was counted"));
                 rows.push(Row::of("what if", "the changed run", &changed));
                 match variation.ending.caveat {

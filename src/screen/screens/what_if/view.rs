@@ -1,4 +1,4 @@
-//! The What if screen: questions such as "What if the agent restarts?" or, after Tab, other fates of one message.
+//! The What if screen: questions such as "What if the agent restarts?" or, after Tab, other faults for one message.
 
 mod messages;
 mod questions;
@@ -47,7 +47,8 @@ pub(crate) fn draw(
 
 /// Draws the original run and the changed run (the `scenes`), and returns the area that is left for the list.
 ///
-/// The runs are to the right of the list, or below it on a phone. If only one run fits, it is the changed run.
+/// Both submodules use this layout. The runs are to the right of the list, or below it on a phone. If only one run
+/// fits, it is the changed run.
 fn draw_runs(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<Scene<'_>>) -> Rect {
     let [list_and_divider, beside_list] = geometry::split_at_column(area, list_columns + 1);
     let fits_beside = narrow::capacity(beside_list.width) > 0;

@@ -12,7 +12,7 @@ pub(crate) fn act(why: &mut Why, action: Action, trace: &Trace) -> Reply {
     match action {
         Action::Move(direction @ (Direction::Up | Direction::Down)) => why.step(trace, direction.way()),
         Action::Move(direction) => why.switch_duplicate(trace, direction.way()),
-        Action::Nth(link) => why.link = link,
+        Action::Nth(cause_index) => why.link = cause_index,
         Action::Open => return why.fixed_run(trace).map_or(Reply::Handled, Reply::PlayRun),
         Action::Why => return Reply::Close,
         _ => return Reply::Ignored,

@@ -36,7 +36,7 @@ pub struct Why {
     #[deprecated(note = "always `None`, because the fix needs no search; see `said`")]
     pub advice: Option<Task<Option<Prevention>>>,
     /// The fix in three lines: the changes that this run needs, the rest of the recipe (if any), and the condition of
-    /// the fix. `None` if nothing is wrong, or if no fix is known.
+    /// the fix, such as "The service already honours keys." `None` if nothing is wrong, or if no fix is known.
     pub said: Option<String>,
 }
 

@@ -57,9 +57,9 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
         ..Scene::of(input, trace)
     };
 
-    let circumstances = circumstances::line(input, "In this run,", columns_in(body));
-    let notices = circumstances.into_iter().chain(unseen_charge_notice(input, why, columns_in(body))).collect();
-    let mut text = text(&scene, why, &explanation, notices, columns_in(body));
+    let circumstances_line = circumstances::line(input, "In this run,", columns_in(body));
+    let notices = circumstances_line.into_iter().chain(unseen_charge_notice(input, why, columns_in(body))).collect();
+    let mut text = build_text(&scene, why, &explanation, notices, columns_in(body));
     // If the model rewords its call, the stage needs one more row to quote it.
     let picture_rows = if input.grid.has_rewording() { PICTURE_ROWS + 1 } else { PICTURE_ROWS };
     text.fit(body.height.saturating_sub(picture_rows));
@@ -82,7 +82,7 @@ fn unseen_charge_notice(input: &ViewInput<'_>, why: &Why, columns: usize) -> Opt
         .then(|| LineBuilder::new(input.appearance).truncated_text(StyleRole::Late, &sentence, columns).line())
 }
 
-fn text(
+fn build_text(
     scene: &Scene<'_>,
     why: &Why,
     explanation: &Explanation,
@@ -134,7 +134,8 @@ fn add_causes(
     }
 }
 
-/// `fix` has three lines: the changes that this run needs, the rest of the recipe, and the condition of the fix.
+/// `fix` comes from a released `String` field, which always has three lines: the changes that this run needs, the rest
+/// of the recipe, and a condition, such as "The service already honours keys."
 fn add_fix(text: &mut TextBlock, appearance: Appearance, fix: &str, columns: usize) {
     let parts: Vec<&str> = fix.split('\n').collect();
     let [changes, rest_of_recipe, condition] = parts[..] else { return };

@@ -63,14 +63,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
         if rows_with_short_list <= below_question.height.into() { choice_rows_max } else { current_choices.len() };
     let below_choices = skip_rows(below_question, choice_rows + GAP_ROWS);
 
-    let free_rows = usize::from(below_choices.height).saturating_sub(GAP_ROWS + verdict.len());
-    let list_rows = free_rows.clamp(LIST_ROWS_MIN, questions.len());
-    let list_area = Rect { height: capped_u16(list_rows).min(below_choices.height), ..below_choices };
+    let [list_area, verdict_area] = list_and_verdict_areas(below_choices, questions.len(), verdict.len());
     draw_answers(frame, list_area, input, state);
-
-    let below_list = skip_rows(below_choices, list_rows);
-    let gap = if verdict.len() < below_list.height.into() { GAP_ROWS } else { 0 };
-    let verdict_area = skip_rows(below_list, gap);
     if state.knows_client() {
         // The example is a failing run or, for a safe client, a lost response that it survives.
         let example = state.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
@@ -80,6 +74,17 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
         let faultless_run = faultless(state.spec()).simulate().ok();
         preview::draw_text_and_run(frame, verdict_area, appearance, &verdict, faultless_run.as_ref());
     }
+}
+
+/// The list of answers gets the rows that the verdict does not need, up to one for each question.
+fn list_and_verdict_areas(area: Rect, question_count: usize, verdict_rows: usize) -> [Rect; 2] {
+    let free_rows = usize::from(area.height).saturating_sub(GAP_ROWS + verdict_rows);
+    let list_rows = free_rows.clamp(LIST_ROWS_MIN, question_count);
+    let list_area = Rect { height: capped_u16(list_rows).min(area.height), ..area };
+
+    let below_list = skip_rows(area, list_rows);
+    let gap = if verdict_rows < below_list.height.into() { GAP_ROWS } else { 0 };
+    [list_area, skip_rows(below_list, gap)]
 }
 
 fn draw_answers(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state: &AdviceState) {

@@ -50,8 +50,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     let rows_with_steps =
         |count| PICTURE_ROWS + wrap_all(appearance, first_steps(&fix, count), columns).len() + PROMPT_ROWS;
 
-    let below_headline =
-        chrome::headline(frame, area, appearance, &headline, reasons.len() + rows_with_steps(STEPS_MAX));
+    let rows_needed_below = reasons.len() + rows_with_steps(STEPS_MAX);
+    let below_headline = chrome::headline(frame, area, appearance, &headline, rows_needed_below);
     let below_reasons = write_paragraph(frame, below_headline, &reasons);
 
     // List as many steps as leave space for the picture, but at least one.
@@ -88,7 +88,7 @@ fn picture_and_steps_areas(area: Rect, step_rows: usize) -> [Rect; 2] {
     [picture, steps]
 }
 
-/// The headline, and the lines between it and the picture.
+/// The headline, and the lines between it and the picture. They borrow the styles of a fix: a `Step` has a bullet.
 fn verdict(advice: &SpecAdvice, is_phone: bool) -> (String, Vec<FixLine>) {
     if !advice.results().is_safe() {
         let example = advice.failure().map(|failure| FixLine::Remark(format!("Example: {}.", failure.describe())));

@@ -41,7 +41,7 @@ pub(crate) fn apply_finished_search(
     match finished {
         // The player may have won before the par was known, so grade that game again.
         Finished::Par => {
-            let winning_grade = challenges.grade_of_game().filter(is_solved)?;
+            let winning_grade = challenges.current_game_grade().filter(is_solved)?;
             Some(Graded { grade: winning_grade, editor_has_counterexample: false, failure: None })
         }
         Finished::Submission(submission) => Some(apply_submission(challenges, edit, *submission)),

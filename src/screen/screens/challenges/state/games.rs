@@ -9,7 +9,8 @@ use retryscope_core::internal::challenge::{Game, Trick};
 use super::Challenges;
 use crate::screens::game::state::GameState;
 
-/// Before claiming that a built-in challenge is impossible, the player must finish a game with this many tricks.
+/// Before claiming that a built-in challenge is impossible, the player must finish a game with at least this many
+/// tricks.
 const BUILT_IN_TRICKS_BEFORE_CLAIM: usize = 1;
 
 /// The tricks of a challenge that does not list any.

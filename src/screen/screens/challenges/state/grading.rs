@@ -122,7 +122,8 @@ impl<T: Clone + Send + 'static> Search<T> {
 
         let monitored_challenge = challenge.watched_by(Arc::clone(&monitor));
         let worker_monitor = Arc::clone(&monitor);
-        // Equal searches share a slot, so its address tells the spawner which jobs have the same result.
+        // Equal searches share a slot, so its address tells the spawner which jobs have the same result. A workshop's
+        // queue does not interrupt one of those to make way for another.
         let result_id = Arc::as_ptr(&slot).addr();
         let mut task = Task::default();
         let initial_result = None;

@@ -42,6 +42,7 @@ mod tests {
         let results = ResultCache::default();
         for key in 0..=CAPACITY {
             *results.slot(key).lock() = Some(key);
+            // Key 0 is used again each time, so key 1 is the one that is dropped.
             results.slot(0);
         }
         assert_eq!([0, 2, CAPACITY, 1].map(|key| *results.slot(key).lock()), [Some(0), Some(2), Some(CAPACITY), None]);

@@ -60,9 +60,11 @@ pub(crate) fn draw(
     let who_can_join = wrapped(appearance, StyleRole::Text, audience.who_can_join, columns_in(body));
     let table_rows = challenges.iter_with_status().len() + 1;
 
-    // Take the largest QR code that fits beside the table, and leaves a row for the headline. It is empty if none fits.
+    // Take the largest QR code that fits, if any.
     let fits = |qr: &Vec<Line<'_>>| {
-        qr[0].width() + TABLE_COLUMNS_MIN <= columns_in(body) && qr.len() + who_can_join.len() < body.height.into()
+        let fits_beside_table = qr[0].width() + TABLE_COLUMNS_MIN <= columns_in(body);
+        let leaves_row_for_headline = qr.len() + who_can_join.len() < body.height.into();
+        fits_beside_table && leaves_row_for_headline
     };
     let qr_lines = qr_code::renderings(appearance, address).into_iter().find(fits).unwrap_or_default();
     let qr_columns_with_margin = qr_lines.first().map_or(0, |row| capped_u16(row.width() + 1));

@@ -61,12 +61,14 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
         return result::win(input, grade).draw(frame, body, view, &scene);
     }
 
-    let below_goal = chrome::headline(frame, body, view.appearance, &challenge.ask, HEIGHT_FOR_BLANK_ROWS.into());
+    let rows_needed_below = usize::from(HEIGHT_FOR_BLANK_ROWS);
+    let below_goal = chrome::headline(frame, body, view.appearance, &challenge.ask, rows_needed_below);
     let run_area = draw_form_and_code(frame, below_goal, input, open, &scene);
 
-    // The heading gives its row to the stage if the outcome would not fit otherwise. That is allowed only if a grade
-    // describes the run too, or if a phone would cut the heading anyway.
-    let is_heading_optional = open.judged.is_some() || area.width < PHONE_BELOW;
+    // The heading names the run. It is optional if a rejection above describes that run already, or if a phone would
+    // cut it anyway. It then gives its row to a stage that is too short to show the outcome.
+    let shows_rejection = open.judged.is_some();
+    let is_heading_optional = shows_rejection || area.width < PHONE_BELOW;
     if is_heading_optional && run_area.height <= rows_to_show_outcome(&scene) {
         return preview::draw_current(frame, run_area, &scene);
     }
@@ -183,7 +185,8 @@ fn describe_run(input: &ChallengeInput<'_>) -> String {
         return failure.describe();
     }
     let scenario = input.view.trace().scenario();
-    let added_by_grader = input.challenges.chosen_spec().rules().chosen_in(input.view.spec());
+    let level_rules = input.challenges.chosen_spec().rules();
+    let added_by_grader = level_rules.chosen_in(input.view.spec());
     let mut clauses: Vec<String> = added_by_grader.map(|circumstance| circumstance.describe(&scenario.task)).collect();
     // An empty list of faults is mentioned only if there is nothing else to say.
     if clauses.is_empty() || !scenario.fault.plan.is_empty() {

@@ -66,9 +66,10 @@ pub(super) fn grading_progress(view: &ViewInput<'_>, challenges: &Challenges) ->
 
 /// The hint that the player has asked for, if any.
 pub(super) fn hint(challenge: &Challenge, open: &OpenChallenge) -> Option<(StyleRole, String)> {
-    // `open.hints` counts from 1, and is 0 while no hint is shown.
-    let hint = challenge.hints.get(open.hints.checked_sub(1)?)?;
-    Some((StyleRole::Honest, format!("Hint {} of {}: {hint}", open.hints, challenge.hints.len())))
+    // The number counts from 1, and is 0 while no hint is shown.
+    let hint_number = open.hints;
+    let hint = challenge.hints.get(hint_number.checked_sub(1)?)?;
+    Some((StyleRole::Honest, format!("Hint {hint_number} of {}: {hint}", challenge.hints.len())))
 }
 
 /// The feedback on the latest solution, or else the current hint, or else the keys that help.

@@ -1,5 +1,6 @@
 //! An open challenge. A game and a fix have their own views. This file chooses the view, and draws the third one: the
-//! *field editor*, in which the player changes the fields of the run directly.
+//! *field editor*, in which the player changes the fields of the run directly. Tab opens it from either of the other
+//! views, except in a game that lists its tricks.
 //!
 //! ```text
 //!  the goal

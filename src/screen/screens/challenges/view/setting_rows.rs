@@ -33,8 +33,10 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
 fn draw_setting(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, row: usize, setting: Setting) {
     let appearance = input.view.appearance;
     let is_selected = setting == input.challenges.fix_it_setting();
-    let current = setting.value_in(input.challenges.chosen_spec(), input.edit.spec());
-    let values = setting.values(input.challenges.chosen_spec(), input.edit.spec());
+    let challenge = input.challenges.chosen_spec();
+    let edited_run = input.edit.spec();
+    let current = setting.value_in(challenge, edited_run);
+    let values = setting.values(challenge, edited_run);
     let current_style = if is_selected { appearance.filled(StyleRole::Key) } else { appearance.style(StyleRole::Key) };
 
     let mut line =

@@ -11,7 +11,8 @@
 //! ```
 //!
 //! A schema can have several *variants*: a strategy is either the name of a preset or an object. A *set* is a list
-//! whose items are words from the schema. It gets a yes/no row for each word, which is called a *member*.
+//! whose items are words from the schema. It gets a yes/no row for each word, which is called a *member*. An item can
+//! also be an object that adds details to its word, as in `{"word": {…}}`. Its fields get rows too.
 
 mod schema;
 
@@ -80,6 +81,7 @@ pub(super) const NUMBERING_FIELDS: [&str; 3] = ["call", "lookup", "pause"];
 
 pub fn rows(document: &Value) -> Vec<Row> {
     let schema_rows = field_rows(&SCHEMA, document.as_object(), "", 0);
+    // Only a pinned key has options, such as `material`, so this hides their rows for other keys.
     key_options::adjust_rows(schema_rows, document)
 }
 
@@ -194,7 +196,7 @@ fn item_label(item: &Value) -> String {
     if let Some((field, number)) = NUMBERING_FIELDS.iter().find_map(|field| object.get_key_value(*field)) {
         return format!("{field} {}", shown(number));
     }
-    // An agent is the only item that requires no fields.
+    // An agent is the only item that requires no fields, so an empty object is an agent.
     object.keys().next().cloned().unwrap_or_else(|| "an agent".to_owned())
 }
 

@@ -64,7 +64,7 @@ pub(super) fn adjust_rows(rows: Vec<Row>, document: &Value) -> Vec<Row> {
 fn argument_rows(material: &Row, document: &Value) -> Vec<Row> {
     let listed = material.value.as_ref().and_then(Value::as_array);
     let names = document["task"]["args"].as_object().into_iter().flat_map(|args| args.keys());
-    let member = |name: &String| Row {
+    let argument_row = |name: &String| Row {
         pointer: material.pointer.clone(),
         label: name.clone(),
         depth: material.depth + 1,
@@ -73,5 +73,5 @@ fn argument_rows(material: &Row, document: &Value) -> Vec<Row> {
         kind: RowKind::Member(name.clone()),
         ..Row::default()
     };
-    names.map(member).collect()
+    names.map(argument_row).collect()
 }

@@ -33,7 +33,8 @@ pub(super) fn candidates(row: &Row, way: StepDirection) -> Vec<Value> {
 }
 
 fn next_value(row: &Row, current: &Value, way: StepDirection) -> Option<Value> {
-    // Several remembered objects (see `CustomValues`) can match the value's kind, so look for the exact value first.
+    // `CustomValues` adds each object that the user has edited to `row.accepts`, as a kind of its own. Several of those
+    // can have the same fields, so look for the exact value first.
     let exact = row.accepts.iter().position(|kind| matches!(kind, ValueKind::Composite(custom) if custom == current));
     let current_kind = exact.or_else(|| kind_index(row, current));
     if let Some(index) = current_kind
@@ -130,6 +131,7 @@ impl CustomValues {
         let Some(current @ (Value::Object(_) | Value::Array(_))) = &row.value else { return };
         let saved = self.by_pointer.entry(row.pointer.clone()).or_default();
         let kind = kind_index(row, current);
+        // `["name"]` is null for lists and unnamed objects, so those of one kind replace each other.
         match saved.iter_mut().find(|earlier| earlier["name"] == current["name"] && kind_index(row, earlier) == kind) {
             Some(earlier) => *earlier = current.clone(),
             None => saved.push(current.clone()),
@@ -137,7 +139,7 @@ impl CustomValues {
     }
 
     /// The kinds that the row accepts, with the remembered values in place of the schema's initial object or list.
-    pub(super) fn accepted_by(&self, row: &Row) -> Vec<ValueKind> {
+    pub(super) fn choices_for(&self, row: &Row) -> Vec<ValueKind> {
         let Some(saved) = self.by_pointer.get(&row.pointer) else { return row.accepts.clone() };
         let mut accepted = Vec::new();
         for kind in &row.accepts {

@@ -31,7 +31,8 @@ fn added_item(row: &Row) -> &'static str {
     BY_FIELD.into_iter().find(|(field, _)| item.contains_key(*field)).map_or("an entry", |(_, words)| words)
 }
 
-/// A row's help text, from the JSON Schema. For the three main parts, that text is about files, so they have their own.
+/// A row's help text, from the JSON Schema. For the three main parts, the schema describes the file syntax, so the
+/// editor has its own help for them.
 pub(super) fn help(row: &Row) -> String {
     match row.pointer.as_str() {
         "/strategy" => "How the agent retries. Pick a strategy, or change its settings below.".to_owned(),

@@ -61,10 +61,11 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>, gap
 /// Draws the goal and any result that the player has to reproduce. Returns the remaining area.
 fn draw_goal(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) -> Rect {
     let appearance = input.view.appearance;
-    let goal = format!("Goal: {}", input.state.game().challenge().challenge().ask);
-    // Asking for every row leaves the headline without blank rows around it.
-    let rows_needed = usize::from(area.height);
-    let below_goal = chrome::headline(frame, area, appearance, &goal, rows_needed);
+    let level = input.state.game().challenge();
+    let goal = format!("Goal: {}", level.challenge().ask);
+    // `headline` turns any spare rows into margins. Claim every row, so that it adds none.
+    let rows_needed_below = usize::from(area.height);
+    let below_goal = chrome::headline(frame, area, appearance, &goal, rows_needed_below);
     let Some(target) = &input.result_to_reproduce else { return below_goal };
     write_paragraph(frame, below_goal, &wrapped(appearance, StyleRole::Title, target, columns_in(area)))
 }

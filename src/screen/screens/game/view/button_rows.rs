@@ -53,7 +53,7 @@ impl ButtonRows {
 }
 
 fn line(button: &Button, appearance: Appearance) -> LineBuilder {
-    // Only the arrows need other names in an ASCII terminal.
+    // Only the arrows need other names in an ASCII terminal. `keys::label` takes a `&'static str`, hence the literals.
     let key = match button.key.as_str() {
         "←" => keys::label("←", appearance.ascii),
         "→" => keys::label("→", appearance.ascii),

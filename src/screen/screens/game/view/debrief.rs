@@ -1,6 +1,7 @@
 //! What a solved game says: the verdict, the moves, the cause and the fix.
 //!
-//! A note's priority decides how soon it is dropped on a small screen. `grade.told` is the grader's feedback.
+//! A small screen drops notes by priority: first `Aside`, then `Explanation`, then `Main`. The others always stay.
+//! `grade.told` is the grader's feedback.
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::number::counted;
@@ -22,6 +23,7 @@ pub(super) fn win_screen<'a>(input: &GameInput<'a>) -> Win<'a> {
 }
 
 fn verdict(input: &GameInput<'_>) -> String {
+    // The player has rightly claimed that no moves can win.
     if input.state.phase() == Phase::Proved {
         return "Solved: it is impossible.".to_owned();
     }

@@ -8,7 +8,8 @@
 //!        ╭ Agent ──────╮   In flight   ╭ Ledger ──────╮                stage
 //! ```
 //!
-//! The moves of a game are below the stage. These buttons are above it, so that a second click cannot skip the win.
+//! The moves of a game are below the stage. These buttons are above it, so that a double click on the winning move does
+//! not hit `next`.
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Margin, Rect};
@@ -39,7 +40,8 @@ const PADDING_ROWS: u16 = 2;
 
 pub(crate) struct Win<'a> {
     pub(crate) verdict: String,
-    /// Whether the stage shows a run in which the player's fix fails. The banner is then not green.
+    /// Whether the fix solves the challenge, but fails a further test that the stage shows, such as a 503. The banner
+    /// is then not green.
     pub(crate) is_flawed: bool,
     /// The level's one-sentence lesson, which follows the verdict in the banner.
     pub(crate) moral: Option<&'a Text>,
@@ -130,12 +132,12 @@ impl Win<'_> {
 /// priority. Once a note does not fit, the remaining notes are dropped too, even if they are shorter.
 fn fitting_notes(appearance: Appearance, notes: &[Note], area: Rect, stage_heights: Heights) -> Vec<Line<'static>> {
     let Heights { up_to_outcome: rows_for_outcome, whole: rows_for_whole_run } = stage_heights;
-    let mut by_weight: Vec<(usize, &Note)> = notes.iter().enumerate().collect();
-    by_weight.sort_by_key(|(_, note)| note.priority);
+    let mut by_priority: Vec<(usize, &Note)> = notes.iter().enumerate().collect();
+    by_priority.sort_by_key(|(_, note)| note.priority);
 
     let mut shown = vec![Vec::new(); notes.len()];
     let mut stage_rows = area.height;
-    for (index, note) in by_weight {
+    for (index, note) in by_priority {
         let role = if note.priority == NotePriority::Shortfall { StyleRole::Late } else { StyleRole::Text };
         let heading = LineBuilder::new(appearance).text(StyleRole::Title, note.heading);
         let lines = wrap_beside_heading(heading, TEXT_COLUMN, role, &note.text, columns_in(area));

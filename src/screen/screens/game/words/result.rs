@@ -101,7 +101,7 @@ fn resend_margin(fixed: &RunSpec) -> Option<String> {
 
 fn is_safe_if_sent_once(run: &RunSpec) -> bool {
     let sent_once = run.with(|parts| {
-        // A key with no lifetime is never resent.
+        // A key with a lifetime of zero is never resent.
         let pin = Pin { key_lifetime: SimDuration::ZERO, ..Pin::for_run(parts) };
         parts.set_key(KeySource::Pinned(pin));
     });
@@ -119,7 +119,8 @@ pub(crate) fn near_miss(trace: &Trace) -> Option<String> {
             let effect = trace.ledger().get(charge?.index())?;
             let id = trace.effect_id(effect.id);
             let contract = &trace.scenario().contract;
-            // If the key stays locked until the work ends, an earlier repeat would have failed too, so give no time.
+            // If the key stays locked until the work ends, an earlier repeat would not have charged either, so give no
+            // time.
             let lock_outlasts_work = contract.lock.holds(contract.processing);
             Some(if lock_outlasts_work {
                 format!("{} had the same key as {id}, so the service returned that.", name(request))

@@ -26,14 +26,16 @@ const TITLE_MARGINS: usize = 5;
 pub(super) fn minimums(input: &RunInput<'_>, columns: u16) -> Minimums {
     let title_rows = u16::from(title(input, columns).is_some());
     let selector_rows = if has_selectors(input) { selectors::ROWS } else { 0 };
+    // The conditions are the circumstances and the name of the service.
     let condition_rows = u16::from(has_selectors(input) && selectors::has_conditions(input.view));
     Minimums { header: title_rows + selector_rows, above_text: condition_rows, ..Minimums::default() }
 }
 
 pub(super) fn draw(frame: &mut Frame<'_>, screen: Rect, bands: &Bands, input: &RunInput<'_>) {
     let title = title(input, screen.width);
-    let announcement = title.clone().unwrap_or_else(|| titles::run_name(input.view.appearance, input.view.trace()));
-    input.view.announce(Topic::Goal, &announcement);
+    let screen_reader_title =
+        title.clone().unwrap_or_else(|| titles::run_name(input.view.appearance, input.view.trace()));
+    input.view.announce(Topic::Goal, &screen_reader_title);
 
     if has_selectors(input) {
         let title_rows = usize::from(title.is_some());
@@ -70,7 +72,8 @@ fn title(input: &RunInput<'_>, columns: u16) -> Option<String> {
     })
 }
 
-/// The bar's right corner has a label, such as "paused", or else the fixes that the lesson has tried.
+/// The bar's right corner has a label, such as "paused", or else the fixes that the lesson has tried, such as `× naive
+/// retry`.
 fn draw_title_bar(frame: &mut Frame<'_>, row: Rect, input: &RunInput<'_>, title: &str) {
     let label = corner_label(input, row.width).unwrap_or_default();
     chrome::title_bar(frame, row, input.view, title, &label);

@@ -91,7 +91,8 @@ impl TextBand {
 
     pub(super) fn draw(mut self, frame: &mut Frame<'_>, bands: &Bands, input: &RunInput<'_>, scene: &Scene<'_>) {
         // While a page's run plays, an interim text is shown. The page's final text and code appear at the end.
-        if let Some(interim) = page::interim_text(self.block.is_tall, input.page, scene, self.text_columns) {
+        let has_room_for_tall_headline = self.block.is_tall;
+        if let Some(interim) = page::interim_text(has_room_for_tall_headline, input.page, scene, self.text_columns) {
             self.block = interim;
             self.listing = None;
             self.voting_line = None;
@@ -120,7 +121,8 @@ impl TextBand {
             };
             // The extra row is for the listing's title.
             let height = area.height.min(size.height + 1);
-            // A listing that is cut off counts its hidden lines at its right edge. Keep that edge near the code.
+            // A listing that is cut off shows the number of hidden lines at its right edge. Keep that edge near the
+            // code.
             let width = area.width.min(size.width.max(CODE_COLUMNS_USUAL));
             code::draw(frame, Rect { height, width, ..area }, scene.appearance, code);
         }

@@ -10,7 +10,7 @@ use crate::runs::clock::ROUND;
 use crate::runs::grid::Cell;
 use crate::stage::scene::Scene;
 
-/// The most strategies that share a time scale.
+/// With more strategies than this, each run has its own time scale.
 const SHARING_STRATEGIES_MAX: usize = 6;
 /// Another run shares the scale only if it lasts at most this many times as long as the current run.
 const LENGTH_RATIO_MAX: u64 = 3;

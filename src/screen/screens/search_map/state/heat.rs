@@ -216,7 +216,9 @@ mod tests {
                 assert!(values.windows(2).all(|pair| pair[0] < pair[1]), "{} {values:?}", parameter.name);
                 let (least, most) = parameter.range;
                 assert!(values.iter().all(|value| (least..=most).contains(value)), "{} {values:?}", parameter.name);
-                let reaches = values.last().is_some_and(|last| *last >= current) || current > 100_000_000;
+                // An axis does not stretch to an extreme value.
+                let is_extreme = current > 100_000_000;
+                let reaches = values.last().is_some_and(|last| *last >= current) || is_extreme;
                 assert!(reaches, "{} {current} {values:?}", parameter.name);
             }
         }

@@ -16,8 +16,8 @@ use crate::keys::Direction;
 use crate::keys::step::{StepDirection, clamped_step, wrapping_step};
 use crate::runs::task::{AnyTask, Publisher, Spawner, Task};
 
-/// Search chunks between progress updates.
-const CHUNKS: usize = 4;
+/// The search simulates its plans in chunks, and reports its progress after this many.
+const CHUNKS_PER_UPDATE: usize = 4;
 /// The progress of a task with nothing left to do: one of one units of work.
 const PROGRESS_COMPLETE: (usize, usize) = (1, 1);
 
@@ -186,7 +186,7 @@ fn run_search(
     conclusion: &OnceLock<Conclusion>,
 ) {
     let mut search = spec.exploration(bounds, forbidden_outcomes.to_vec());
-    while search.advance(CHUNKS, || publisher.is_stopped()) {
+    while search.advance(CHUNKS_PER_UPDATE, || publisher.is_stopped()) {
         let is_still_wanted = publisher.publish(Some(search.findings().clone()), search.progress());
         if !is_still_wanted {
             break;

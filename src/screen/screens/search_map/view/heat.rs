@@ -116,7 +116,7 @@ fn outcomes_differ_at_distance(cells: &[Option<map::Cell>], distance: usize) -> 
     pairs.any(|(one, other)| one.map(|run| run.kind) != other.map(|run| run.kind))
 }
 
-/// Says how all the runs end, and what to try next. Returns the remaining area.
+/// Says how all the runs end, and what to try next. `kinds` has the worst last. Returns the remaining area.
 fn draw_uniform(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, map: &Map, kinds: &[OutcomeKind]) -> Rect {
     let Some(worst) = kinds.last() else { return Rect::ZERO };
     let glyph = outcome_style(*worst).glyph;

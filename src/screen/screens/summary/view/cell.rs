@@ -49,6 +49,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, cel
     }
 
     let caveat = caveat::of_run(run);
+    // A cell needs no verdict if its count tells the outcome, and a sentence on the page gives every run's report.
     if is_count_enough(kind, caveat) && super::states_common_report(input) {
         count::draw(frame, area, input, run, run.end());
     } else {
@@ -93,6 +94,7 @@ fn draw_with_verdict(
 
     let verdict_labels = caveat.map_or(words(kind).long_and_short_label, Caveat::long_and_short_label);
     let glyph = appearance.glyph(outcome.glyph);
+    // A run whose count is enough still gets here if no sentence gives the report, as when the reports differ.
     let mut count_labels = if is_count_enough(kind, caveat) {
         vec![count_label(appearance, kind, &with_noun), count_label(appearance, kind, &number)]
     } else {

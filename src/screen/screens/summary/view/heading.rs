@@ -32,7 +32,7 @@ pub(super) const HEADLINE_MARGINS: usize = 4;
 pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     let appearance = input.view.appearance;
     let grid = input.view.grid;
-    if sole_survivor(grid).is_some() {
+    if pinned_key_if_sole_survivor(grid).is_some() {
         headline::add(text, appearance, ONLY_THE_PINNED_KEY, columns);
         text.add_space();
         add_totals(text, input, columns);
@@ -48,6 +48,7 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
 /// Adds the totals and the circumstances below a lesson page's own text. The totals appear only if the page has a
 /// headline but no sentences, and every run reports the same, such as "completed".
 pub(super) fn add_to_page(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
+    // `states_common_report` checks both the sentences and the reports.
     if super::states_common_report(input) && input.lesson.staging().headline.is_some() {
         add_totals(text, input, columns);
     }
@@ -59,7 +60,7 @@ fn add_totals(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
 }
 
 /// The column of the pinned key, if the table has the standard runs and no other strategy is right in all of them.
-pub(super) fn sole_survivor(grid: &Grid) -> Option<usize> {
+pub(super) fn pinned_key_if_sole_survivor(grid: &Grid) -> Option<usize> {
     if grid.has_circumstances() || !grid.has_standard_strategies() || grid.faults != Fault::presets() {
         return None;
     }

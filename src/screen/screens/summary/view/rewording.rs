@@ -12,7 +12,7 @@ use retryscope_core::internal::spec::Policy;
 use retryscope_core::trace::{OutcomeKind, Tally};
 
 use super::cell::count_label;
-use super::heading::sole_survivor;
+use super::heading::pinned_key_if_sole_survivor;
 use crate::lesson::input::PageInput;
 use crate::theme::StyleRole;
 use crate::widgets::lines::LineBuilder;
@@ -27,16 +27,18 @@ const FORMS: [[&str; 2]; 5] = [
     ["Reworded: hash ", " pin "],
 ];
 
-/// The width from which a duplicate has a red background. In a smaller window, it would merge with the cell above.
+/// The width from which a duplicate has a red background. In a smaller window, that red would merge with the cell
+/// above.
 const FILLED_FROM: usize = 76;
 
 /// The results of the hashed and of the pinned key, in that order. `None` if this summary does not have the line.
 fn outcomes<'a>(input: &PageInput<'a>) -> Option<&'a [(Tally, OutcomeKind); 2]> {
     let grid = input.view.grid;
-    let recommends_pinned_key = sole_survivor(grid).is_some();
+    let recommends_pinned_key = pinned_key_if_sole_survivor(grid).is_some();
     // Rewording is a circumstance, so a table without circumstances cannot show that weakness of a hashed key.
     let hashed_key_looks_safe = !grid.has_circumstances() && grid.strategies.contains(&Policy::hashed().strategy);
-    if !recommends_pinned_key && !hashed_key_looks_safe {
+    let is_relevant = recommends_pinned_key || hashed_key_looks_safe;
+    if !is_relevant {
         return None;
     }
 

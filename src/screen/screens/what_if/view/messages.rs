@@ -35,7 +35,8 @@ const DIVIDER_COLUMNS: u16 = 1;
 pub(super) fn draw(frame: &mut Frame<'_>, body: Rect, input: &ViewInput<'_>, what_if: &WhatIf) {
     let Some(runs) = &what_if.runs else { return };
     let sentence = if !any_option_changes_outcome(input.trace(), what_if) && what_if.messages.len() > 1 {
-        format!("{} selects another message.", input.control_name("Tab", "messages"))
+        let key_or_button = input.control_name("Tab", "messages");
+        format!("{key_or_button} selects another message.")
     } else {
         // This sentence says until when the two runs are identical.
         comparison::identical_until_sentence(input, runs)
@@ -111,8 +112,9 @@ fn draw_options(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, what_i
     let is_spaced = area.height > 3 * capped_u16(options.len());
     let option_rows = if is_spaced { 3 } else { 2 };
     let visible_options = skip_rows(area, 1).height / option_rows;
-    for index in list::visible_range(what_if.alternative, options.len(), visible_options) {
-        let is_selected = index == what_if.alternative;
+    let selected_index = what_if.alternative;
+    for index in list::visible_range(selected_index, options.len(), visible_options) {
+        let is_selected = index == selected_index;
         let style = if is_selected { appearance.filled(StyleRole::Key) } else { appearance.style(StyleRole::Text) };
 
         // An option that delays the message also has a short form, such as "takes 90 s".

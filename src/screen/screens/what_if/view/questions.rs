@@ -72,35 +72,35 @@ impl Columns {
     }
 }
 
-pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, list: &QuestionList) {
-    let body = draw_answer(frame, area, input, list);
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, questions: &QuestionList) {
+    let body = draw_answer(frame, area, input, questions);
     let columns = Columns::within(body);
 
-    let scenes: Vec<Scene<'_>> = list.runs.traces().map(|trace| comparison::scene(input, trace)).collect();
+    let scenes: Vec<Scene<'_>> = questions.runs.traces().map(|trace| comparison::scene(input, trace)).collect();
     let list_area = draw_runs(frame, body, capped_u16(columns.total()), scenes);
-    draw_list(frame, list_area, input, list, columns);
+    draw_list(frame, list_area, input, questions, columns);
 }
 
 /// Draws the answer as a headline, and its reason below. Returns the rest of the area.
 ///
 /// Both texts are padded to a fixed height, so that the list stays in place when the selection moves.
-fn draw_answer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, list: &QuestionList) -> Rect {
+fn draw_answer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, questions: &QuestionList) -> Rect {
     let columns = columns_in(area);
     let is_phone = area.width < PHONE_BELOW;
 
     // The headline repeats the question, for which a phone needs a second row.
     let headline_rows = if is_phone { 2 } else { 1 };
-    let headline = fitting_headline(input, list, columns, headline_rows);
+    let headline = fitting_headline(input, questions, columns, headline_rows);
     let mut headline_lines = headline::lines(input.appearance, &headline, columns);
     headline_lines.resize(headline_rows, Line::default());
     input.announce(Topic::Goal, &headline);
-    input.announce(Topic::Result, &list.reason);
+    input.announce(Topic::Result, &questions.reason);
 
     let mut text = TextBlock::default();
     text.add_space();
     text.add(Priority::Required, circumstances::line(input, "In both runs,", columns));
     text.add(Priority::Required, headline_lines);
-    text.add(Priority::Required, reason_lines(input.appearance, &list.reason, area));
+    text.add(Priority::Required, reason_lines(input.appearance, &questions.reason, area));
     text.add_space();
 
     // `fit` always keeps the required lines, so a budget of 0 drops only the blank rows.
@@ -110,8 +110,8 @@ fn draw_answer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, list: &
 }
 
 /// The longest form of the selected question's answer that fits in `rows`.
-fn fitting_headline(input: &ViewInput<'_>, list: &QuestionList, columns: usize, rows: usize) -> String {
-    let forms = answer::headlines(list.question(), input.trace(), list.ending(list.selected));
+fn fitting_headline(input: &ViewInput<'_>, questions: &QuestionList, columns: usize, rows: usize) -> String {
+    let forms = answer::headlines(questions.question(), input.trace(), questions.ending(questions.selected));
     // A headline has a space on each side.
     let text_columns = columns.saturating_sub(2);
     match forms.iter().find(|form| wrap(form, text_columns).len() <= rows) {
@@ -136,7 +136,7 @@ fn reason_lines(appearance: Appearance, reason: &str, area: Rect) -> impl Iterat
     lines.into_iter().map(move |line| Line::styled(format!(" {line}"), appearance.style(StyleRole::Text)))
 }
 
-fn draw_list(frame: &mut Frame<'_>, mut area: Rect, input: &ViewInput<'_>, list: &QuestionList, columns: Columns) {
+fn draw_list(frame: &mut Frame<'_>, mut area: Rect, input: &ViewInput<'_>, questions: &QuestionList, columns: Columns) {
     let count = Question::ALL.len();
 
     // The column titles get a row only if every question has one.
@@ -160,14 +160,14 @@ fn draw_list(frame: &mut Frame<'_>, mut area: Rect, input: &ViewInput<'_>, list:
     // taps, so it is split into pages. A page needs at least two rows: a question, and the link to the next page.
     let is_paged = input.is_seat() && height < count && height >= 2;
     let visible = if is_paged {
-        draw_next_page_link(frame, area, input, list.selected)
+        draw_next_page_link(frame, area, input, questions.selected)
     } else {
-        list::visible_range(list.selected, count, area.height / rows_per_question)
+        list::visible_range(questions.selected, count, area.height / rows_per_question)
     };
 
     for (index, row) in visible.zip(from_first_question.rows().step_by(rows_per_question.into())) {
-        write(frame, row, &question_line(input, list, index, columns));
-        input.add_target(row, if index == list.selected { Action::Open } else { Action::Nth(index) });
+        write(frame, row, &question_line(input, questions, index, columns));
+        input.add_target(row, if index == questions.selected { Action::Open } else { Action::Nth(index) });
     }
 }
 
@@ -186,14 +186,14 @@ fn draw_next_page_link(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>,
     start..end
 }
 
-fn question_line(input: &ViewInput<'_>, list: &QuestionList, index: usize, columns: Columns) -> Line<'static> {
+fn question_line(input: &ViewInput<'_>, questions: &QuestionList, index: usize, columns: Columns) -> Line<'static> {
     let appearance = input.appearance;
     let shortcut = format!("{} ", keys::digit_for_index(index));
     // One column stays blank before the outcome.
     let text_columns = columns.question - 1;
     let question = best_fit(appearance, &Question::ALL[index].clauses(&input.trace().scenario().task), text_columns);
 
-    let is_selected = index == list.selected;
+    let is_selected = index == questions.selected;
     let line = LineBuilder::list_row(appearance, is_selected);
     let line = if is_selected {
         let padding = " ".repeat(text_columns.saturating_sub(width(&question)));
@@ -201,7 +201,7 @@ fn question_line(input: &ViewInput<'_>, list: &QuestionList, index: usize, colum
     } else {
         line.text(StyleRole::Key, shortcut).text(StyleRole::Text, question)
     };
-    let outcome = outcome(input, list.ending(index), columns.outcome);
+    let outcome = outcome(input, questions.ending(index), columns.outcome);
     line.pad_to(NUMBER_COLUMNS + columns.question).append(outcome).line()
 }
 

@@ -53,6 +53,7 @@ pub(super) fn initial_value(schema: &'static Value) -> Value {
         Some(ValueKind::Number(minimum, _)) => minimum.max(1).into(),
         Some(ValueKind::Span) => "30s".into(),
         Some(ValueKind::Text) => "new".into(),
+        // An array has no `ValueKind`.
         None => json!([]),
     }
 }

@@ -57,6 +57,7 @@ impl Odds {
             for n in 0..rows.len() {
                 let scenario = Scenario { strategy: rows[n].strategy.clone(), ..base.clone() };
                 let odds = if scenario.check().is_ok() {
+                    // This settles for a less precise result if the work grows too large.
                     match odds_in_time(&scenario, &Chances::default(), PROBABILITY_MIN, &publisher.stop) {
                         Some(result) => result.ok(),
                         // The task was cancelled.
@@ -80,6 +81,7 @@ impl Odds {
         self.contracts.get(self.contract)
     }
 
+    /// Selects the next or previous contract.
     pub fn turn_contract(&mut self, way: StepDirection) {
         self.contract = wrapping_step(self.contract, self.contracts.len(), way);
         self.task.mark_for_restart();

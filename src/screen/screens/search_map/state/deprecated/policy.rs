@@ -1,4 +1,4 @@
-//! The former Policies tab: a grid of key and lookup settings, with one page per contract.
+//! The former Policies tab: a grid of key and lookup settings, with one page per contract. Its API is released.
 //!
 //! Each cell is a *policy*: the current strategy with the key setting of its row and the lookup (`Verify`) setting of
 //! its column. A background task searches each policy for faults that break it. `Task::mark_for_restart` cancels that
@@ -105,9 +105,9 @@ impl Policies {
         self.shown().get(self.cursor)
     }
 
-    /// The scenario that Enter opens: the counterexample if there is one, otherwise `of` with the selected policy.
-    pub fn selected_scenario(&self, of: &Scenario) -> Option<Scenario> {
-        let scenario = scenario_of_cell(of, self.cursor, self.contracts.get(self.page)?);
+    /// The scenario that Enter opens: the counterexample if there is one, otherwise `base` with the selected policy.
+    pub fn selected_scenario(&self, base: &Scenario) -> Option<Scenario> {
+        let scenario = scenario_of_cell(base, self.cursor, self.contracts.get(self.page)?);
         let findings = self.found()?.as_ref()?;
         if let Some(smallest) = &findings.smallest {
             return Some(smallest.scenario(&scenario));
@@ -158,6 +158,7 @@ pub const fn key_and_verify(n: usize) -> (KeyPolicy, Verify) {
 
 /// Whether two scenarios differ only in the settings that the grid varies.
 fn have_same_grid(a: &Scenario, b: &Scenario) -> bool {
+    // Copy the varied settings from `b` into `a`, and compare.
     let Strategy { name, key, verify, .. } = b.strategy.clone();
     let strategy = Strategy { name, key, verify, ..a.strategy.clone() };
     *b == Scenario { strategy, contract: b.contract.clone(), ..a.clone() }

@@ -28,14 +28,15 @@ pub fn bounds() -> Bounds {
 }
 
 impl RiskLane {
-    /// Starts the computation if the scenario is new or the task was interrupted. A hidden lane interrupts it instead.
+    /// Starts the computation if the scenario is new or the task was interrupted. If `shown` is false, interrupts it.
     pub fn open(&mut self, scenario: &Scenario) {
         if !self.shown {
             self.task.leave();
         } else if self.cached_scenario.as_ref() != Some(scenario) || self.task.is_due() {
             self.cached_scenario = Some(scenario.clone());
             let scenario = scenario.clone();
-            self.task.start(None, move |publisher| {
+            let initial_result = None;
+            self.task.start(initial_result, move |publisher| {
                 let Ok(mut risk) = Risk::new(scenario, bounds()) else { return };
                 let publish = |risk: &Risk| publisher.publish((risk.moments().to_vec(), risk.walked()), NO_PROGRESS);
                 while risk.advance(STEPS, || publisher.is_stopped()) {

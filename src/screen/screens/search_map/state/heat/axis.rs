@@ -21,9 +21,10 @@ pub(super) fn axis_through(scenario: &Scenario, parameter: Parameter, cells: usi
     axis
 }
 
-/// At most `cells` evenly spaced round values, from the parameter's minimum to a third beyond `current_value`.
+/// At most `cells` evenly spaced round values, from the parameter's minimum to its default end, or to a third beyond
+/// `current_value` if that is more.
 ///
-/// Each parameter also has a default range, which is 120 s for the timeout. So a timeout of 30 s and 25 cells give
+/// For example, the timeout's default end is 120 s. So a timeout of 30 s and 25 cells give
 /// 5 s, 10 s, and so on up to 125 s.
 pub fn values(parameter: &Parameter, current_value: u64, cells: usize) -> Vec<u64> {
     const HOUR_MS: u64 = 3_600_000;
@@ -57,6 +58,7 @@ fn default_axis_end(parameter: &Parameter) -> u64 {
         "latency" => 40_000,
         "horizon" => 7_200_000,
         _ if parameter.is_span => 60_000,
+        // A count goes in steps of 1, unless its current value needs larger ones.
         _ => 1,
     }
 }

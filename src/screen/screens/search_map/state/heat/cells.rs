@@ -1,7 +1,7 @@
 //! Simulates the cells of the map. Each is one run, such as that with a timeout of 30 s and a delay of 90 s.
 //!
 //! A cell is left *blank* (`None`) if its run has a *caveat*: a problem that the number of charges does not show, such
-//! as a request that is still in flight when the run ends.
+//! as a request that is still in flight when the run ends. A run with too many events to simulate is blank too.
 
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::spec::RunSpec;

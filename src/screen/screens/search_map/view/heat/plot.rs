@@ -28,8 +28,8 @@ const SHORT_AXIS_ROWS_MAX: usize = 24;
 const TEN_MINUTES_MS: u64 = 600_000;
 
 pub(super) fn draw(frame: &mut Frame<'_>, areas: &MapAreas, appearance: Appearance, heat: &HeatMap, map: &Map) {
-    let runs_per_terminal_cell = heat.per_row(appearance);
-    if runs_per_terminal_cell == 1 {
+    let runs_per_terminal_row = heat.per_row(appearance);
+    if runs_per_terminal_row == 1 {
         draw_cells(frame, areas.cells, appearance, heat, map);
     } else {
         draw_half_height_cells(frame, areas.cells, appearance, heat, map);
@@ -84,7 +84,8 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &
     }
 }
 
-/// Renders two map cells per terminal cell, using colour only. Correct outcomes have no fill.
+/// Renders two map cells per terminal cell, as coloured half blocks. A correct outcome has no fill, and two of them
+/// share a check mark.
 fn draw_half_height_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
     let colours: Vec<_> = symbols()
         .map(|(_, role)| {
@@ -120,7 +121,8 @@ fn draw_half_height_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appeara
                     (Some(_), _) => (Glyph::UpperHalf, Style { fg: above, bg: below, ..Style::new() }),
                 }
             };
-            cell.set_symbol(appearance.glyph(symbol)).set_style(style).set_diff_option(diff_option(false));
+            let is_ascii = false;
+            cell.set_symbol(appearance.glyph(symbol)).set_style(style).set_diff_option(diff_option(is_ascii));
         }
     }
 }
@@ -129,12 +131,12 @@ fn draw_half_height_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appeara
 fn draw_y_axis(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
     let values = &map.y.values;
     let (_, cursor) = heat.cursor;
-    let values_per_row = heat.per_row(appearance);
-    let rows_per_label = if values.len() / values_per_row > SHORT_AXIS_ROWS_MAX { 5 } else { 2 };
-    let spacing = label_spacing(values, rows_per_label * values_per_row);
+    let runs_per_terminal_row = heat.per_row(appearance);
+    let rows_per_label = if values.len() / runs_per_terminal_row > SHORT_AXIS_ROWS_MAX { 5 } else { 2 };
+    let spacing = label_spacing(values, rows_per_label * runs_per_terminal_row);
 
-    for (first, row) in (0..values.len()).step_by(values_per_row).zip(area.rows()) {
-        let mut indices = first..(first + values_per_row).min(values.len());
+    for (first, row) in (0..values.len()).step_by(runs_per_terminal_row).zip(area.rows()) {
+        let mut indices = first..(first + runs_per_terminal_row).min(values.len());
         let (index, role) = if indices.contains(&cursor) {
             (cursor, StyleRole::Cursor)
         } else if let Some(round) = indices.find(|index| values[*index].is_multiple_of(spacing)) {
@@ -183,7 +185,8 @@ fn label_spacing(values: &[u64], steps_per_label: usize) -> u64 {
 /// An axis label, in seconds if the whole axis is under ten minutes.
 fn axis_label(axis: &map::Axis, index: usize) -> String {
     let value = axis.values[index];
-    let is_in_seconds = axis.parameter.is_span && axis.values.iter().all(|ms| *ms < TEN_MINUTES_MS);
+    let is_duration = axis.parameter.is_span;
+    let is_in_seconds = is_duration && axis.values.iter().all(|ms| *ms < TEN_MINUTES_MS);
     if is_in_seconds && value.is_multiple_of(1_000) {
         return format!("{} s", value / 1_000);
     }

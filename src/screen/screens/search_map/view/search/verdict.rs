@@ -92,6 +92,7 @@ fn other_harm(findings: &Findings, conclusion: &Conclusion) -> Vec<String> {
         let outcome = wording::outcome(kind);
         let combinations = findings.counts.of(kind);
         if combinations > 0 {
+            // The headline has just counted the combinations, so this number needs no noun.
             sentences.push(format!("But in {}: {outcome}.", thousands(combinations)));
         } else if let Some(run) = extra_runs.iter().find(|run| run.worst == kind) {
             sentences.push(match run.trigger {
@@ -124,6 +125,7 @@ fn assumption_sentence(conclusion: &Conclusion) -> Option<String> {
 
 /// If several assumptions have failed, a sentence about those after the first.
 pub(super) fn further_failed_assumptions(conclusion: &Conclusion) -> Option<String> {
+    // `describe_failed` returns at most two sentences, however many assumptions have failed.
     match conclusion.assumptions.describe_failed().as_slice() {
         [_about_first, about_others] => Some(about_others.clone()),
         _ => None,

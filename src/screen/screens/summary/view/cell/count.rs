@@ -30,14 +30,14 @@ use crate::widgets::{geometry, pane};
 
 /// The width of `"completed"`.
 const REPORT_COLUMNS: u16 = 11;
-/// The space and the tick in `charge ✓`.
-const TICK_COLUMNS: usize = 2;
+/// The space and the check mark in `charge ✓`.
+const CHECK_MARK_COLUMNS: usize = 2;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run: &Trace, now: Time) {
     let appearance = input.view.appearance;
     let effect = run.scenario().task.effect();
     let snapshot = Snapshot::at(run, now);
-    let Count { number, noun, labels, role } = Count::of(appearance, run, &snapshot);
+    let Count { number, caption, labels, role } = Count::of(appearance, run, &snapshot);
     let status_labels = agent_status_labels(run, &snapshot);
 
     let is_alarm = role == StyleRole::Alarm;
@@ -48,13 +48,14 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run
     }
 
     // Large type. Every form of the noun gets the same columns, so that the number stays in place while the run plays.
-    let noun_columns = capped_u16(width(&effect.plural).max(width(&effect.noun)) + TICK_COLUMNS).max(TEXT_COLUMNS_MIN);
+    let caption_columns =
+        capped_u16(width(&effect.plural).max(width(&effect.noun)) + CHECK_MARK_COLUMNS).max(TEXT_COLUMNS_MIN);
     if is_large_type(input)
-        && let Some(layout) = LargeLayout::fit(area, &number, noun_columns)
+        && let Some(layout) = LargeLayout::fit(area, &number, caption_columns)
     {
         let status = first_fitting(&status_labels, layout.text.width.into()).map_or("", String::as_str);
         letters::draw_centered(frame, layout.number, appearance, layout.font, &number, count_style);
-        write(frame, layout.text, &Line::styled(noun, count_style));
+        write(frame, layout.text, &Line::styled(caption, count_style));
         write(frame, skip_rows(layout.text, 1), &Line::styled(status, status_style));
         return;
     }
@@ -68,10 +69,11 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run
     // On a phone, the noun may not fit beside the number. It then takes the place of the agent's status.
     let [label_with_noun, _] = &labels;
     let needs_row_for_noun = area.width <= TEXT_COLUMNS_MIN && width(label_with_noun) > columns;
-    // The first row has the tick already (`✓ 1`), so `charge ✓` becomes `charge`.
-    let short_noun = if role == StyleRole::Good && snapshot.charged() == 1 { effect.noun.as_str() } else { &noun };
-    if needs_row_for_noun && width(short_noun) <= columns {
-        write_centered(frame, second_row, short_noun, count_style);
+    // The first row has the check mark already (`✓ 1`), so `charge ✓` becomes `charge`.
+    let short_caption =
+        if role == StyleRole::Good && snapshot.charged() == 1 { effect.noun.as_str() } else { &caption };
+    if needs_row_for_noun && width(short_caption) <= columns {
+        write_centered(frame, second_row, short_caption, count_style);
     } else {
         let status = first_fitting(&status_labels, columns_in(area)).map_or("", String::as_str);
         write_centered(frame, second_row, status, status_style);
@@ -88,15 +90,15 @@ struct LargeLayout {
 
 impl LargeLayout {
     /// Centres the number and the text in a cell, with the largest font that fits. `None` if no font does.
-    fn fit(cell: Rect, number: &str, noun_columns: u16) -> Option<Self> {
+    fn fit(cell: Rect, number: &str, caption_columns: u16) -> Option<Self> {
         const GAP: u16 = 1;
         let digits = capped_u16(number.len());
         let font = [FULL_FONT, QUARTER_FONT]
             .into_iter()
-            .find(|font| font.height <= cell.height && font.width * digits + GAP + noun_columns <= cell.width)?;
+            .find(|font| font.height <= cell.height && font.width * digits + GAP + caption_columns <= cell.width)?;
 
         let number_columns = font.width * digits + GAP;
-        let content = geometry::centered_columns(cell, number_columns + noun_columns.max(REPORT_COLUMNS));
+        let content = geometry::centered_columns(cell, number_columns + caption_columns.max(REPORT_COLUMNS));
         let top_margin = (cell.height - font.height).div_ceil(2);
         let [number, text] = geometry::split_at_column(skip_rows(content, top_margin.into()), number_columns);
 
@@ -108,9 +110,10 @@ impl LargeLayout {
 
 /// A run's count at one time.
 struct Count {
+    /// For example `2`, or `2/1` for two tasks.
     number: String,
-    /// The word beside a number in large type.
-    noun: String,
+    /// The text beside a number in large type: `CHARGES`, `charge ✓` or `so far`.
+    caption: String,
     /// The count in normal type, with its noun and without: `✓ 1 charge` and `✓ 1`.
     labels: [String; 2],
     role: StyleRole,
@@ -119,19 +122,20 @@ struct Count {
 impl Count {
     fn of(appearance: Appearance, run: &Trace, snapshot: &Snapshot<'_>) -> Self {
         let effect = run.scenario().task.effect();
-        let counts = snapshot.charged_each();
-        let number = joined_counts(&counts);
-        let noun = if counts == [1] { &effect.noun } else { &effect.plural };
-        let neutral_labels = [effect.counted_each(&counts), number.clone()];
+        let counts_per_task = snapshot.charged_each();
+        let number = joined_counts(&counts_per_task);
+        let noun = if counts_per_task == [1] { &effect.noun } else { &effect.plural };
+        let neutral_labels = [effect.counted_each(&counts_per_task), number.clone()];
         let labels_for_outcome = |kind| neutral_labels.each_ref().map(|count| count_label(appearance, kind, count));
         let is_completed = run.agents().all(|agent| matches!(snapshot.report_of(agent), Some((_, Report::Completed))));
 
-        let (role, noun, labels) = if snapshot.is_duplicate() {
+        let (role, caption, labels) = if snapshot.is_duplicate() {
+            // `QuietDuplicate` only selects the label in capitals, whatever the agent goes on to report.
             (StyleRole::Alarm, noun.to_uppercase(), labels_for_outcome(OutcomeKind::QuietDuplicate))
         } else if snapshot.charged() == 0 {
             (StyleRole::Dim, noun.to_string(), neutral_labels)
-        } else if !is_completed || counts.contains(&0) {
-            // It is too early for a tick: an agent has not reported "completed", or a task has no charge.
+        } else if !is_completed || counts_per_task.contains(&0) {
+            // It is too early for a check mark: an agent has not reported "completed", or a task has no charge.
             (StyleRole::Title, noun.to_string(), neutral_labels)
         } else if Pending::in_run(run, snapshot).is_some() {
             // The count can still grow, for example because a request is in flight.
@@ -140,7 +144,7 @@ impl Count {
             let right = outcome_style(OutcomeKind::Right);
             (right.role, format!("{noun} {}", appearance.glyph(right.glyph)), labels_for_outcome(OutcomeKind::Right))
         };
-        Self { number, noun, labels, role }
+        Self { number, caption, labels, role }
     }
 }
 

@@ -8,12 +8,12 @@ use ratatui::layout::Rect;
 use retryscope_core::internal::spec::Policy;
 use retryscope_core::trace::OutcomeKind;
 
-use super::{COLUMN_MIN, FAULT_NAMES_MIN, Table};
+use super::{COLUMN_MIN, FAULT_NAMES_WIDTH_MIN, Table};
 use crate::explain::wording;
 use crate::lesson::input::PageInput;
 use crate::runs::grid::Cell;
 use crate::screens::summary::view::cell;
-use crate::screens::summary::view::heading::sole_survivor;
+use crate::screens::summary::view::heading::pinned_key_if_sole_survivor;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, UP};
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{LineBuilder, best_fit, skip_rows, truncate, wrap_to_rows, write, write_centered};
@@ -57,7 +57,7 @@ impl Table {
         }
 
         for strategy in self.strategy_range.clone() {
-            // Splitting a column at its unmarked cells leaves the groups of adjacent marked cells.
+            // Splitting a column at its unmarked cells leaves the groups of adjacent marked cells. Some are empty.
             for group in self.column(strategy).split(|cell| !marked.contains(cell)) {
                 self.draw_outline(frame, appearance, group, mark_role(input, group));
                 // Arrows point at the marked cells only if there is no cursor for them to point at.
@@ -70,7 +70,7 @@ impl Table {
     }
 
     fn marked_cells(&self, input: &PageInput<'_>) -> Vec<Cell> {
-        let survivor = if input.view.is_lesson_page() { None } else { sole_survivor(input.view.grid) };
+        let survivor = if input.view.is_lesson_page() { None } else { pinned_key_if_sole_survivor(input.view.grid) };
         self.cells().filter(|cell| survivor == Some(cell.strategy) || is_marked_by_lesson(input, *cell)).collect()
     }
 
@@ -138,7 +138,7 @@ impl Table {
             let cell = self.area_of(Cell { strategy: self.strategy_range.start, fault });
             let middle = skip_rows(cell, usize::from(cell.height.saturating_sub(1) / 2));
             // On the narrowest phones, the names have no margin.
-            let margin = u16::from(self.names_width >= FAULT_NAMES_MIN);
+            let margin = u16::from(self.names_width >= FAULT_NAMES_WIDTH_MIN);
             let row = Rect { x: self.area.x + margin, width: self.names_width - margin, ..middle };
 
             let name = truncate(appearance, &grid.faults[fault].name, row.width.into());
