@@ -37,6 +37,8 @@ use retryscope_core::model::text::width;
 
 /// A file name without extension, such as `retryscope-naive-retry-lost-ack`. It has only letters, digits and hyphens.
 pub fn file_stem(scenario: &Scenario) -> String {
+    const STEM_BYTES_MAX: usize = 80;
+
     let name = match scenario.name.as_str() {
         "" => format!("{} {}", scenario.strategy.name, scenario.fault.name),
         name => name.to_owned(),
@@ -46,7 +48,7 @@ pub fn file_stem(scenario: &Scenario) -> String {
     let mut stem = String::from("retryscope");
     let words = name.split(separates_words).filter(|word| !word.is_empty());
     for word in words {
-        if stem.len() + word.len() >= STEM_MAX {
+        if stem.len() + word.len() >= STEM_BYTES_MAX {
             break;
         }
         stem.push('-');
@@ -60,7 +62,7 @@ fn separates_words(character: char) -> bool {
     !character.is_alphanumeric() && width(character.encode_utf8(&mut [0; 4])) > 0
 }
 
-/// Drops the escapes that replace invisible characters, such as `\u{200d}`.
+/// Drops the escapes with which `Text` replaces invisible characters, such as `\u{200d}`.
 fn without_escapes(name: &str) -> String {
     let mut parts = name.split("\\u{");
     let mut visible = parts.next().unwrap_or_default().to_owned();
@@ -70,9 +72,6 @@ fn without_escapes(name: &str) -> String {
     }
     visible
 }
-
-/// The maximum length of a file stem, in bytes.
-const STEM_MAX: usize = 80;
 
 #[cfg(test)]
 mod tests {

@@ -3,8 +3,8 @@
 //! An agent calls a tool, the call times out, the agent retries, and a customer is charged twice while the agent
 //! reports "completed". This library is the deterministic model behind the `retryscope` program.
 //!
-//! Load a [`ScenarioFile`](sim::ScenarioFile), and simulate it. The result is a [`Trace`](trace::Trace). This file
-//! loses a response, and its model rewords the retry:
+//! Load a [`ScenarioFile`](sim::ScenarioFile), and simulate it. The result is a [`Trace`](trace::Trace). In this
+//! scenario a response is lost, and the language model rewords the retry:
 //!
 //! ```
 //! use retryscope::sim::ScenarioFile;

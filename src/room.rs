@@ -4,16 +4,16 @@
 //! - `ballot` keeps the votes.
 //! - `workshop` adds pictures of the lesson's pages, and `seats` gives each player their own instance of the game.
 //! - `handout` offers the whole lesson as a download, once the talk has reached its summary.
-//! - `memory` saves a workshop to disk, and resumes it after a restart.
+//! - `autosave` saves a workshop to disk, and resumes it after a restart.
 //!
 //! A device is identified by a random session cookie and has one vote per round, which it can change until the round
 //! closes. Storage is bounded, new voters are rate-limited per IP address, and forwarding headers are ignored.
 
 pub(crate) mod address;
+pub(crate) mod autosave;
 mod ballot;
 mod gate;
 pub(crate) mod handout;
-pub(crate) mod memory;
 mod page;
 pub(crate) mod quiz;
 mod routes;
@@ -28,10 +28,11 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use retryscope_outside::internal::http::listen;
 
-use crate::tui::ballot::{self as tui, Question, Reveal, Slide};
+use crate::tui::ballot::{Ballot as PhoneControl, Question, Reveal, Slide};
 
 pub use address::address_here;
 use ballot::Ballot;
+// The rate limit for new voters from one IP address.
 pub use ballot::NEW_OF_ADDRESS;
 use gate::Signer;
 use handout::Handout;
@@ -109,7 +110,7 @@ impl RoomState {
 }
 
 /// The lesson's screen controls the phones through this trait.
-impl tui::Ballot for Room {
+impl PhoneControl for Room {
     fn ask(&mut self, question: Option<Question>) {
         self.ask_with_premise(question, Vec::new());
     }

@@ -103,15 +103,16 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
         app.update(Some(Action::Advise));
         return terminal::run_tui(runtime_with_saving(app), &options.display);
     }
+    // Refuse a search that would take too long.
     if !SpecAdvice::is_affordable(&spec) {
         return Err(input::prefix_with_file_name(file.map(PathBuf::as_path), &format!("strategy: {TOO_LONG}")).into());
     }
 
+    // Open the file first, so that a bad path fails before the search.
     let out =
         options.scenario_out.as_deref().map(|file| OutputFile::create_or_replace(file, options.force)).transpose()?;
-    // Start one search thread per core.
-    progress::share(None)?;
-    let advice = progress::shown("advise", |_| SpecAdvice::advise(&spec, &NEVER_CANCELLED));
+    progress::start_thread_pool(None)?;
+    let advice = progress::with_bar("advise", |_| SpecAdvice::advise(&spec, &NEVER_CANCELLED));
 
     let is_default_client = file.is_none() && options.answers.is_empty();
     let text = render(&advice, options, is_default_client);

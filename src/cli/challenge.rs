@@ -91,6 +91,7 @@ fn play(options: &ChallengeArgs) -> Result<u8, Failure> {
         Some(file) => challenge_progress::load(file)?,
         None => Progress::default(),
     };
+    // If `from_files` is empty, this lists the built-in challenges.
     let mut challenges = retryscope_screen::internal::challenges(from_files, progress);
     challenges.is_kept = !options.no_save;
     if !on_a_terminal() {
@@ -144,12 +145,12 @@ fn read_challenges(files: &[PathBuf]) -> Result<Vec<ChallengeSpec>, Failure> {
 
 fn check(files: &[PathBuf]) -> Result<u8, Failure> {
     let mut failed = false;
-    for (file, challenge) in files.iter().zip(read_challenges(files)?) {
+    for (file, spec) in files.iter().zip(read_challenges(files)?) {
         let file = input::shown(file);
-        for warning in challenge.challenge().warnings() {
+        for warning in spec.challenge().warnings() {
             warn(&format!("{file}: {warning}"));
         }
-        match solution::solve(&challenge) {
+        match solution::solve(&spec) {
             Ok(solution) => print(&format!("pass  {file}: {solution}\n"))?,
             Err(problem) => {
                 failed = true;

@@ -141,7 +141,7 @@ pub fn key(task: &Name, tool: &Name, args: &str) -> Result<String, Failure> {
 
 /// `study`: compares the simulator with a published study of agent retries.
 pub(super) fn study(format: Format) -> String {
-    let parts = progress::shown("study", |_| retryscope_core::search::study::study());
+    let parts = progress::with_bar("study", |_| retryscope_core::search::study::study());
     match format {
         Format::Text => report::study::text(&parts),
         Format::Json => report::study::json(&parts),

@@ -60,6 +60,7 @@ pub(super) struct ExploreArgs {
     #[arg(long, value_name = "N", help_heading = "Search bounds",
           value_parser = clap::value_parser!(u32).range(0..=i64::from(Bounds::FAULTS_MAX)))]
     pub(super) faults: Option<u32>,
+    // Despite its name, this option takes faults. The outcomes of runs belong to `--forbid`.
     /// Fault kinds to inject, comma-separated, or all
     #[arg(long, value_name = "NAMES", value_delimiter = ',', long_help = outcomes_help(), help_heading = "Search bounds")]
     pub(super) outcomes: Vec<FaultSelector>,
@@ -143,8 +144,7 @@ pub(super) fn outcomes_help() -> String {
 }
 
 pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
-    // Start the search threads.
-    progress::share(args.jobs)?;
+    progress::start_thread_pool(args.jobs)?;
     if args.table {
         return print_table(args.format);
     }
@@ -265,6 +265,8 @@ impl ExploreArgs {
 
     fn exploration<'a>(&self, spec: &'a RunSpec, bounds: Bounds) -> Exploration<'a> {
         let forbid = if self.forbid.is_empty() { Forbid::USUAL.to_vec() } else { self.forbid.clone() };
+        // The bounds already lack the copies. But a search with fewer faults than usual skips its extra runs, such as
+        // the agent crash, and `--no-copies` must keep those.
         if self.no_copies { spec.exploration_without_copies(bounds, forbid) } else { spec.exploration(bounds, forbid) }
     }
 }
@@ -308,7 +310,7 @@ fn bounds_to_search(spec: &RunSpec, args: &ExploreArgs) -> Result<Bounds, String
 /// Searches until it is done, or `stop` is set.
 fn run_with_progress(search: &mut Exploration<'_>, label: &str, stop: &AtomicBool) {
     let stopped = || stop.load(Ordering::Relaxed);
-    progress::shown(label, |progress| {
+    progress::with_bar(label, |progress| {
         while !stopped() && search.advance(BATCHES_PER_UPDATE, stopped) {
             progress.say(search.progress());
         }
@@ -338,7 +340,7 @@ fn report_length(search: &Exploration<'_>, args: &ExploreArgs) -> Length {
     Length::new(args.details, other_lines)
 }
 
-/// An incomplete search must not pass in CI.
+/// An incomplete search must not pass in CI. It gets `EXIT_BAD_INPUT`, because the input is too large for a verdict.
 fn exit_status(searches: &[(Option<Text>, Exploration<'_>)]) -> u8 {
     if searches.iter().any(|(_, search)| !search.is_done()) {
         return INTERRUPTED;
@@ -358,7 +360,7 @@ fn print_table(format: CiFormat) -> Result<u8, Failure> {
     if format == CiFormat::Junit {
         return Err("--table does not support --format junit; use text or json".to_owned().into());
     }
-    let rows = progress::shown("explore --table", |_| table::table());
+    let rows = progress::with_bar("explore --table", |_| table::table());
     let text = if format == CiFormat::Json { report::table::json(&rows) } else { report::table::markdown(&rows) };
     print(&text)?;
     Ok(EXIT_OK)

@@ -146,8 +146,7 @@ impl ExportArgs {
     /// Writes the export to `--out` or standard output.
     pub(super) fn write(&self) -> Result<(), Failure> {
         self.validate()?;
-        // Start one worker thread per core.
-        progress::share(None)?;
+        progress::start_thread_pool(None)?;
         let content = self.render()?;
         let Some(file) = &self.out else { return print(&content) };
         OutputFile::create_or_replace(file, self.force)?.write(&content)?;
@@ -226,7 +225,7 @@ impl ExportArgs {
         let mut app = screen
             .try_open(run, at, appearance)
             .map_err(|why| format!("--screen {} cannot be drawn for this run. {why}", value_name(&screen)))?;
-        // A map of outcomes is computed by a background task, at a resolution that depends on the screen's size.
+        // The Evidence screen computes its map in a background task, at a resolution that depends on the size.
         app.resized(size.into());
         app.finish_tasks();
 

@@ -80,7 +80,7 @@ struct Finding {
 
 pub(super) fn run(args: &GuardArgs) -> Result<u8, Failure> {
     let journal = guard::journal_path(args.journal.as_deref()).map_err(|error| error.to_string())?;
-    let text = match &args.command {
+    let result = match &args.command {
         Some(GuardSubcommand::List { format }) => list(&journal, *format),
         Some(GuardSubcommand::Resolve { ids, finding }) => resolve(&journal, ids, finding),
         None => {
@@ -88,7 +88,9 @@ pub(super) fn run(args: &GuardArgs) -> Result<u8, Failure> {
             return Ok(guard::serve(&args.options, &journal, &signal).map_err(|error| error.to_string())?);
         }
     };
-    print(&text.map_err(|error| error.to_string())?).map(|()| EXIT_OK)
+    let text = result.map_err(|error| error.to_string())?;
+    print(&text)?;
+    Ok(EXIT_OK)
 }
 
 fn list(journal: &Path, format: Format) -> Result<String, guard::Error> {

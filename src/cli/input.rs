@@ -40,7 +40,7 @@ pub enum Kind {
     Lesson,
     #[strum(serialize = "a challenge")]
     Challenge,
-    /// A trace or log for [`import`](crate::import).
+    /// Another program's trace or log, for [`import`](crate::import). A saved [`Trace`] is a `Record` instead.
     #[strum(serialize = "a trace")]
     Trace,
     /// The output of `run --format json`. It cannot be opened, but the scenario in it can.
@@ -95,7 +95,7 @@ pub(super) fn parse_spec(file: &Path, text: &str) -> Result<RunSpec, String> {
             let correct_position = fields::home(&error.path);
             with_schema_hints(error, allowed_values.as_deref(), correct_position.as_deref())
         };
-        in_a(Kind::Scenario, file, errors.into_iter().map(explain).collect::<Vec<_>>().into())
+        describe_errors(Kind::Scenario, file, errors.into_iter().map(explain).collect::<Vec<_>>().into())
     })
 }
 
@@ -143,18 +143,18 @@ pub(super) fn read_record_or_simulate(file: &Path) -> Result<FileRun, String> {
 /// Reads a recorded run from `lines`. `file` names it in errors.
 pub fn record_from(file: &Path, lines: impl BufRead) -> Result<Trace, String> {
     read_record(lines).map_err(|error| match error {
-        RecordError::Invalid(errors) => in_a(Kind::Record, file, errors),
+        RecordError::Invalid(errors) => describe_errors(Kind::Record, file, errors),
         other => format!("{}: {other}", shown(file)),
     })
 }
 
 pub(super) fn read_challenge_spec(file: &Path) -> Result<ChallengeSpec, String> {
-    ChallengeSpec::from_json(&text(file)?).map_err(|errors| in_a(Kind::Challenge, file, errors))
+    ChallengeSpec::from_json(&text(file)?).map_err(|errors| describe_errors(Kind::Challenge, file, errors))
 }
 
 /// Reads a challenge file that has no pinned or hashed key, and no `whatIf`.
 pub fn challenge(file: &Path) -> Result<Challenge, String> {
-    Challenge::from_json(&text(file)?).map_err(|errors| in_a(Kind::Challenge, file, errors))
+    Challenge::from_json(&text(file)?).map_err(|errors| describe_errors(Kind::Challenge, file, errors))
 }
 
 /// Loads a lesson file or the built-in lesson. `short` skips the optional chapters.
@@ -162,7 +162,7 @@ pub fn lesson_state(file: Option<&Path>, short: bool) -> Result<LessonState, Fai
     let Some(file) = file else {
         return Ok(if short { LessonState::built_in_short() } else { LessonState::built_in() });
     };
-    let talk = Talk::from_json(&text(file)?).map_err(|errors| in_a(Kind::Lesson, file, errors))?;
+    let talk = Talk::from_json(&text(file)?).map_err(|errors| describe_errors(Kind::Lesson, file, errors))?;
     let talk = if short { talk.short() } else { talk };
     if talk.lesson.beats.is_empty() {
         let problem = "--short leaves nothing to show, because every chapter is marked extra";
@@ -243,6 +243,9 @@ pub fn in_file(file: &Path, errors: json::Errors) -> String {
     let lines: Vec<String> = errors.into_iter().map(|error| format!("{}: {error}", shown(file))).collect();
     lines.join("\n")
 }
+
+// A clearer name for the released function below.
+pub(super) use in_a as describe_errors;
 
 /// Formats a file's errors. If the file cannot be of the `wanted` kind, one line replaces them all, as in
 /// "mine.json: found a lesson, allowed: a scenario". A scenario with a stray field such as `data` may be a log or a

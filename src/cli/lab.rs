@@ -37,6 +37,7 @@ const CLIENT_TIMEOUT: SimDuration = SimDuration::secs(120);
 /// Runs the lab and returns the exit status.
 pub fn open(options: &LabOptions) -> Result<u8, Failure> {
     options.validate()?;
+    // `--watch` only displays another lab, which an MCP client has started with `--mcp-stdio`.
     if options.watch {
         return mcp::watch(options);
     }
@@ -54,6 +55,7 @@ pub fn open(options: &LabOptions) -> Result<u8, Failure> {
         }
     }
 
+    // `--faults` asks for a table, with one setup for each row.
     let setups = options.table_runs(&setup);
     if setups.is_empty() { run_once(options, &lab, setup) } else { fault_table::run(options, &lab, &setups) }
 }
@@ -118,7 +120,8 @@ fn run_once(options: &LabOptions, lab: &Lab, setup: Setup) -> Result<u8, Failure
     if !is_json && let Some(error) = client_start_error(&lab.engine) {
         return Err(error.into());
     }
-    // Take this run's error now, because the next step may start another run.
+    // Take this run's error now, because the next step may start another run. If the client gave up, that step
+    // tries it without a fault, and marks the summary as failed if the client cannot complete even then.
     let lab_error = lab.engine.error();
     fault_free::confirm_client_can_complete(options, lab, signals, slice::from_mut(&mut summary))?;
     print(&if is_json { summary.json() } else { summary.text(expected.as_ref()) })?;
@@ -134,7 +137,7 @@ fn run_once(options: &LabOptions, lab: &Lab, setup: Setup) -> Result<u8, Failure
     Ok(if is_judged && summary.failure(expected.as_ref()).is_some() { EXIT_FAILED } else { EXIT_OK })
 }
 
-/// Runs the client once in the lab's current run, without an event log.
+/// Runs the client once in the lab's current run, without an event log. `fault_table` and `fault_free` use this.
 fn run_client(options: &LabOptions, lab: &Lab, signals: &Signals) -> Result<RunSummary, Failure> {
     let within = options.session.within.or(Some(CLIENT_TIMEOUT));
     let mut session = Session::start(lab, SessionOptions { within, ..options.session.clone() }, Output::Passed)?;

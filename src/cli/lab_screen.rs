@@ -40,10 +40,12 @@ pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<
     app.go_live(Box::new(feed));
     let screen_status = terminal::run_tui(runtime_with_saving(app), display)?;
 
-    // The user has quit. Poll once more to learn whether the run had finished by itself, and then end it at once.
+    // The user has quit. Poll once more to learn whether the run had finished by itself.
     let mut session = session.borrow_mut();
     session.poll_ended();
     let had_finished = session.is_ending();
+
+    // End the run now, and cut short any wait, such as for a delayed request.
     session.engine.hurry();
     let mut summary = RunSummary::new(&lab.engine, session.end());
     if screen_status == EXIT_OK && had_finished {
@@ -73,7 +75,7 @@ struct LabFeed {
 }
 
 impl Feed for LabFeed {
-    /// Appends the lab's new events to `trace`, and returns the time to show.
+    /// Updates `trace` and `run_number` to the lab's current run, and returns the time to show.
     fn catch_up(&mut self, trace: &mut Trace, run_number: &mut u32) -> Time {
         let mut session = self.session.borrow_mut();
         let is_over = session.poll_ended();

@@ -54,8 +54,10 @@ fn full_lesson_text(scenario_file: Option<&Path>) -> Result<String, String> {
     let Some(file) = scenario_file else { return Ok(lesson::full_text(&Task::default())) };
     let name = input::shown(file);
     let scenario_text = input::text(file)?;
-    let rewording = Rewording::read(&scenario_text).map_err(|errors| input::in_a(Kind::Scenario, file, errors))?;
+    let rewording =
+        Rewording::read(&scenario_text).map_err(|errors| input::describe_errors(Kind::Scenario, file, errors))?;
     let mut task = parse_task(file, &scenario_text)?;
+    // A rewording can set the arguments of the first call, as well as those of the retry.
     task.args = task
         .args
         .patched(&rewording.first_call)
@@ -90,7 +92,7 @@ fn parse_task(file: &Path, text: &str) -> Result<Task, String> {
         Ok(WithTask { task: Some(task) }) => Ok(task),
         // Without a `task` field, the file must be a valid scenario, which then has the default task.
         Ok(WithTask { task: None }) => input::parse_spec(file, text).map(|spec| spec.base_scenario().task.clone()),
-        Err(errors) => Err(input::in_a(Kind::Scenario, file, errors)),
+        Err(errors) => Err(input::describe_errors(Kind::Scenario, file, errors)),
     }
 }
 
@@ -108,7 +110,7 @@ pub fn check(file: &Path) -> Result<u8, Failure> {
             let counts = format!("chapters={chapters}, beats={beats}, questions={questions}");
             print(&format!("{}: valid, {counts}\n", input::shown(file))).map(|()| EXIT_OK)
         }
-        Err(errors) => print(&(input::in_a(Kind::Lesson, file, errors) + "\n")).map(|()| EXIT_FAILED),
+        Err(errors) => print(&(input::describe_errors(Kind::Lesson, file, errors) + "\n")).map(|()| EXIT_FAILED),
     }
 }
 

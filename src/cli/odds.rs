@@ -64,12 +64,11 @@ pub(super) fn run(args: &OddsArgs) -> Result<u8, Failure> {
         }
     };
 
-    // Start the search threads.
-    progress::share(args.jobs)?;
+    progress::start_thread_pool(args.jobs)?;
     let stop = interrupt::flag()?;
     let file_name = args.file().map(input::shown);
     let file = file_name.as_deref();
-    let rows = progress::shown(file.unwrap_or("odds"), |progress| args.rows(&specs, &chances, progress, &stop))?;
+    let rows = progress::with_bar(file.unwrap_or("odds"), |progress| args.rows(&specs, &chances, progress, &stop))?;
 
     // All policies have the same contract, and a file gives only one policy.
     let first_spec = &specs[0];
@@ -94,7 +93,7 @@ pub(super) fn run(args: &OddsArgs) -> Result<u8, Failure> {
 
 impl OddsArgs {
     /// The probabilities for each policy, until `stop` is set. Without `--samples`, all combinations of faults are
-    /// enumerated. Those less likely than `USUAL_CUT` are approximated, and so are more if the work grows too large.
+    /// enumerated. Those less likely than `USUAL_CUT` are approximated. The cut rises if the work grows too large.
     fn rows(
         &self,
         specs: &[RunSpec],

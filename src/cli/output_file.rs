@@ -36,12 +36,14 @@ impl OutputFile {
         })
     }
 
+    /// Fails if the file exists.
     fn create_empty(path: &Path) -> io::Result<Self> {
         Ok(Self { path: path.to_owned(), file: new_file(path, "")?, remove_on_drop: true })
     }
 
     /// The file keeps its old content until [`Self::write`].
     fn open_existing(path: &Path) -> io::Result<Self> {
+        // `create` matters if the path is a symbolic link whose target does not exist yet.
         let file = OpenOptions::new().write(true).create(true).truncate(false).open(path)?;
         Ok(Self { path: path.to_owned(), file, remove_on_drop: false })
     }

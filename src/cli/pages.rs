@@ -16,7 +16,7 @@ pub fn completions(shell: Shell) -> String {
 pub fn man() -> String {
     let mut command = program::command();
     command.build();
-    let mut page = section(&command, Man::render).replace(".SH EXTRA\n", ".SH EXAMPLES AND EXIT STATUS\n");
+    let mut page = to_roff(&command, Man::render).replace(".SH EXTRA\n", ".SH EXAMPLES AND EXIT STATUS\n");
     for sub in command.get_subcommands() {
         // `clap_mangen` refers to pages such as `retryscope-run(1)`, but this one page covers all commands.
         let name = sub.get_name();
@@ -26,9 +26,9 @@ pub fn man() -> String {
     // Each command gets one section, so the headings (`.SH`) inside it are removed, or become paragraphs (`.PP`).
     for (name, sub) in runnable_subcommands(&command) {
         let name = name.to_uppercase();
-        let options = section(sub, Man::render_options_section).replace(".SH OPTIONS\n", "");
-        let examples = section(sub, Man::render_extra_section).replace(".SH EXTRA\n", ".PP\n");
-        let about = section(sub, Man::render_description_section).replace(".SH DESCRIPTION\n", "");
+        let options = to_roff(sub, Man::render_options_section).replace(".SH OPTIONS\n", "");
+        let examples = to_roff(sub, Man::render_extra_section).replace(".SH EXTRA\n", ".PP\n");
+        let about = to_roff(sub, Man::render_description_section).replace(".SH DESCRIPTION\n", "");
         page.extend([".SH \"COMMAND ", &name, "\"\n", &about, &options, &examples]);
     }
     page
@@ -49,7 +49,7 @@ fn runnable_subcommands(command: &Command) -> Vec<(String, &Command)> {
     all
 }
 
-fn section(command: &Command, render: fn(&Man, &mut dyn std::io::Write) -> std::io::Result<()>) -> String {
+fn to_roff(command: &Command, render: fn(&Man, &mut dyn std::io::Write) -> std::io::Result<()>) -> String {
     let mut roff = Vec::new();
     render(&Man::new(command.clone()), &mut roff).expect("writing to a Vec cannot fail");
     String::from_utf8(roff).expect("help is text")
@@ -59,7 +59,7 @@ fn section(command: &Command, render: fn(&Man, &mut dyn std::io::Write) -> std::
 mod tests {
     use super::*;
 
-    /// clap wraps this text to the terminal, so paragraphs must be single lines and examples must be short.
+    /// clap wraps the text after the options, so paragraphs must be single lines and examples must be short.
     #[test]
     fn the_ends_of_the_help_texts_fit_any_terminal() {
         let command = program::command();

@@ -1,6 +1,7 @@
 //! The `probe` command: reads `@FILE` arguments, runs the probe and saves its outputs.
 //!
 //! The probe tests how a real service treats idempotency keys. Each of its tests, such as `replay`, is a *check*.
+//! `--out` saves each check's events in a file, called its *record*.
 
 mod files;
 
@@ -61,7 +62,7 @@ pub(super) fn run(args: &ProbeArgs) -> Result<u8, Failure> {
     let options = files::expand(args.options.clone())?;
     let probe = Probe::new(options).map_err(|error| files::message_with_file_name(&error, &args.options))?;
     if args.dry_run {
-        return print(&probe.dry_run(args.format)).map(|()| 0);
+        return print(&probe.dry_run(args.format)).map(|()| EXIT_OK);
     }
 
     // Open the outputs first, so that a bad path costs no writes to the service.
@@ -87,11 +88,11 @@ pub(super) fn run(args: &ProbeArgs) -> Result<u8, Failure> {
     if let Some((dir, files)) = args.out.as_deref().zip(record_files) {
         save_records(dir, files, &report)?;
     }
-    if let Some((file, out)) = args.scenario_out.as_deref().zip(scenario_file) {
-        out.write(&json::pretty(&report.scenario()))?;
+    if let Some((path, file)) = args.scenario_out.as_deref().zip(scenario_file) {
+        file.write(&json::pretty(&report.scenario()))?;
         print_status(&format!(
             "Saved the contract. Check a retry policy with: retryscope explore {}",
-            input::shown(file)
+            input::shown(path)
         ));
         if !report.passed() {
             warn("a contract cannot express every defect; its assumptions are in contract.source.unsaid");

@@ -25,6 +25,7 @@ pub(super) fn command() -> clap::Command {
 /// Runs the program with the arguments of this process.
 pub fn main() -> ExitCode {
     retryscope_platform::signals::init();
+    // `tell` prints a failure, and returns its exit status.
     ExitCode::from(run().unwrap_or_else(Failure::tell))
 }
 

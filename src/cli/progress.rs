@@ -11,6 +11,9 @@ use std::time::{Duration, Instant};
 use rayon::{ThreadBuilder, ThreadPoolBuilder};
 use retryscope_core::model::text::cause;
 
+// Clearer names for two released functions.
+pub(super) use self::{share as start_thread_pool, shown as with_bar};
+
 const REFRESH_INTERVAL: Duration = Duration::from_millis(200);
 
 const BAR_COLUMNS: usize = 30;

@@ -100,6 +100,7 @@ pub(super) fn run(options: &QuizArgs) -> Result<u8, Failure> {
     if let Some(path) = &options.out {
         drop(OutputFile::create(path)?);
     }
+    // The app saves the results to this path later.
     app.analysis.quiz_out.clone_from(&options.out);
     terminal::run_walkthrough(&mut runtime_with_saving(app), &options.display)
 }

@@ -39,7 +39,7 @@ pub(super) struct QuizResults {
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(super) struct QuestionResult {
-    /// The topic, which is the same in both forms of the quiz.
+    /// The topic, which is the same in the quizzes before and after a workshop.
     pub(super) about: Text,
     pub(super) answered: u32,
     pub(super) right: u32,
@@ -69,7 +69,7 @@ impl QuizResults {
     }
 }
 
-/// Saves the results of a workshop, or those of a quiz if `--out` was given. Returns a status message.
+/// Saves the open quiz to its `--out` file, or else a workshop's quizzes, if any. Returns a status message.
 pub(super) fn save(app: &App) -> Result<String, String> {
     let Some(path) = &app.analysis.quiz_out else { return save_workshop(app) };
     let results = QuizResults::of(app.lesson_state());
@@ -84,7 +84,7 @@ pub(super) fn save(app: &App) -> Result<String, String> {
 
 /// Writes each quiz that has unsaved answers to a new file. The message is empty if there is none.
 fn save_workshop(app: &App) -> Result<String, String> {
-    let mut files = Vec::new();
+    let mut saved_paths = Vec::new();
     for (which, quiz) in unsaved_quizzes(app) {
         let stem = match which {
             WorkshopQuiz::Before => FIRST_QUIZ_STEM,
@@ -96,10 +96,10 @@ fn save_workshop(app: &App) -> Result<String, String> {
         let content = pretty(&results);
         let file =
             write_new(&stem, "json", &content).or_else(|reason| write_to_state_dir(&stem, &content).ok_or(reason));
-        files.push(file.map_err(|reason| format!("The results were not saved: {reason}."))?);
+        saved_paths.push(file.map_err(|reason| format!("The results were not saved: {reason}."))?);
     }
 
-    Ok(match &files[..] {
+    Ok(match &saved_paths[..] {
         [] => String::new(),
         [only] => format!("Saved {}.", describe_location(only)),
         [first, .., last] => format!("Saved {} and {}.", input::shown(first), describe_location(last)),

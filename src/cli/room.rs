@@ -16,8 +16,8 @@ use retryscope_screen::internal::{JoinAddress, has_ended_for_good, host, phones_
 use super::output::warn;
 use super::quiz_results;
 use super::terminal::on_a_terminal;
+use crate::room::autosave::{Autosave, StartOptions};
 use crate::room::handout::offer_lesson;
-use crate::room::memory::{Autosave, StartOptions};
 use crate::room::quiz::number_questions;
 use crate::room::seats::SeatRoom;
 use crate::room::workshop::open_workshop;
@@ -56,6 +56,7 @@ pub fn open(options: &RoomOptions, app: &mut App) -> Result<(), String> {
 }
 
 /// Like [`open`], for a lesson. If an earlier workshop was interrupted, it is resumed.
+/// The caller must already have called [`require_terminal`].
 ///
 /// The returned `Autosave` keeps the workshop's state on disk. Pass it to [`close_workshop`] at the end.
 pub(super) fn open_resumable_workshop(
@@ -69,6 +70,7 @@ pub(super) fn open_resumable_workshop(
     let (room, listener) = listen(options, Room::bind)?;
     connect_to_app(&room, app)?;
 
+    // If nobody takes the first quiz in this session, the second is compared with these saved results.
     set_earlier_quiz(app, quiz_results::recent_first_quiz());
     let autosave = Autosave::open(&room, app, StartOptions { is_short, bind: options.bind });
     room.serve(listener).map_err(|error| not_started(&error))?;

@@ -86,7 +86,8 @@ impl Language {
                 "recipes/stripe_payment.py", "recipes/support_agent.py",
                 "recipes/with_langgraph.py", "recipes/with_openai_agents.py",
             ),
-            // check.ts tells users of an old Node.js to upgrade. A package.json with "type" beside it would break that.
+            // There is no top-level package.json, because its "type" would stop check.ts from telling users of an old
+            // Node.js to upgrade.
             Self::Typescript => embed!("typescript":
                 "README.md", "agent.ts", "service.ts", "check.ts", "order.json", "answer/agent.ts",
                 "checks/agent.ts", "checks/main.ts", "checks/package.json", "checks/pause.ts",

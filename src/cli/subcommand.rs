@@ -21,7 +21,7 @@ pub(super) enum Command {
     #[command(after_help = examples::SUMMARY)]
     Summary {
         #[command(flatten)]
-        sets: Box<SetOptions>,
+        selected: Box<SetOptions>,
         /// Scenario to add to the table and take the settings from
         #[arg(value_name = "FILE", conflicts_with_all = ["contract", "scenario"])]
         file: Option<PathBuf>,
@@ -39,7 +39,7 @@ pub(super) enum Command {
     #[command(after_help = examples::RUN)]
     Run {
         #[command(flatten)]
-        which: Box<Which>,
+        selected_run: Box<Which>,
         /// Output format
         #[arg(long, value_name = "FORMAT", default_value = "text")]
         format: Format,
@@ -163,14 +163,14 @@ impl Command {
     pub(super) fn run(self) -> Result<u8, Failure> {
         let printed = |text: String| print(&text).map(|()| EXIT_OK);
         match self {
-            Self::Summary { sets, file, contract, scenario, format } => {
+            Self::Summary { selected, file, contract, scenario, format } => {
                 let base = match file.or(scenario) {
                     Some(file) => input::read_spec(&file)?,
-                    None => summary::default_base(&sets, contract),
+                    None => summary::default_base(&selected, contract),
                 };
-                printed(summary::render(&sets, &base, format)?)
+                printed(summary::render(&selected, &base, format)?)
             }
-            Self::Run { which, format } => commands::run(&which, format),
+            Self::Run { selected_run, format } => commands::run(&selected_run, format),
             Self::Check { files, strict, details, format } => {
                 commands::check_files(&files, commands::CheckFlags { strict, details }, format)
             }

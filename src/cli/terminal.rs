@@ -52,7 +52,8 @@ pub(super) fn run_tui(mut program: impl Program, options: &LookOptions) -> Resul
 pub(super) fn run_walkthrough(runtime: &mut Runtime, options: &LookOptions) -> Result<u8, Failure> {
     let status = run_with(options, |choice| screen::run_walkthrough(runtime, choice))?;
     // Ctrl-C saves an open quiz and quits at once, so no screen has shown the result of that save.
-    match screen::save_at_interrupt(screen::app_of(runtime)) {
+    let unreported_save = screen::save_at_interrupt(screen::app_of(runtime));
+    match unreported_save {
         Some(Ok(saved)) => print(&format!("{saved}\n"))?,
         Some(Err(problem)) => warn(problem),
         None => {}
@@ -62,7 +63,7 @@ pub(super) fn run_walkthrough(runtime: &mut Runtime, options: &LookOptions) -> R
 
 /// Starts the thread pool, and then calls `run`, telling it whether the theme may follow the terminal.
 fn run_with(options: &LookOptions, run: impl FnOnce(ThemeChoice) -> Result<u8, tui::Error>) -> Result<u8, Failure> {
-    progress::share(None).map_err(Failure::Screen)?;
+    progress::start_thread_pool(None).map_err(Failure::Screen)?;
     let choice = if options.theme.is_some() { ThemeChoice::Fixed } else { ThemeChoice::Automatic };
     run(choice).map_err(|error| Failure::Screen(error.to_string()))
 }

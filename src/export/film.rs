@@ -136,7 +136,7 @@ pub(super) struct Step {
     clock: String,
     /// The real time from the start of playback until this step appears.
     start_ms: u32,
-    /// During playback, show the caption of the step with this `at_ms`, so that a caption stays long enough to be read.
+    /// The `at_ms` of the step whose caption is shown during playback, so that it stays long enough to be read.
     #[serde(skip_serializing_if = "Option::is_none")]
     caption_at_ms: Option<u64>,
     pub(super) caption: String,
@@ -151,7 +151,8 @@ pub(super) struct Step {
     /// Whether the frame is part of a wait, which plays faster.
     #[serde(skip_serializing_if = "Not::not")]
     is_hurried: bool,
-    /// Whether the clock shows the same time as in the previous frame. Stepping by one tick skips such a frame.
+    /// Whether the clock shows the same time as in the previous frame. Stepping by one tick (a simulated second)
+    /// skips such a frame.
     #[serde(skip_serializing_if = "Not::not")]
     is_between_ticks: bool,
     /// The index of the line of code that is executing.

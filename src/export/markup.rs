@@ -66,7 +66,7 @@ impl Element {
 impl Display for Element {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { name, attributes, content } = self;
-        // HTML allows a self-closing tag only inside SVG.
+        // A `path` is empty and always inside SVG, where HTML allows the shorter self-closing tag.
         if *name == "path" {
             write!(f, "<{name}{attributes}/>")
         } else {

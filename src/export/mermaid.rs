@@ -116,6 +116,7 @@ fn event_statement(trace: &Trace, event: &Event) -> Option<String> {
         EventKind::Held { request, .. } => {
             note("S", format!("{} waits for an earlier request with its key", name(request)))
         }
+        // Both arms answer a call without sending it. A harness with a record also logs that decision as a step.
         EventKind::Remembered if steps::unsent_call(trace, event.agent, at).is_some() => {
             note("A", "answers from its record".to_owned())
         }

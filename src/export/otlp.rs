@@ -63,14 +63,15 @@ fn span_json(index: usize, span: &Span, ids: &Ids) -> Value {
         _ => SPAN_KIND_INTERNAL,
     };
     // An HTTP span is named after its request, so all attempts share a name. The attempt number is an attribute.
-    let name = match &span.asks {
+    let http_request = &span.asks;
+    let name = match http_request {
         Some((method, path)) => format!("{method} {path}"),
         None => span.name.clone(),
     };
 
     let mut attributes: Vec<Value> = span.facts.iter().map(|(key, value)| span_attribute(key, value)).collect();
     attributes.push(attribute("retryscope.actor", span.actor.into_str()));
-    if let Some((method, path)) = &span.asks {
+    if let Some((method, path)) = http_request {
         attributes.push(attribute("http.request.method", method));
         attributes.push(attribute("url.path", path));
     }

@@ -61,7 +61,8 @@ impl Page<'_> {
     fn html(self, film: &Film) -> String {
         // Browsers convert CRLF to LF before they check a hash, and a Windows checkout may embed CRLF.
         let [template, script, style] = [TEMPLATE, &SCRIPTS.concat(), STYLE].map(|asset| asset.replace("\r\n", "\n"));
-        let style = section_style() + &style + &film.palette.css_per_theme("[data-theme=light] ").concat();
+        let light_theme_selector_prefix = "[data-theme=light] ";
+        let style = section_style() + &style + &film.palette.css_per_theme(light_theme_selector_prefix).concat();
         let keys = self.keys.concat().into_iter().flat_map(|(keys, action)| {
             [element("dt").children(keys.split(' ').map(|key| element("kbd").text(key))), element("dd").text(action)]
         });

@@ -24,7 +24,8 @@ const HURRIED_INTERVAL: Duration = Duration::from_millis(170);
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Frame {
-    /// The playing time (`played`) and the simulated time (`at`) of the frame.
+    /// In playing time, `played` has passed and `left` remains. In simulated time, `motion` is exact, and `at` is the
+    /// clock, which advances only at an event or a *tick* (a whole second).
     pub(super) position: Position,
     /// Whether the clock shows the same time as in the previous frame.
     pub(super) is_between_ticks: bool,
@@ -60,7 +61,7 @@ pub(super) fn caption_at(app: &mut App, at: Time) -> (StyleRole, String) {
     caption_text(app)
 }
 
-/// Which *ticks* (whole simulated seconds) of a wait get a frame.
+/// Which ticks of a wait get a frame.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Ticks {
     /// Each tick, so that a reader can step through the run. Only long waits are thinned out.

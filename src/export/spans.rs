@@ -308,7 +308,8 @@ impl SpanBuilder<'_> {
         self.add(Actor::Store, name, (at, at), self.server_span(request))
     }
 
-    /// Marks the server span of a message as failed. If there is none, it adds one without duration.
+    /// Marks the server span of a message as failed. If there is none, it adds one without duration, whose name
+    /// says that the service did "nothing" for the message.
     fn fail_server_span(&mut self, id: MessageId, at: Time, error: String) {
         let span = self.server_span(id).unwrap_or_else(|| self.add_server_span("nothing", id, at));
         self.spans[span].error = Some(error);

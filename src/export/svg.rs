@@ -12,7 +12,7 @@ use crate::tui::theme::Theme;
 pub use animation::animation;
 
 const ROW_HEIGHT: i32 = 24;
-/// The space around the cells.
+/// The space around the cells. Like all lengths here, it is in `viewBox` units.
 const MARGIN: i32 = 16;
 /// The size of the image at 100%, in pixels per unit.
 const SCALE: f64 = 0.8;
@@ -45,10 +45,12 @@ impl Image<'_> {
         let height = self.format.height() + self.header_height + 2 * MARGIN;
         let [pixels_wide, pixels_high] = [width, height].map(|units| (f64::from(units) * SCALE).round());
 
+        // A media query chooses the theme, so the selectors need no prefix.
         let colours = match self.palette.css_per_theme("").as_slice() {
             [dark, light] => format!("{dark}\n@media(prefers-color-scheme:light){{{light}}}"),
             styles => styles.concat(),
         };
+        // This class sets the colour, and the class `g` fills the rectangle with it.
         let background = self.palette.class(self.palette.background());
         let content: Vec<String> = content.iter().map(Element::to_string).collect();
         format!(

@@ -11,15 +11,18 @@ const COLUMNS: &str = "atMs who agent kind message messageKind ofMessage arrives
 
 pub fn csv(run: &Trace) -> String {
     let mut writer = csv::Writer::from_writer(Vec::new());
-    writer.write_record(COLUMNS.split(' ')).expect("memory");
+    writer.write_record(COLUMNS.split(' ')).expect("writing to a Vec cannot fail");
     for event in json::events(run) {
         let event = serde_json::to_value(event).expect("all names in an object are strings");
-        writer.write_record(COLUMNS.split(' ').map(|column| cell(&event[column]))).expect("memory");
+        writer
+            .write_record(COLUMNS.split(' ').map(|column| cell(&event[column])))
+            .expect("writing to a Vec cannot fail");
     }
-    String::from_utf8(writer.into_inner().expect("memory")).expect("events are text")
+    String::from_utf8(writer.into_inner().expect("writing to a Vec cannot fail")).expect("events are text")
 }
 
 pub fn jsonl(run: &Trace) -> String {
+    // Each event ends with a line break.
     run.events().iter().map(|event| json::event(run, event)).collect()
 }
 

@@ -68,9 +68,13 @@ pub fn read_events(mut deliver: impl FnMut(InputEvent) -> bool) -> io::Result<()
     if !uses_crossterm() {
         return crate::unix::input::read_events(deliver);
     }
-    // Each iteration delivers the events that arrived together.
-    while paste::next_events(next_event)?.into_iter().all(&mut deliver) {}
-    Ok(())
+    loop {
+        for event in paste::next_events(next_event)? {
+            if !deliver(event) {
+                return Ok(());
+            }
+        }
+    }
 }
 
 /// Waits for an event from crossterm's reader. Returns `None` if `limit` passes first.

@@ -1,4 +1,4 @@
-//! Linux and macOS.
+//! Linux and macOS. `decode` turns the terminal's bytes into events, and `replies` reads its replies to queries.
 
 pub(crate) mod decode;
 pub mod files;

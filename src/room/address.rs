@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn a_gateway_wins_under_any_name_but_a_tunnels() {
+    fn an_interface_with_a_gateway_wins_unless_it_is_a_tunnel() {
         for (name, is_tunnel) in [
             ("Wi-Fi", false),
             ("br-lan", false),
@@ -112,7 +112,8 @@ mod tests {
         ] {
             let routed = InterfaceAddress { has_gateway: true, ..address(name, "198.51.100.4") };
             let best = ranked(vec![address("bridge100", "192.168.64.1"), routed.clone()])[0];
-            assert_eq!(best != routed.ip, is_tunnel, "{name}");
+            let has_won = best == routed.ip;
+            assert_eq!(has_won, !is_tunnel, "{name}");
         }
     }
 

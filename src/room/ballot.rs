@@ -27,6 +27,7 @@ const NO_OPTION: Rejection = (StatusCode::BAD_REQUEST, "there is no such answer"
 /// First-time voters per address.
 const NEW_VOTER_RATE: Rate = Rate { burst: 300, per_second: 2 };
 /// The rate limit for first-time voters per address, as (burst size, additional voters per second).
+// This is the public form of `NEW_VOTER_RATE`.
 pub const NEW_OF_ADDRESS: (u32, u32) = (NEW_VOTER_RATE.burst, NEW_VOTER_RATE.per_second);
 /// Votes per device.
 const VOTE_RATE: Rate = Rate { burst: 10, per_second: 2 };
@@ -206,7 +207,7 @@ mod tests {
         assert_eq!(admitted_voters(other, 11), 300, "others are not made to wait");
         // One address can never fill the room.
         let voted: usize = (2..12).map(|minute| admitted_voters(hall, minute * 60)).sum();
-        assert_eq!(322 + voted, DEVICES_PER_ADDRESS_MAX);
+        assert_eq!(300 + 20 + 2 + voted, DEVICES_PER_ADDRESS_MAX);
         assert_eq!(ballot.most_votes_from_one_address(0), DEVICES_PER_ADDRESS_MAX);
         const { assert!(DEVICES_PER_ADDRESS_MAX < DEVICES_MAX) };
     }

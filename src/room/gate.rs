@@ -105,8 +105,10 @@ impl Signer {
         device == self.signed(random_half)
     }
 
-    /// The ID that starts with these 64 bits. Its signature is the first 8 bytes of SHA-256(key, `random_half`). That
-    /// input has a fixed length, so a length extension cannot forge a signature, and no HMAC is needed.
+    /// Builds an ID from `random_half`, which must fit in 64 bits, followed by its signature.
+    ///
+    /// The signature is the first 8 bytes of SHA-256(key, `random_half`). That input has a fixed length, so a length
+    /// extension cannot forge a signature, and no HMAC is needed.
     fn signed(self, random_half: u128) -> DeviceId {
         let key = self.0.map(u64::to_be_bytes);
         let digest = Sha256::new().chain_update(key.as_flattened()).chain_update(random_half.to_be_bytes()).finalize();
@@ -127,12 +129,12 @@ mod tests {
     #[test]
     fn requests_are_rate_limited_per_address() {
         let mut limiter = AddressLimiter::default();
-        let often = IpAddr::from([192, 0, 2, 1]);
+        let busy_address = IpAddr::from([192, 0, 2, 1]);
         let other = IpAddr::from([192, 0, 2, 2]);
         let begun = Instant::now();
-        let asked = (0..2 * REQUEST_RATE.burst).filter(|_| limiter.admit(often, REQUEST_RATE, begun)).count();
-        assert_eq!(asked, REQUEST_RATE.burst as usize);
+        let admitted = (0..2 * REQUEST_RATE.burst).filter(|_| limiter.admit(busy_address, REQUEST_RATE, begun)).count();
+        assert_eq!(admitted, REQUEST_RATE.burst as usize);
         assert!(limiter.admit(other, REQUEST_RATE, begun));
-        assert!(limiter.admit(often, REQUEST_RATE, begun + Duration::from_secs(1)));
+        assert!(limiter.admit(busy_address, REQUEST_RATE, begun + Duration::from_secs(1)));
     }
 }

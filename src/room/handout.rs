@@ -58,7 +58,7 @@ pub(super) struct Handout {
     export: Arc<OnceLock<Result<Bytes, String>>>,
 }
 
-/// The field `lesson` of `GET /question`.
+/// Tells a phone whether it can download the handout yet. It is the field `lesson` of `GET /question`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Availability {

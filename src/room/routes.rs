@@ -5,7 +5,7 @@
 //! | `GET /question` | The open question, a slide or an answer. Phones poll this once a second |
 //! | `POST /vote` | Casts or changes a vote |
 //! | `GET /page` | The *still*: a picture of the lesson page that is on the projector |
-//! | `GET /room` | The host's activity, by which a phone chooses between the talk and the game |
+//! | `GET /room` | What the host is doing (`talk`, `vote`, `review` or `levels`), so that phones can follow |
 //! | `POST /seat` | Plays the game |
 //! | `GET /lesson.html` | The *handout*: the whole lesson as a download |
 //!
@@ -125,6 +125,7 @@ fn open_question_json(room: &RoomState, question: &Question, device: DeviceId) -
     })
 }
 
+/// Unlike an open question's body, this has a top-level `lesson`, which offers the handout with its answers.
 fn between_questions_json(room: &RoomState, device: DeviceId) -> Value {
     let mut body = json!({ "question": null });
     if let Some(Slide { title, text, link, code, marked, .. }) = &room.slide {
@@ -132,7 +133,6 @@ fn between_questions_json(room: &RoomState, device: DeviceId) -> Value {
     } else if let Some(reveal) = &room.revealed {
         body["result"] = answer_json(room, reveal, device);
     }
-    // The handout holds the answers, so this field is left out while a question is open.
     if let Some(availability) = room.handout.availability() {
         body["lesson"] = json!(availability);
     }

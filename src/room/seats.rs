@@ -120,14 +120,14 @@ impl SeatSite {
         Ok(Arc::new(Self { workers: workers.collect::<io::Result<_>>()?, registry }))
     }
 
-    /// Each player's open challenge and solved challenges, to be saved.
+    /// The standings to save. They are listed by device, so that each returning player can be recognised.
     pub(super) fn players(&self) -> BTreeMap<DeviceId, Standing> {
         self.registry.lock().players()
     }
 
     /// Gives the players of an interrupted workshop their levels back when they return.
-    pub(super) fn expect_players(&self, players: BTreeMap<DeviceId, Standing>) {
-        self.registry.lock().expect_players(players);
+    pub(super) fn restore_players(&self, players: BTreeMap<DeviceId, Standing>) {
+        self.registry.lock().restore_players(players);
     }
 
     /// The host's view of the seats. `who_can_join` is a sentence for the screen.

@@ -87,6 +87,7 @@ impl<S: Site> Server<S> {
             .timer(TokioTimer::new())
             .header_read_timeout(HEAD_TIMEOUT)
             .max_buf_size(HEAD_BYTES_MAX);
+        // With `defer_eof`, hyper still handles a request that was sent just before the client closed.
         _ = settings.serve_connection(defer_eof(stream), service).await;
     }
 

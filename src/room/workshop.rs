@@ -53,9 +53,9 @@ pub(super) struct WorkshopState {
     /// The host's position, which is saved so that the workshop can resume.
     pub(super) checkpoint: Checkpoint,
     /// How many devices had joined before the workshop resumed.
-    pub(super) joined_before_restart: usize,
+    pub(super) joined_before_resume: usize,
     /// The `--bind` option of the saved workshop that was resumed.
-    pub(super) bind_before_restart: Option<IpAddr>,
+    pub(super) bind_before_resume: Option<IpAddr>,
     /// Why the workshop cannot be saved, until the host's screen takes the message.
     pub(super) problem: Option<String>,
     /// `None` until the host has opened the levels.
@@ -142,8 +142,8 @@ impl WorkshopServer for RoomHandle {
         self.room.state.lock().restart_talk_and_forget_devices();
         self.room.update_workshop(|workshop| {
             workshop.seats = None;
-            workshop.joined_before_restart = 0;
-            workshop.bind_before_restart = None;
+            workshop.joined_before_resume = 0;
+            workshop.bind_before_resume = None;
         });
     }
 

@@ -19,6 +19,7 @@ const QUESTION_ALIASES: &[(&str, &str)] = &[
 
 /// A question's ID, an answer's ID, and that answer's alias.
 const ANSWER_ALIASES: &[(&str, &str, &str)] = &[
+    // This answer reads "30 minutes, or not sure".
     (RETENTION, "30m", "not-sure"),
     ("repeat", "answer", "replay"),
     ("running", "waits", "wait"),

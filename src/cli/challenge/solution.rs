@@ -6,7 +6,7 @@
 //! | `Read` | Find the fault that explains a given ledger and report |
 //! | `Mend` | Fix a retry policy |
 //!
-//! A *level* is a challenge that is played as a game. A *trick* is a move that a healthy system would not make, such as
+//! A *level* is a challenge that lists its tricks. A *trick* is a move that a healthy system would not make, such as
 //! losing a message, and a level's *par* is the fewest tricks that win.
 //!
 //! Each function returns text for the author. `Ok` describes the best solution, as in "its par is 1 trick". `Err` says
@@ -22,7 +22,8 @@ const NO_FIX: &str = "no standard policy is correct in every run; submit a fix i
                       it, and list faults that no client survives in rules.without";
 
 pub(super) fn solve(challenge: &ChallengeSpec) -> Result<String, String> {
-    if challenge.rules().lists_tricks() {
+    let is_level = challenge.rules().lists_tricks();
+    if is_level {
         return solve_level(challenge);
     }
     match challenge.challenge().kind {
@@ -112,7 +113,8 @@ fn solve_level(level: &ChallengeSpec) -> Result<String, String> {
     Ok(format!("its par is {}", counted(par, "trick")))
 }
 
-/// Does what a player does by pressing `=`. The grader gives a score only if it agrees with the claim.
+/// Submits the challenge unchanged, which claims that nothing breaks it, as `=` does.
+/// The grader gives a score only if it agrees with the claim.
 fn claim_unbreakable(challenge: &ChallengeSpec) -> Result<String, String> {
     let Grade { score, told: feedback, .. } = challenge.judge_fix_or_claim(&challenge.start()).grade;
     match score {

@@ -4,7 +4,8 @@
 
 use std::path::PathBuf;
 
-// Rust does not warn about a deprecated re-export. A type alias would warn, but would break `use Asked::All`.
+// This attribute only informs the reader, because Rust does not warn about a deprecated re-export.
+// A type alias would warn, but would break `use Asked::All`.
 #[deprecated = "use `FaultSelector`"]
 pub use FaultSelector as Asked;
 use clap::Args;

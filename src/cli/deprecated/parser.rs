@@ -234,6 +234,7 @@ fn walkthrough_args(options: &Screen) -> WalkthroughArgs {
     }
 }
 
+/// Runs the walkthrough, and returns the exit status.
 #[deprecated = "run the program, or call `cli::main`"]
 pub fn open(options: &Screen) -> Result<u8, Failure> {
     walkthrough(&walkthrough_args(options))

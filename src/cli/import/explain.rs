@@ -55,6 +55,9 @@ impl LoggedEffects {
 }
 
 impl Explanation {
+    /// Simulates the run's inferred scenario. If that misses the log's number of effects, the scenario is changed to
+    /// expect the logged number, so that `check` fails on it.
+    ///
     /// `finding` is the kind of the run's finding, if it has one.
     pub(super) fn new(mut run: ImportedRun, finding: Option<FindingKind>) -> Self {
         let logged_effects = LoggedEffects::of(&run.task_trace, finding);
@@ -143,6 +146,7 @@ fn effect_count(trace: &Trace) -> usize {
 /// The `expect` field for a scenario whose simulation differs from the log. If the log has two charges and the
 /// simulation one, the scenario expects two. Otherwise `check` would pass a policy that caused a duplicate.
 fn expectation(effects: usize, logged: &Trace, simulated: &Trace) -> Expect {
+    // This clamps the count to the range that a scenario allows.
     let charges = Charges::nearest(effects);
     // There is one report per agent. Take the first agent's.
     let report = logged.tally().reports[0].or(simulated.tally().reports[0]);

@@ -51,7 +51,7 @@ pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<Fil
 
     // `--trace` keeps only one trace of a file, so the file may have any size.
     let size_limit = if options.selection.trace.is_some() { u64::MAX } else { FILE_BYTES_MAX };
-    let mut analysis = progress::shown("import", |progress| {
+    let mut analysis = progress::with_bar("import", |progress| {
         let mut meter = Meter { progress, done: 0, total: files.iter().map(|file| file.bytes).sum() };
         let mut importer = Importer::new(options);
         for file in &files {
@@ -107,7 +107,8 @@ fn read(listed: &ListedFile, importer: &mut Importer, meter: &mut Meter<'_>) -> 
     let file_error = |error: ImportError| FileError::new(path, error);
     let file = input::open_bytes(path).map_err(|error| file_error(error.into()))?;
     let mut text = match import::decode(MeteredReader { reader: file, meter }) {
-        // An unsupported file in a directory is an error only if it may hold a log, which the importer decides.
+        // A directory also holds unrelated files, which must not fail the import. So the importer takes a second look.
+        // It reports an error if the file may be a log in an unsupported format, and otherwise skips the file.
         // `decode` has consumed the reader, so the file is opened again.
         Err(ImportError::Unsupported { .. }) if !listed.is_argument => {
             let file = input::open_bytes(path).map_err(|error| file_error(error.into()))?;

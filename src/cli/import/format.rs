@@ -45,11 +45,13 @@ fn output_columns() -> Option<u16> {
 /// The fields that an import adds to those of its run.
 #[derive(Serialize)]
 struct ImportJson<'a> {
+    /// Whether the run's log has timestamps.
     #[serde(skip_serializing_if = "Option::is_none")]
     timed: Option<bool>,
     summary: &'a Summary,
     findings: &'a [Finding],
-    ignored: &'a [Text],
+    #[serde(rename = "ignored")]
+    warnings: &'a [Text],
     errors: &'a [FileError],
 }
 
@@ -59,7 +61,7 @@ pub(super) fn json_report(analysis: &Analysis, errors: &[FileError], explanation
         timed: run.map(|run| run.is_timed),
         summary: &analysis.summary,
         findings: &analysis.findings,
-        ignored: &analysis.warnings,
+        warnings: &analysis.warnings,
         errors,
     };
     match run {

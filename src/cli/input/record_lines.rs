@@ -45,7 +45,8 @@ pub(in crate::cli) fn read_record(mut lines: impl BufRead) -> Result<Trace, Reco
             let text = str::from_utf8(&line).map_err(|_| RecordError::NotUtf8)?;
             reader.line(text.trim_end_matches('\n')).map_err(RecordError::Invalid)?;
         } else {
-            // An interrupted write may end in the middle of a character.
+            // The line was cut at the size limit, or the file ends here, perhaps in the middle of a character.
+            // `last_line` skips an invalid line with a note, unless that line is the header.
             reader.last_line(&String::from_utf8_lossy(&line)).map_err(RecordError::Invalid)?;
         }
     }

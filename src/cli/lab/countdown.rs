@@ -25,6 +25,7 @@ impl Countdown {
         }
 
         let line = left_s.map(|left| format!("Waiting {left} s for a delayed request (--time-scale shortens this)"));
+        // After the wait, an empty line erases the countdown.
         let line = line.unwrap_or_default();
         if stderr().is_terminal() {
             _ = write!(stderr(), "{line:<LINE_COLUMNS$}\r");

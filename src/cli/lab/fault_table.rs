@@ -55,6 +55,7 @@ pub(super) fn run(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u
         }
     }
 
+    // If the client cannot complete even without a fault, this marks the runs in which it gave up as failed.
     fault_free::confirm_client_can_complete(options, lab, signals, &mut runs)?;
     if let Some(status) = signals.status() {
         return Ok(status);
@@ -65,8 +66,8 @@ pub(super) fn run(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u
         runs[..=index].rotate_left(1);
     }
     print_table(options, &runs)?;
-    if let Some(error) = runs.iter().find_map(|run| run.result.trouble.clone()) {
-        return Err(error.into());
+    if let Some(lab_error) = runs.iter().find_map(|run| run.result.trouble.clone()) {
+        return Err(lab_error.into());
     }
     // The `expect` field of a scenario file does not apply to the rows of a table.
     let expected = None;

@@ -131,8 +131,8 @@ pub(super) fn serve_stdio(options: &LabOptions, setup: Setup) -> Result<u8, Fail
     // A desktop MCP client treats a non-zero exit status as a crash. So a failed run exits with 1 only on request, as
     // with `--strict` or `--expect`.
     let has_failed = lab.engine.options().demands_verdict() && summary.failure(expected.as_ref()).is_some();
-    if let Some(error) = summary.result.trouble {
-        return Err(error.into());
+    if let Some(lab_error) = summary.result.trouble {
+        return Err(lab_error.into());
     }
     Ok(signals.status().unwrap_or(if has_failed { EXIT_FAILED } else { EXIT_OK }))
 }

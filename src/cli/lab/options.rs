@@ -351,7 +351,7 @@ impl LabOptions {
             options.any_path_writes = parse_patterns(&self.patterns)?;
         }
 
-        // `Options` has no public fields for these settings. `has_match` and `contract` say what the user typed, so
+        // `Options` has no public fields for the following. `has_match` and `contract` say what the user typed, so
         // that the lab's hints do not suggest an option that was already given.
         let command_options = CommandOptions {
             at_most_once: self.at_most_once,
@@ -383,6 +383,7 @@ impl LabOptions {
             }
             None => None,
         };
+        // `struck` selects the requests that can get a fault.
         Ok(Some(Upstream { address, struck: write_patterns, count, key: self.key.clone() }))
     }
 

@@ -48,7 +48,8 @@ pub(super) fn text(before: &QuizResults, after: &QuizResults) -> String {
         separately(&before, &after, topic_width)
     };
     text.push_str(&table);
-    if all_rows().any(|row| row.answered < row.score.of) {
+    let has_skipped_question = all_rows().any(|row| row.answered < row.score.of);
+    if has_skipped_question {
         text.push_str("In a quiz that one person took alone, an unanswered question counts as wrong.\n");
     }
     text

@@ -80,7 +80,7 @@ impl Figures {
             "▶" => self.add_arrowhead(cell, RIGHT),
             "◀" => self.add_arrowhead(cell, LEFT),
             "▼" => self.add_arrowhead(cell, DOWN),
-            // Raising this triangle from the bottom edge puts it near the middle of its cell.
+            // An upward arrowhead would stand on the cell's bottom edge. Raise it to near the middle.
             "▲" => self.add_arrowhead(Piece { y: y - cell.height / 4, ..cell }, UP),
             "▏" => self.push(Piece { width: 1, ..cell }),
             "▒" | "▓" => self.push(Piece { pen: Pen::Shade, ..cell }),

@@ -42,6 +42,7 @@ enum SentShape {
         text: String,
         x: i32,
         y: i32,
+        /// The width to which the text is stretched: SVG's `textLength`.
         length: Option<i32>,
     },
 }
@@ -59,7 +60,7 @@ impl Stream {
     pub(crate) fn encode(&mut self, picture: &Picture, window_rows: u16) -> Drawing {
         let (columns, rows) = picture.size();
         let stretched_height = ROW_HEIGHT * i32::from(window_rows) / i32::from(rows);
-        // A format's row height must be a multiple of 4.
+        // A format's row height must be a multiple of 4, so that quarter blocks and dashes divide it evenly.
         let format = Format { columns, rows, row_height: stretched_height / 4 * 4 };
         // The first cell always belongs to the title bar, which has the background colour of the whole screen.
         let background = picture.row(0).next().map(|(.., style)| style.ground).unwrap_or_default();

@@ -8,7 +8,7 @@
 //! | `c1`, the text | light grey | dark grey |
 //! | `c2` and so on, in the order of first use | bright red | dark red |
 //!
-//! A shape holds only its colour in the first theme, which identifies the row. So a screen is rendered in the other
+//! A shape holds only its colour in the first theme, which identifies the entry. So a screen is rendered in the other
 //! themes only if it has a colour that the table lacks.
 
 use std::fmt::Write as _;
@@ -21,8 +21,8 @@ use crate::tui::theme::rgb::{Rgb, rgb};
 use crate::tui::theme::{Appearance, StyleRole, Theme};
 
 const FIRST_THEME: usize = 0;
-const BACKGROUND_ROW: usize = 0;
-const TEXT_ROW: usize = 1;
+const BACKGROUND_ENTRY: usize = 0;
+const TEXT_ENTRY: usize = 1;
 
 // A theme that leaves these two colours to the terminal gets those of a dark terminal.
 const TERMINAL_BACKGROUND: Rgb = Rgb([0x1c; 3]);
@@ -31,8 +31,8 @@ const TERMINAL_TEXT: Rgb = Rgb([0xd3, 0xd7, 0xcf]);
 #[derive(Debug)]
 pub(in crate::export) struct Palette {
     themes: Vec<Theme>,
-    /// Each row has one colour for each of `themes`.
-    rows: Vec<Vec<Rgb>>,
+    /// Each entry has one colour for each of `themes`.
+    entries: Vec<Vec<Rgb>>,
 }
 
 impl Palette {
@@ -40,10 +40,10 @@ impl Palette {
     pub(in crate::export) fn new(theme: Option<Theme>) -> Self {
         let themes = theme.map_or(THEMES.to_vec(), |theme| vec![theme]);
         let blank_styles = themes.iter().map(|&theme| Appearance { theme, ..Appearance::default() }.background());
-        let background_row =
+        let background_entry =
             blank_styles.clone().map(|style| style.bg.and_then(rgb).unwrap_or(TERMINAL_BACKGROUND)).collect();
-        let text_row = blank_styles.map(|style| style.fg.and_then(rgb).unwrap_or(TERMINAL_TEXT)).collect();
-        Self { themes, rows: vec![background_row, text_row] }
+        let text_entry = blank_styles.map(|style| style.fg.and_then(rgb).unwrap_or(TERMINAL_TEXT)).collect();
+        Self { themes, entries: vec![background_entry, text_entry] }
     }
 
     /// Renders the app at `size` (columns, rows), and adds its colours to the table. Returns the shapes of the first
@@ -53,57 +53,58 @@ impl Palette {
         let corners = if app.screen == app::Screen::Evidence { Corners::Square } else { Corners::Round };
         let shapes = shapes(&render_in_theme(app, self.themes[FIRST_THEME], size), format, self.background(), corners);
 
-        let has_new_colour = shapes.iter().any(|shape| self.row_index(shape.colour()).is_none());
+        let has_new_colour = shapes.iter().any(|shape| self.entry_index(shape.colour()).is_none());
         if has_new_colour {
             let pictures: Vec<Picture> = self.themes.iter().map(|theme| render_in_theme(app, *theme, size)).collect();
-            for row in palette_rows(&pictures) {
-                self.add_if_new(&row);
+            for entry in palette_entries(&pictures) {
+                self.add_if_new(&entry);
             }
         }
         shapes
     }
 
     pub(in crate::export) fn background(&self) -> Rgb {
-        self.rows[BACKGROUND_ROW][FIRST_THEME]
+        self.entries[BACKGROUND_ENTRY][FIRST_THEME]
     }
 
     /// Adds the text colour of a role, such as `Good`, to the table. Returns that colour in the first theme.
     pub(in crate::export) fn add_role(&mut self, role: StyleRole) -> Rgb {
-        let colours = self.themes.iter().zip(&self.rows[TEXT_ROW]).map(|(&theme, &default_colour)| {
+        let colours = self.themes.iter().zip(&self.entries[TEXT_ENTRY]).map(|(&theme, &default_colour)| {
             Appearance { theme, ..Appearance::default() }.style(role).fg.and_then(rgb).unwrap_or(default_colour)
         });
-        let row: Vec<Rgb> = colours.collect();
-        self.add_if_new(&row);
-        row[FIRST_THEME]
+        let entry: Vec<Rgb> = colours.collect();
+        self.add_if_new(&entry);
+        entry[FIRST_THEME]
     }
 
-    fn row_index(&self, colour: Rgb) -> Option<usize> {
-        self.rows.iter().position(|row| row[FIRST_THEME] == colour)
+    fn entry_index(&self, colour: Rgb) -> Option<usize> {
+        self.entries.iter().position(|entry| entry[FIRST_THEME] == colour)
     }
 
-    fn add_if_new(&mut self, row: &[Rgb]) {
-        if self.row_index(row[FIRST_THEME]).is_none() {
-            self.rows.push(row.to_vec());
+    fn add_if_new(&mut self, entry: &[Rgb]) {
+        if self.entry_index(entry[FIRST_THEME]).is_none() {
+            self.entries.push(entry.to_vec());
         }
     }
 
     /// The CSS class of a colour, which must be in the table.
     pub(in crate::export) fn class(&self, colour: Rgb) -> String {
-        format!("c{}", self.row_index(colour).expect("a colour of this palette"))
+        format!("c{}", self.entry_index(colour).expect("a colour of this palette"))
     }
 
     /// The colour of each class, in each theme.
     pub(in crate::export) fn table(&self) -> Vec<Vec<String>> {
-        self.rows.iter().map(|row| row.iter().map(Rgb::to_string).collect()).collect()
+        self.entries.iter().map(|entry| entry.iter().map(Rgb::to_string).collect()).collect()
     }
 
+    /// The CSS rules that colour the classes, as one string for each theme.
     /// Every selector of the second theme starts with `second_scope`, as in `[data-theme=light] .c2{color:…}`.
     pub(in crate::export) fn css_per_theme(&self, second_scope: &str) -> Vec<String> {
         let mut styles = vec![String::new(); self.themes.len()];
         for (theme, rules) in styles.iter_mut().enumerate() {
             let scope = if theme == FIRST_THEME { "" } else { second_scope };
-            for (index, row) in self.rows.iter().enumerate() {
-                _ = write!(rules, "{scope}.c{index}{{color:{}}}", row[theme]);
+            for (index, entry) in self.entries.iter().enumerate() {
+                _ = write!(rules, "{scope}.c{index}{{color:{}}}", entry[theme]);
             }
         }
         styles
@@ -112,6 +113,7 @@ impl Palette {
 
 /// The CSS variables that give a page's own text the colours of its pictures.
 pub(in crate::export) fn css_variables() -> String {
+    // The style sheet has its own names: its `--other` is the role `Unknown`, and not `Other`.
     const ROLES: [(&str, StyleRole); 8] = [
         ("text", StyleRole::Text),
         ("accent", StyleRole::Key),
@@ -129,7 +131,11 @@ pub(in crate::export) fn css_variables() -> String {
         let texts = ROLES.map(|(name, role)| (name, appearance.style(role).fg));
         _ = write!(css, "{selector}{{");
         for (name, colour) in backgrounds.into_iter().chain(texts) {
-            _ = write!(css, "--{name}:{};", colour.and_then(rgb).expect("a painted theme"));
+            _ = write!(
+                css,
+                "--{name}:{};",
+                colour.and_then(rgb).expect("the dark and light themes set all their colours")
+            );
         }
         css += "}\n";
     }
@@ -143,8 +149,8 @@ fn render_in_theme(app: &mut App, theme: Theme, size: (u16, u16)) -> Picture {
     picture
 }
 
-/// Takes the same screen in each theme, and returns two rows for every cell: its background and its text colour.
-fn palette_rows(pictures: &[Picture]) -> impl Iterator<Item = Vec<Rgb>> {
+/// Takes the same screen in each theme, and returns two entries for every cell: its background and its text colour.
+fn palette_entries(pictures: &[Picture]) -> impl Iterator<Item = Vec<Rgb>> {
     let by_theme: Vec<Vec<Rgb>> = pictures.iter().map(cell_colours).collect();
     (0..by_theme[FIRST_THEME].len()).map(move |index| by_theme.iter().map(|colours| colours[index]).collect())
 }
@@ -173,8 +179,8 @@ mod tests {
         let mut light_of = BTreeMap::new();
         for screen in Screen::value_variants() {
             let mut app = screen.open(run.clone(), None, Appearance::default());
-            for row in palette_rows(&THEMES.map(|theme| render_in_theme(&mut app, theme, (80, 24)))) {
-                let (dark, light) = (row[0], row[1]);
+            for entry in palette_entries(&THEMES.map(|theme| render_in_theme(&mut app, theme, (80, 24)))) {
+                let (dark, light) = (entry[0], entry[1]);
                 assert_eq!(*light_of.entry(dark).or_insert(light), light, "{screen:?}");
             }
         }

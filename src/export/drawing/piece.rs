@@ -1,6 +1,6 @@
 //! The rectangles and straight lines of a drawing: how they merge, and their SVG path data.
 //!
-//! `x` and `y` are the top left corner, and `y` grows downwards.
+//! `x` and `y` are the top left corner, and `y` grows downwards. Lengths are in the units of the SVG's `viewBox`.
 
 use super::Pen;
 use crate::tui::theme::rgb::Rgb;
@@ -57,7 +57,9 @@ impl Piece {
         continues
     }
 
-    /// Absorbs a block directly above or below, with the same colour and width but any pen. Returns whether it did.
+    /// Absorbs `block` if it is directly above or below, with the same colour and width. Returns whether it did.
+    ///
+    /// This joins a row of `▄▄▄` to the background below it. Those are painted with different pens, so any pen matches.
     pub(super) fn extend_up_or_down(&mut self, block: Self) -> bool {
         let block = Self { pen: self.pen, ..block };
         let is_above = block == Self { y: self.y - block.height, height: block.height, ..*self };

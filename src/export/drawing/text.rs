@@ -7,7 +7,7 @@ use super::CELL_WIDTH;
 use crate::tui::picture::ResolvedStyle;
 use crate::tui::theme::rgb::Rgb;
 
-/// The distance from the middle of a row to its baseline.
+/// The distance from the middle of a row to its baseline, in `viewBox` units.
 const BASELINE: i32 = 7;
 
 /// Neighbouring words in one style.
@@ -37,11 +37,11 @@ enum Script {
 }
 
 impl Script {
-    fn of(symbol: &str, width: i32) -> Self {
+    fn of(cell_text: &str, width: i32) -> Self {
         if width > CELL_WIDTH {
             return Self::Symbol;
         }
-        match symbol.chars().next() {
+        match cell_text.chars().next() {
             // Everything up to the end of Cyrillic, and the punctuation from `‐` to `…`.
             Some(..'\u{530}' | '\u{2010}'..='\u{2026}') => Self::Monospace,
             Some(letter) if letter.is_alphanumeric() => Self::Proportional,
@@ -80,13 +80,13 @@ impl Label {
         self.colour == style.text && self.is_bold == style.bold && self.is_underlined == style.underlined
     }
 
-    /// Whether a symbol that starts at `left` may follow. Words may have one space between them, but symbols must be
+    /// Whether a cell that starts at `left` may follow. Words may have one space between them, but symbols must be
     /// equal and adjacent.
-    fn may_continue_with(&self, symbol: &str, left: i32) -> bool {
+    fn may_continue_with(&self, cell_text: &str, left: i32) -> bool {
         let gap = left - self.right();
         match self.script {
             Script::Monospace | Script::Proportional => gap == 0 || gap == CELL_WIDTH,
-            Script::Symbol => gap == 0 && self.text.ends_with(symbol),
+            Script::Symbol => gap == 0 && self.text.ends_with(cell_text),
         }
     }
 
@@ -104,21 +104,21 @@ pub(super) struct Labels {
 
 impl Labels {
     /// Adds a cell that is not blank. Cells must come in reading order.
-    pub(super) fn add(&mut self, symbol: &str, left: i32, middle_y: i32, width: i32, style: ResolvedStyle) {
-        let script = Script::of(symbol, width);
+    pub(super) fn add(&mut self, cell_text: &str, left: i32, middle_y: i32, width: i32, style: ResolvedStyle) {
+        let script = Script::of(cell_text, width);
         let baseline = middle_y + BASELINE;
         if self.is_open
             && let Some(label) = self.labels.last_mut()
             && label.baseline == baseline
             && label.script == script
             && label.has_style(style)
-            && label.may_continue_with(symbol, left)
+            && label.may_continue_with(cell_text, left)
         {
             let gap = left - label.right();
             if gap > 0 {
                 label.text.push(' ');
             }
-            label.text.push_str(symbol);
+            label.text.push_str(cell_text);
             label.width += gap + width;
             label.cells += 1;
             return;
@@ -130,7 +130,7 @@ impl Labels {
             left,
             width,
             cells: 1,
-            text: symbol.to_owned(),
+            text: cell_text.to_owned(),
             colour: style.text,
             is_bold: style.bold,
             is_underlined: style.underlined,

@@ -34,7 +34,7 @@ struct Subject {
 }
 
 impl Clips {
-    /// Records the page's animation, if it has one, and its picture. Returns the index of the clip.
+    /// Records the page's frames as a clip, and returns the clip's index.
     pub(super) fn record(&mut self, app: &mut App, film: &mut Film) -> usize {
         // The code is exported as HTML, so the picture must not contain it.
         app.hide_code();
@@ -52,8 +52,8 @@ impl Clips {
             staging,
         };
 
-        // A step holds the index of the executing line of code. That code is a diff against earlier pages, so the same
-        // run can need other indices on another page.
+        // A page with code gets its own clip. A step holds the index of the executing line, and the code is a diff
+        // against earlier pages, so the same run can need other indices on another page.
         let is_shareable = subject.staging.code.is_none();
         if is_shareable && let Some((_, clip)) = self.recorded.iter().find(|(known, _)| *known == subject) {
             return *clip;
@@ -84,7 +84,8 @@ pub(super) fn capture_step(app: &mut App, film: &mut Film, frame: Frame) -> Step
     let is_question = lesson.page().kind == PageKind::Question;
     let is_stopped_within_instant = frame.position.event_limit.is_some();
     let caption_reveals_too_much = hides_column || shows_chat || is_question || is_stopped_within_instant;
-    if caption_reveals_too_much || app.screen != Screen::Run {
+    let shows_single_run = app.screen == Screen::Run;
+    if caption_reveals_too_much || !shows_single_run {
         step.caption = String::new();
         step.tone = "";
     }

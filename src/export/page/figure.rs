@@ -19,7 +19,7 @@ pub(super) fn of_page(app: &App) -> Option<Element> {
     match app.slide() {
         Some(Slide::Text { title, link }) => match bars(lesson.staging()) {
             [] => Some(text_slide(title.as_deref(), lesson.narration(), link.as_deref())),
-            bars => Some(chart(title.as_deref(), bars, lesson.narration(), link.as_deref())),
+            chart_bars => Some(chart(title.as_deref(), chart_bars, lesson.narration(), link.as_deref())),
         },
         Some(Slide::Diagram(roles)) => Some(checklist(roles)),
         _ => code_figure(app).or_else(|| source_qr_code(app)),
@@ -29,11 +29,11 @@ pub(super) fn of_page(app: &App) -> Option<Element> {
 /// The page's code with its numbered steps. If the page lists the recipe's decisions, the code is folded below them.
 fn code_figure(app: &App) -> Option<Element> {
     let staging = app.lesson_state().staging();
-    let steps = staging.code.as_ref().map(steps).unwrap_or_default();
-    let listing = discussed_code(app).map(|code| code::listing(&code, steps));
+    let code_steps = staging.code.as_ref().map(steps).unwrap_or_default();
+    let listing = discussed_code(app).map(|code| code::listing(&code, code_steps));
     match decisions(staging) {
         [] => listing,
-        decisions => Some(code::recipe(steps, decisions, listing)),
+        listed => Some(code::recipe(code_steps, listed, listing)),
     }
 }
 

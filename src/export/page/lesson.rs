@@ -4,7 +4,7 @@
 //!
 //! ```text
 //! <section id="7" data-clip="3">
-//!   text      the chapter, the headline, the sentences and the cues
+//!   text      the chapter, the headline, the sentences, what the model says on the stage, and the cues
 //!   figure    a slide, code, or the table of a summary
 //!   options   only on a question or its answer
 //!   ending    the next steps, and the reader's score
@@ -60,8 +60,11 @@ pub fn lesson(lesson: &LessonState, ascii: bool) -> Result<String, String> {
 
 /// The animations of the pages so far.
 struct Recording {
+    /// All pictures and animations of the file.
     film: Film,
+    /// Which pages are already in the film, so that equal pages share a clip.
     clips: Clips,
+    /// The runs to which the cells of the summaries link.
     summaries: Summaries,
 }
 
@@ -123,6 +126,7 @@ fn section(app: &mut App, recording: &mut Recording) -> Element {
 
     if is_summary {
         let table = summaries.record_table(film, app, &id);
+        // This clip updates the cells of the table while their runs play.
         let table_clip = film.add_clip(progress::steps(app));
         let hint = element("p").class("hint").text("Select a cell to step through its run.");
         let text = text.children(summary_facts(app)).child(hint).children(cues(app));

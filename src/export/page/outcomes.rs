@@ -19,7 +19,7 @@ use crate::tui::grid::{Cell, Grid};
 #[derive(Clone, Copy)]
 pub(super) enum ShowReports {
     Always,
-    /// The CSS class `same-report` hides the line in a small window.
+    /// A small window hides the line, for example because all cells report the same. The CSS class is `same-report`.
     InLargeWindows,
 }
 

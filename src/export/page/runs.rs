@@ -33,7 +33,7 @@ pub fn run(run: &Trace, ascii: bool) -> Result<String, String> {
     let mut film = Film::new(Rows::WHOLE_WINDOW);
     let name = &run.scenario().name;
     let title = if name.is_empty() { names::of_run(run) } else { format!("{name}: {}", names::of_run(run)) };
-    let sections = vec![record_section(&mut film, run, &title, ascii)?.attribute("id", "run")];
+    let sections = vec![film_section(&mut film, run, &title, ascii)?.attribute("id", "run")];
     let transcript = Some(transcript([run]));
     let description = "Step through the requests, the responses and the ledger of one run.";
     Ok(Page { kind: "run", title: &title, description, keys: &[KEYS], sections, aside: None, transcript }.html(&film))
@@ -41,6 +41,7 @@ pub fn run(run: &Trace, ascii: bool) -> Result<String, String> {
 
 /// All sixteen runs, and the table of their outcomes.
 pub fn matrix(ascii: bool) -> Result<String, String> {
+    // The picture shares the window with the table.
     let mut film = Film::new(Rows::SHARED_WINDOW);
     // As on the summary screen, the fourth strategy, `pinned-intent-key`, becomes `pinned-key`.
     let specs = Scenario::presets()
@@ -53,7 +54,7 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
     let mut sections = Vec::new();
     for (index, run) in runs.iter().enumerate() {
         let section =
-            record_section(&mut film, run, &names::of_run(run), ascii)?.attribute("id", section_id(run.scenario()));
+            film_section(&mut film, run, &names::of_run(run), ascii)?.attribute("id", section_id(run.scenario()));
         sections.push(if Some(index) == first_wrong { section.class("start") } else { section });
     }
 
@@ -61,8 +62,9 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
     let grid = Grid::around(runs[0].clone());
     let (duplicates, quiet) = report::duplicates(&runs);
     let totals = format!("{duplicates} of {} runs charge twice, and {quiet} of these report success.", runs.len());
-    let is_marked = |_| false;
-    let table = outcomes::table(&grid, ShowReports::Always, is_marked, |cell| Some(section_id(&grid.scenario(cell))));
+    let marks_nothing = |_| false;
+    let table =
+        outcomes::table(&grid, ShowReports::Always, marks_nothing, |cell| Some(section_id(&grid.scenario(cell))));
 
     let aside = element("nav").attribute("id", "runs").attribute("aria-label", "Runs");
     let page = Page {
@@ -82,7 +84,7 @@ fn section_id(scenario: &Scenario) -> String {
 }
 
 /// Adds a run's clip to the film, and returns a section with the title and the run's last caption.
-pub(super) fn record_section(film: &mut Film, run: &Trace, title: &str, ascii: bool) -> Result<Element, String> {
+pub(super) fn film_section(film: &mut Film, run: &Trace, title: &str, ascii: bool) -> Result<Element, String> {
     let mut app = App::showing(run.clone(), LessonState::built_in(), Appearance { ascii, ..Appearance::default() });
     app.medium = Medium::Page;
     let frames = run_frames(run, Ticks::Every)?;

@@ -29,7 +29,7 @@ pub(super) fn paragraph(app: &App) -> Option<Element> {
     // The staging holds the lesson file's settings for this page, such as the columns to hide.
     let staging = app.lesson_state().staging();
     if let Some(Chat { user, agent, .. }) = &staging.chat {
-        // Only screen readers present the class `unseen`.
+        // The class `unseen` hides the paragraph from all but screen readers.
         return Some(element("p").class("unseen").text(format!("User: {user} Agent: {agent}")));
     }
     let shows_whole_stage = staging.hide.is_empty();

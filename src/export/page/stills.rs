@@ -18,9 +18,9 @@ use crate::tui::app::App;
 use crate::tui::lesson::{LessonState, PageKind};
 
 /// Passes each still to `keep`, as the JSON that `assets/room/still.js` reads.
-pub(crate) fn stills(lesson: &LessonState, mut keep: impl FnMut(Still, String)) -> Result<(), String> {
+pub(crate) fn stills(state: &LessonState, mut keep: impl FnMut(Still, String)) -> Result<(), String> {
     let ascii = false;
-    lesson::visit_pages(lesson, ascii, |app| {
+    lesson::visit_pages(state, ascii, |app| {
         let page = current_still(app).page;
         for moment in moments(app) {
             let still = Still { page, moment };
@@ -78,7 +78,8 @@ fn finished_section(app: &App) -> Element {
     } else {
         lesson::text(app).children(lesson::summary_facts(app))
     };
-    let figure = if lesson::is_summary(app) { Some(summary::table(app, |_| None)) } else { figure::of_page(app) };
+    let no_links = |_| None;
+    let figure = if lesson::is_summary(app) { Some(summary::table(app, no_links)) } else { figure::of_page(app) };
     element("section")
         .class(lesson::section_classes(app))
         .child(text)

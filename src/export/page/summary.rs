@@ -53,7 +53,7 @@ impl Summaries {
             return;
         }
 
-        let Ok(section) = runs::record_section(film, run, &names::of_run(run), self.ascii) else { return };
+        let Ok(section) = runs::film_section(film, run, &names::of_run(run), self.ascii) else { return };
         let label = element("span").text("Back to the summary");
         let back = element("a").class("return").attribute("href", format!("#{summary_id}")).child(label);
         self.sections.push(section.attribute("id", section_id(self.sections.len())).class("cell-run").child(back));
@@ -73,6 +73,7 @@ fn is_marked(app: &App, cell: Cell) -> bool {
     let strategy = &app.grid().strategies[cell.strategy];
     let fault = &app.grid().faults[cell.fault];
     let marks = &app.lesson_state().beat().mark;
+    // The names need not be equal: `pinned-key` also selects the column `pinned-intent-key`.
     marks.iter().any(|mark| Policy::name_selects_column(&mark.strategy, strategy) && mark.fault == fault.name)
 }
 

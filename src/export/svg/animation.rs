@@ -30,8 +30,7 @@ const LAST_FRAME_MS: u32 = 6_000;
 /// The part of `LAST_FRAME_MS` that comes before the run first plays.
 const LEAD_IN_MS: u32 = 3_000;
 
-/// The rows for the title and the caption. With one more, the stage would have too few rows at the default size to
-/// draw long waits taller than short ones.
+/// The rows for the title and the caption. A fifth would leave the stage too short to show which waits are long.
 const HEADER_ROWS: u16 = 4;
 /// The classes of the title (`t`) and of an event's caption (`e`).
 const HEADER_STYLE: &str = ".t,.e{font-family:system-ui,-apple-system,'Segoe UI',Helvetica,Arial,sans-serif}\
@@ -98,7 +97,7 @@ fn record(app: &mut App, frames: &[Frame], format: Format, palette: &mut Palette
         foregrounds.show_only(now_ms, in_front);
 
         // `position.caption` is the time of the latest event that has a caption. That caption stays during a wait,
-        // because a caption for the current time would change in every frame.
+        // because a caption for the current time would change in every frame. The last frame describes the end.
         let caption_time = if frame.is_last() { Some(frame.position.at) } else { frame.position.caption };
         if let Some(at) = caption_time {
             let (role, caption) = caption_at(app, at);
@@ -200,7 +199,8 @@ fn layer(Interval { start_ms, end_ms }: Interval, total_ms: u32) -> Element {
     }
     // The keyframes show a layer whenever its animation restarts. To appear after 4 s of a 10 s loop, the animation
     // begins 6 s in, which CSS writes as a delay of -6 s.
-    let advance_ms = total_ms - (start_ms + LEAD_IN_MS) % total_ms;
+    let appears_at_ms = (start_ms + LEAD_IN_MS) % total_ms;
+    let advance_ms = total_ms - appears_at_ms;
     // The `visibility` attribute is for viewers that do not animate, which must show only the last frame.
     let ends_before_last_frame = end_ms < total_ms;
     element("g")

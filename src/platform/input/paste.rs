@@ -47,10 +47,13 @@ struct Burst {
 
 impl Burst {
     fn push(&mut self, key: KeyEvent) {
-        // A second key makes the burst a paste, unless it repeats the first: a held space bar's repeats can queue up
-        // in a remote session. A repeated letter is still a paste, because a pasted `qq` would otherwise quit.
-        let is_letter = character(key).is_some_and(char::is_alphabetic);
-        self.is_paste |= self.keys.last().is_some_and(|previous| *previous != key || is_letter);
+        if let Some(previous) = self.keys.last() {
+            // In a remote session, the repeats of a held space bar can arrive together, and are no paste.
+            // Letters never count as held, because a pasted `qq` would then quit.
+            let is_letter = character(key).is_some_and(char::is_alphabetic);
+            let is_held_key = *previous == key && !is_letter;
+            self.is_paste |= !is_held_key;
+        }
         if self.keys.len() < PASTE_MAX {
             self.keys.push(key);
         }

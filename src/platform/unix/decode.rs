@@ -108,7 +108,7 @@ impl Decoder {
             (State::StringEscape(string), _) => self.after_escape_in_string(string, byte),
             (State::Paste { text }, _) => self.continue_paste(text, byte),
 
-            // A control character aborts each of the remaining sequences, so that Ctrl-C still works.
+            // In the states below, a control character aborts the sequence, so that Ctrl-C still works.
             (State::Idle, _) | (_, ..b' ') => self.start(byte),
             (State::Csi { parameters }, _) => self.continue_csi(parameters, byte),
             (State::EscapeO, _) => final_key(byte).map(unmodified_key),
@@ -177,6 +177,7 @@ impl Decoder {
 
     fn continue_csi(&mut self, mut parameters: Vec<u8>, byte: u8) -> Option<InputEvent> {
         match (parameters.as_slice(), byte) {
+            // A parameter byte, such as a digit or `;`.
             (_, b' '..=b'?') => {
                 // Keep at most `CSI_MAX + 1` bytes. The extra byte makes the length check below reject the sequence.
                 parameters.truncate(CSI_MAX);
@@ -189,6 +190,7 @@ impl Decoder {
             // The cursor position reply, which looks like F3.
             (position, b'R') => self.replies.read_position(position),
             ([b'<', numbers @ ..], b'M') => click(numbers),
+            // Any other final byte.
             (numbers, b'@'..=b'~') if numbers.len() <= CSI_MAX => csi_key(numbers, byte),
             // A byte outside ASCII cannot belong to the sequence.
             (_, 0x80..) => self.start(byte),
@@ -278,7 +280,7 @@ pub fn decode_input(bytes: &[u8]) -> Vec<InputEvent> {
     events
 }
 
-/// Decodes an SGR mouse press, `button;column;row` counted from 1. Only the left button (0) is a click.
+/// Decodes the mouse press in `ESC [ < … M`: `button;column;row` counted from 1. Only the left button (0) is a click.
 fn click(numbers: &[u8]) -> Option<InputEvent> {
     let (column, row) = str::from_utf8(numbers).ok()?.strip_prefix("0;")?.split_once(';')?;
     let cell = |number: &str| number.parse::<u16>().ok()?.checked_sub(1);
@@ -293,7 +295,7 @@ mod tests {
     use super::*;
 
     fn keys(bytes: &[u8]) -> Vec<KeyEvent> {
-        let key = |events| if let InputEvent::Key(key) = events { Some(key) } else { None };
+        let key = |event| if let InputEvent::Key(key) = event { Some(key) } else { None };
         decode_input(bytes).into_iter().filter_map(key).collect()
     }
 
@@ -338,7 +340,7 @@ mod tests {
 
     #[test]
     fn other_sequences_produce_no_keys() {
-        let events: [&[u8]; 27] = [
+        let sequences: [&[u8]; 27] = [
             // A mouse report with coordinates that do not exist, in its three forms; the cursor's place.
             b"\x1b[<0;0;0M",
             b"\x1b[M   ",
@@ -370,7 +372,7 @@ mod tests {
             b"\x80\xbf\xc0\xff\xfe\xed\xa0\x80",
             b"\x1b[200~q\x1b[C\x03\x1b\x1b[201~",
         ];
-        for bytes in events {
+        for bytes in sequences {
             assert_eq!(codes(bytes), [], "{:?}", String::from_utf8_lossy(bytes));
             let after = [bytes, b"w"].concat();
             assert_eq!(codes(&after), [KeyCode::Char('w')], "{:?}", String::from_utf8_lossy(bytes));
@@ -402,12 +404,12 @@ mod tests {
             "\x07",
             "x/\x07",
         ];
-        for (colours, right) in [(&light[..], &[InputEvent::LightBackground][..]), (&dark, &[])] {
+        for (colours, expected) in [(&light[..], &[InputEvent::LightBackground][..]), (&dark, &[])] {
             for colour in colours {
-                assert_eq!(events(&format!("\x1b]11;rgb:{colour}")), right, "{colour:?}");
+                assert_eq!(events(&format!("\x1b]11;rgb:{colour}")), expected, "{colour:?}");
             }
         }
-        // Another question's answer, and a string of another kind after one that was cut short.
+        // The reply to another query, and a string of another kind after one that was cut short.
         for other in
             ["\x1b]10;rgb:ffff/ffff/ffff\x07", "\x1b]11;rgb:ffff/ffff/ffff\x1b]0;\x07", "\x1bP11;rgb:f/f/f\x07"]
         {

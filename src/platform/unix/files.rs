@@ -20,7 +20,8 @@ pub fn state_dir() -> Option<PathBuf> {
 /// Creates and returns the private directory through which this user's retryscope processes find each other.
 pub fn runtime_dir() -> io::Result<PathBuf> {
     let uid = getuid().as_raw();
-    // MCP clients pass on little of their environment, so the fallbacks must not depend on it (no `TMPDIR`).
+    // MCP clients pass on little of their environment, so `XDG_RUNTIME_DIR` may be unset.
+    // For the same reason, the fallbacks are fixed paths, and ignore `TMPDIR`.
     let base = PathBuf::from(env::var_os("XDG_RUNTIME_DIR").unwrap_or_else(|| format!("/run/user/{uid}").into()));
     let exists = base.is_absolute() && base.is_dir();
     let dir = if exists { base.join("retryscope") } else { format!("/tmp/retryscope-{uid}").into() };

@@ -18,11 +18,13 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 /// Blocks and passes each event to `deliver` until it returns false or reading fails.
 pub(crate) fn read_events(mut deliver: impl FnMut(InputEvent) -> bool) -> io::Result<()> {
     // `DoubleSizeLines` says that the terminal can draw text in double size. xterm may draw garbage instead, so
-    // the event is dropped. The decoder already does that if xterm sends its name, which it cannot before patch 354.
+    // the event is dropped. The decoder already does that if xterm sends its name. Versions before 354 send none,
+    // so check the environment too.
     let is_xterm = std::env::var_os("XTERM_VERSION").is_some();
     let mut decoder = Decoder::default();
     let mut bytes = [0; 1024];
     loop {
+        // The time limit ends an unfinished sequence. For example, a lone ESC then becomes the Escape key.
         let events: &mut dyn Iterator<Item = InputEvent> = match read(decoder.time_limit(), &mut bytes)? {
             Some(count) => &mut bytes[..count].iter().filter_map(|byte| decoder.feed(*byte)),
             None => &mut decoder.time_out().into_iter(),

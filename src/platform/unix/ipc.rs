@@ -31,6 +31,7 @@ impl Listener {
 
     /// Waits for a connection. Fails if it comes from another user.
     pub async fn accept(&self) -> io::Result<ServerStream> {
+        // tokio's listener needs a runtime, which `bind` does not require. So a copy of the socket is converted here.
         let (stream, _) = tokio::net::UnixListener::from_std(self.0.try_clone()?)?.accept().await?;
         if stream.peer_cred()?.uid() != rustix::process::getuid().as_raw() {
             return Err(io::ErrorKind::PermissionDenied.into());

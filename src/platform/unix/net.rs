@@ -1,4 +1,4 @@
-//! Options for listening sockets.
+//! Options for listening sockets, and the limit on open files.
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 

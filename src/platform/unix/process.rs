@@ -1,4 +1,4 @@
-//! Shell commands and process trees.
+//! Shell commands, process trees and thread priority.
 
 use std::ffi::OsStr;
 use std::io;
@@ -85,7 +85,7 @@ impl Drop for ProcessTree {
 
 /// Quotes an argument for a command that a person pastes into their shell.
 pub fn quoted(argument: &str) -> String {
-    // Prefer double quotes, which also work in the shells of Windows. These characters stay special inside double
+    // Prefer double quotes, which also work in the shells of Windows. The characters below stay special inside double
     // quotes, so they need single quotes.
     if argument.contains(['"', '$', '`', '\\', '!']) {
         format!("'{}'", argument.replace('\'', r"'\''"))

@@ -51,6 +51,7 @@ impl Replies {
     /// Takes a position report, `row;column` counted from 1.
     pub(super) fn read_position(&mut self, reply: &[u8]) -> Option<InputEvent> {
         let column = column(reply);
+        // The detection ends here, unless an arm sets the next reply to expect.
         match std::mem::replace(&mut self.expected, Expected::Nothing) {
             Expected::AfterTestCharacter => {
                 self.expected = Expected::EndOfNormalLine;

@@ -29,7 +29,7 @@ pub fn capture_mouse(enabled: bool) -> io::Result<()> {
 
 /// Whether standard output is a pipe, whose reader may decode it with a code page.
 ///
-/// Windows PowerShell 5.1 does that for `> file`, also if it runs the program through WSL, SSH or Docker.
+/// Through WSL, SSH or Docker, the reader may be Windows PowerShell 5.1, which does that for `> file`.
 pub fn may_recode_output() -> bool {
     let output = io::stdout().as_fd().try_clone_to_owned().and_then(|output| File::from(output).metadata());
     output.is_ok_and(|output| output.file_type().is_fifo() || output.file_type().is_socket())

@@ -50,6 +50,7 @@ impl Listener {
 
     /// Waits for a connection. Fails if it does not start with the token.
     pub async fn accept(&self) -> io::Result<ServerStream> {
+        // tokio's listener needs a runtime, which `bind` does not require. So a copy of the socket is converted here.
         let socket = self.socket.try_clone()?;
         socket.set_nonblocking(true)?;
         let (mut stream, _) = tokio::net::TcpListener::from_std(socket)?.accept().await?;

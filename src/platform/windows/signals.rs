@@ -29,7 +29,7 @@ pub fn listen(handler: impl Fn(Signal) + Send + Sync + 'static) -> io::Result<()
     Ok(())
 }
 
-/// Catches control events. The returned value holds the number of `SIGINT` after one, and 0 before.
+/// Catches control events. The returned value holds 0 until an event arrives, and then 2 (`SIGINT`).
 pub fn record_termination() -> Arc<AtomicUsize> {
     let latest = Arc::new(AtomicUsize::new(0));
     let shared = Arc::clone(&latest);

@@ -1,8 +1,8 @@
 //! The body of `POST /seat`, called a *turn*, and its response. A *frame* is one drawing of the seat's screen.
 //!
-//! A seat counts the turns whose inputs it has applied. A turn states the count that its page knows, and its inputs
-//! apply only if that is still the seat's count. For example, a page at count 4 sends "lose", and the response is lost.
-//! It sends the turn again, finds the seat at count 5, and only gets the frame.
+//! A seat counts the turns whose inputs it has applied. A turn states the count that the browser knows, and its inputs
+//! apply only if that is still the seat's count. For example, a browser at count 4 sends "deliver", and the response
+//! is lost. The browser sends the turn again, finds the seat at count 5, and only gets the frame.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;

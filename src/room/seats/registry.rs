@@ -191,7 +191,7 @@ impl Registry {
         seated.chain(expected).collect()
     }
 
-    /// The standing with which a new seat starts: the saved one for an expected player, and otherwise an empty one.
+    /// The seat's current standing. An expected player's new seat already has the saved one.
     pub(super) fn standing_of(&self, ticket: &Ticket) -> Standing {
         self.seats.get(&ticket.device).map(|seat| seat.standing.clone()).unwrap_or_default()
     }
@@ -206,7 +206,7 @@ impl Registry {
             .collect()
     }
 
-    pub(super) fn expect_players(&mut self, players: BTreeMap<DeviceId, Standing>) {
+    pub(super) fn restore_players(&mut self, players: BTreeMap<DeviceId, Standing>) {
         self.expected_players = players.into_iter().take(SEATS_MAX).collect();
     }
 }
@@ -246,7 +246,8 @@ mod tests {
             work_time: Duration,
         ) -> Result<Ticket, Rejection> {
             let ticket = self.registry.admit(device, ip, purpose, self.now)?;
-            self.registry.finish_turn(&ticket, work_time, Standing { open: Some(0), marks: vec![Some(true)] });
+            let solved_at_par = Some(true);
+            self.registry.finish_turn(&ticket, work_time, Standing { open: Some(0), marks: vec![solved_at_par] });
             Ok(ticket)
         }
 
@@ -322,7 +323,7 @@ mod tests {
         assert_eq!(room.fill(HALL), (60, TOO_MANY_NEW_SEATS));
         assert!(second.is_seat_open());
 
-        // A full address gives up only its own seats.
+        // A full address gives up only its own seats. Here and below, 40 is 39 free seats and one idle seat.
         room.now += Duration::from_secs(60);
         assert_eq!(room.fill(HALL), (40, ADDRESS_FULL));
         assert!(oldest.is_seat_open() && !second.is_seat_open());

@@ -33,7 +33,7 @@ pub(super) struct SearchAccount {
 struct RunningSearch {
     started_at: Instant,
     /// Identifies the result that the search computes. If two players submit the same fix, their jobs have the same
-    /// subject, and share one result.
+    /// subject, and share one result. A job with `None` shares with no other.
     subject: Option<usize>,
 }
 

@@ -102,6 +102,7 @@ impl WorkerState {
         let began = Instant::now();
         let (mut reply, standing) = match contain_panic(|| self.play(&ticket, &turn)) {
             Ok(Ok(played)) => played,
+            // Either this turn panicked, or one of the seat's background searches did.
             Err(message) | Ok(Err(SearchPanic(message))) => {
                 // Dropping `reply_to` makes the request fail with `SEAT_FAILED`.
                 self.registry.lock().close_after_panic(&ticket, message);

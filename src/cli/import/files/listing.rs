@@ -92,11 +92,12 @@ impl Listing {
 
 /// An entry that cannot be inspected counts too, so that reading it reports the error. A broken link does not.
 fn is_file_or_inaccessible(path: &Path) -> bool {
+    // `exists` is also false if permission is denied.
     path.is_file() || (!path.exists() && !path.is_symlink())
 }
 
 fn starts_like_json(path: &Path) -> bool {
-    const START_BYTES: u64 = 64;
+    const DECODED_BYTES_MAX: u64 = 64;
     // Opening a named pipe would wait for a writer.
     if !path.is_file() {
         return false;
@@ -105,7 +106,7 @@ fn starts_like_json(path: &Path) -> bool {
     let Ok(text) = import::decode(file.take(HEAD_BYTES)) else { return false };
 
     let mut start = Vec::new();
-    _ = text.take(START_BYTES).read_to_end(&mut start);
+    _ = text.take(DECODED_BYTES_MAX).read_to_end(&mut start);
     start.retain(|byte| !byte.is_ascii_whitespace());
     start.starts_with(b"{\"") || start.starts_with(b"[{")
 }

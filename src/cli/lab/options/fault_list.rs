@@ -38,6 +38,8 @@ impl LabOptions {
         if !self.asks_for_all_faults() {
             return Vec::new();
         }
+        // An early reset needs a `--lost` mode that resets the connection. `Session` does, and also ends the MCP
+        // session. `Hold` keeps the connection open, and `Resume` closes a stream that has already begun.
         let lost = match self.lost {
             None => LossMode::Reset,
             Some(lost @ (LossMode::Reset | LossMode::Session)) => lost,

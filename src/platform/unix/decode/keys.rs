@@ -30,7 +30,7 @@ pub(super) fn control_key(byte: u8) -> Option<InputEvent> {
     }
 }
 
-/// A key after `ESC O`, or after `ESC [` alone.
+/// The key that the final byte of a CSI sequence names, or the byte after `ESC O`.
 pub(super) const fn final_key(byte: u8) -> Option<KeyCode> {
     Some(match byte {
         b'A' => KeyCode::Up,
@@ -49,6 +49,7 @@ pub(super) const fn final_key(byte: u8) -> Option<KeyCode> {
 pub(super) fn csi_key(parameters: &[u8], final_byte: u8) -> Option<InputEvent> {
     let [[key_number, _], [modifier_number, event_type], [code_point, _]] = parse_parameters(parameters)?;
     let modifiers = modifiers(modifier_number)?;
+    // kitty's keyboard protocol also reports the release of a key.
     let is_release = event_type == 3;
     if is_release {
         return None;

@@ -37,7 +37,7 @@ impl LessonOutline {
         }
 
         let digest = Sha256::digest(json!([is_short, questions]).to_string());
-        let id = digest.iter().take(8).fold(0, |id, byte| id << 8 | u64::from(*byte));
+        let id = u64::from_be_bytes(digest[..8].try_into().expect("the slice has 8 bytes"));
 
         Self {
             id: format!("{id:016x}"),

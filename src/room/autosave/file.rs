@@ -148,7 +148,8 @@ impl StateFile {
         fs::rename(&temporary, &self.path)
     }
 
-    /// Renames the file to `NAME.set-aside.json`. If that fails, the next write replaces it.
+    /// Renames a damaged or outdated file to `NAME.set-aside.json`, so that later starts ignore it.
+    /// If that fails, the next write replaces it.
     pub(super) fn set_aside(&self) {
         _ = fs::rename(&self.path, self.path.with_extension("set-aside.json"));
     }

@@ -4,6 +4,7 @@
 //! is locked only while the snapshot is copied, so neither the host's key presses nor the votes wait for the disk.
 //!
 //! The module `file` reads and writes the files, and `resume` restores one of them at the next start.
+//! `lesson` identifies the lesson of a file, and `first_format` handles the files of version 0.1.5.
 
 mod file;
 mod first_format;
@@ -78,7 +79,7 @@ impl Autosave {
     /// Returns `None` if saving cannot start. The talk then goes ahead, and its first screen shows the reason.
     pub(crate) fn open(room: &Room, app: &mut App, options: StartOptions) -> Option<Self> {
         match Self::start(room, app, options) {
-            Ok(memory) => Some(memory),
+            Ok(autosave) => Some(autosave),
             Err(error) => {
                 set_join_notice(app, JoinNotice { has_resumed: false, sentences: vec![cannot_save_message(&error)] });
                 None
@@ -89,6 +90,7 @@ impl Autosave {
     fn start(room: &Room, app: &mut App, options: StartOptions) -> io::Result<Self> {
         let folder = Folder::open(room.address().port())?;
         let lesson = LessonOutline::of(app.lesson_state(), options.is_short);
+        // Read this first, because resuming moves the host's position.
         let initial_checkpoint = room.state.lock().workshop.get_or_insert_default().checkpoint.clone();
         let files_at_start = resume::resume_newest(&folder, room, app, &lesson, options.bind);
 
@@ -187,8 +189,8 @@ impl Saver {
             cookie_key: state.signer,
             votes,
             players: BTreeMap::new(),
-            visitors: state.ballot.visitor_count().max(workshop.joined_before_restart),
-            bind: self.bind.or(workshop.bind_before_restart),
+            visitors: state.ballot.visitor_count().max(workshop.joined_before_resume),
+            bind: self.bind.or(workshop.bind_before_resume),
         };
 
         // The seats have their own lock. Release the room's lock before taking it.

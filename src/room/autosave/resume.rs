@@ -1,4 +1,6 @@
-//! Resumes a saved workshop when a room starts. One port may have several, and the first screen reports on them.
+//! Resumes a saved workshop when a room starts.
+//!
+//! Workshops are saved by port, and a port may have several. The first screen says what became of them.
 //!
 //! | The saved workshop is | Then |
 //! |---|---|
@@ -6,8 +8,8 @@
 //! | from another lesson | It is kept, and resumes when the host starts that lesson again |
 //! | too old, or damaged | It is *set aside*: renamed, so that later starts ignore it |
 //!
-//! The host may have edited the lesson meanwhile. Votes are numbered by *beat*, an entry of the lesson file, so if a
-//! question has moved from beat 2 to beat 3, its votes move too.
+//! The host may have edited the lesson meanwhile. Each *round* of voting takes its number from its question's beat, so
+//! if a question has moved from beat 2 to beat 3, its rounds are renumbered.
 
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
@@ -58,7 +60,7 @@ pub(super) fn resume_newest(
             candidates.push(Candidate { file, saved, old_beats });
         } else {
             // Sign cookies with the other workshop's key. With a new key, phones would get new IDs now, and lose their
-            // votes when that workshop resumes.
+            // votes when that workshop resumes. The last file wins, unless `restore` sets its own key below.
             room.state.lock().signer = saved.state.cookie_key;
             notice.sentences.push(other_lesson_notice(&saved.lesson, lesson));
         }
@@ -87,6 +89,7 @@ fn old_question_beats(saved: &SavedWorkshop, app: &App, lesson: &LessonOutline) 
     match &saved.lesson {
         SavedLesson::Outline(outline) if outline.id == lesson.id => Some(outline.question_beats.clone()),
         SavedLesson::Outline(_) => None,
+        // Version 0.1.5 did not save the beats, so they are reconstructed.
         SavedLesson::FirstFormat(hash) => first_format::question_beats(hash, &saved.state, app.lesson_state()),
     }
 }
@@ -117,10 +120,10 @@ fn restore(candidate: &Candidate, lesson: &LessonOutline, room: &Room, app: &mut
 
     room.state.lock().signer = snapshot.cookie_key;
     room.update_workshop(|workshop| {
-        workshop.joined_before_restart = snapshot.joined_count();
-        workshop.bind_before_restart = snapshot.bind;
+        workshop.joined_before_resume = snapshot.joined_count();
+        workshop.bind_before_resume = snapshot.bind;
         if let Some(seats) = &workshop.seats {
-            seats.expect_players(snapshot.players.clone());
+            seats.restore_players(snapshot.players.clone());
         }
     });
     Ok(())
