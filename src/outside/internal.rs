@@ -33,7 +33,7 @@ pub fn summary_json(
 pub struct CheckOptions {
     /// Whether warnings are failures.
     pub strict: bool,
-    /// Whether the file has a `horizon` (how long late messages can still arrive), even if that is the default.
+    /// Whether the file spells out `horizon` (how long late messages can still arrive), even with the default value.
     pub states_horizon: bool,
 }
 
@@ -76,7 +76,7 @@ pub fn odds_policy(spec: &RunSpec) -> String {
     odds::policy_of(spec)
 }
 
-/// The story of a run that has no timestamps. Its events are numbered instead.
+/// A run's events in words, numbered because the run has no timestamps.
 pub fn numbered_story(run: &retryscope_core::trace::Trace) -> String {
     crate::report::story::text_in_order(run, crate::report::story::Order::Numbers)
 }

@@ -2,8 +2,8 @@
 //!
 //! [`Probe::new`] validates the [`Options`] without connecting (`target`, `template`). [`Probe::run`] sends each
 //! check's requests and counts their effects (`checks`, `runner`, `transport`). Pure functions then judge those
-//! observations (`judge`, `comparison`) and turn them into a [`Report`], records for the run screen and a measured
-//! contract.
+//! observations (`judge`, `comparison`) and turn them into three things: a [`Report`], saved runs for the run screen,
+//! and the service's measured contract.
 
 mod catalog;
 mod checks;

@@ -58,7 +58,7 @@ impl Process {
         self.0.terminate();
     }
 
-    /// Lets the descendants of a process that has exited run on. On Windows they still end with this program.
+    /// Leaves the descendants running after the process has exited. On Windows they still end with this program.
     pub(crate) fn leave_running(self) {
         std::mem::forget(self);
     }

@@ -26,7 +26,7 @@ pub struct CommandOptions {
 pub enum ContractChoice {
     /// The user gave neither `--contract` nor `--scenario`.
     Omitted,
-    /// `--contract keyed`.
+    /// `--contract keyed`. The mock of `--any-path` then also deduplicates by a field such as `--key order_id`.
     Keyed,
     /// Any other contract, from either option or from a user of the library.
     #[default]
@@ -81,7 +81,7 @@ pub mod early_reset {
         engine.stop_streaming();
     }
 
-    /// A fault under the name that it has in an extra run. `None` if it resets no connection.
+    /// A fault under its name in an extra run, such as `lost-ack (early reset)`. `None` if it resets no connection.
     pub fn for_early_reset(fault: &Fault) -> Option<Fault> {
         crate::lab::faults::for_early_reset(fault)
     }
@@ -97,7 +97,7 @@ pub mod fault_free {
         run.needs_fault_free_run()
     }
 
-    /// Starts a run without a fault, even if the user has armed one.
+    /// Starts a run without a fault, even if the user has chosen one for the next request.
     pub fn start_fault_free_run(engine: &Engine) {
         engine.reset_without_fault();
     }

@@ -1,11 +1,11 @@
-//! The private parsers, for the fuzz targets and the test of their work per byte.
+//! Entry points to the private parsers, for the fuzz targets and the test of their work per byte.
 
 use serde_json::{Value, json};
 
 use crate::evidence::reader::{self, Call, Input, Kind};
 use crate::http::sse;
 
-/// Reads `text` in each form in which a response arrives without an error flag.
+/// Reads `text` as an HTTP body, an RPC result and a log entry, none of them flagged as an error.
 pub fn read_response(text: &str) {
     let body = body_of(text);
     let tool_result = tool_result(text, false);
@@ -20,7 +20,7 @@ pub fn read_response(text: &str) {
     }
 }
 
-/// Whether `text` is read as a success in any form in which the protocol flags it as an error.
+/// Whether `text` is read as a success although it is a failed tool result, a logged error or a client's error.
 pub fn reads_flagged_error_as_success(text: &str) -> bool {
     let body = body_of(text);
     let tool_result = tool_result(text, true);
@@ -37,12 +37,13 @@ fn tool_result(text: &str, is_error: bool) -> Value {
 }
 
 fn kind_of(input: Input<'_>, body: &Value) -> Kind {
-    // Some rules compare the response with the call's own arguments.
+    // Some rules compare the response with the call's own arguments, so give the call a title that sounds like an
+    // error.
     let arguments = json!({"title": "Login timed out", "body": body});
     reader::read(input, Call { tool: Some("create_issue"), arguments: Some(&arguments) }).kind
 }
 
-/// The programs that write in a shell line.
+/// The programs of a shell command that have side effects.
 pub fn shell_writes(line: &str) -> Vec<String> {
     crate::import::programs_that_write(line)
 }

@@ -35,7 +35,7 @@ pub(super) const DIAGNOSIS_BURSTS: usize = 2;
 pub(super) const DIAGNOSIS_RETRIES: usize = 6;
 /// When a request and two copies leave, in percent of the response time. This tests whether refusing the first copy
 /// frees the key for the second.
-pub(super) const STAGGERED_STARTS: [Percent; 3] = [0, 25, 55];
+pub(super) const STAGGERED_START_PERCENTS: [Percent; 3] = [0, 25, 55];
 pub(super) const STAGGERED_TRIALS_MAX: usize = 3;
 
 /// Requests that belong to no check's own plan: tests of the count, resends after 429, second tries and diagnosis.
@@ -44,6 +44,7 @@ pub(super) const RESERVE_REQUESTS: usize = 100;
 pub(super) const LOCKED_RETRIES_MAX: usize = 6;
 
 /// One property of a service. Displays as its id.
+// `describe_requests` below says what each check sends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Display, ValueEnum, VariantArray)]
 #[strum(serialize_all = "kebab-case")]
 #[non_exhaustive]
@@ -65,9 +66,9 @@ pub enum Check {
     History,
 }
 
-/// The waits that a check typically takes against a correct service, for the estimate of the time left.
+/// How many waits of each kind a check typically takes against a correct service, for the estimate of the time left.
 pub(super) struct Cost {
-    pub(super) response_times: u32,
+    pub(super) round_trips: u32,
     pub(super) waits_for_count: u32,
 }
 
@@ -119,13 +120,13 @@ impl Check {
 
     pub(super) const fn typical_cost(self) -> Cost {
         match self {
-            Self::Concurrent => Cost { response_times: 10, waits_for_count: 12 },
-            Self::Disconnect => Cost { response_times: 32, waits_for_count: 18 },
-            Self::History => Cost { response_times: 9, waits_for_count: 2 },
-            Self::SecondInstance => Cost { response_times: 6, waits_for_count: 6 },
-            Self::UserScope | Self::RouteScope => Cost { response_times: 3, waits_for_count: 3 },
-            Self::NewKey | Self::ChangedBody | Self::AfterError => Cost { response_times: 2, waits_for_count: 2 },
-            _ => Cost { response_times: 1, waits_for_count: 1 },
+            Self::Concurrent => Cost { round_trips: 10, waits_for_count: 12 },
+            Self::Disconnect => Cost { round_trips: 32, waits_for_count: 18 },
+            Self::History => Cost { round_trips: 9, waits_for_count: 2 },
+            Self::SecondInstance => Cost { round_trips: 6, waits_for_count: 6 },
+            Self::UserScope | Self::RouteScope => Cost { round_trips: 3, waits_for_count: 3 },
+            Self::NewKey | Self::ChangedBody | Self::AfterError => Cost { round_trips: 2, waits_for_count: 2 },
+            _ => Cost { round_trips: 1, waits_for_count: 1 },
         }
     }
 

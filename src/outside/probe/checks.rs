@@ -33,6 +33,7 @@ const UNCONFIRMED: &str = "the count was off once, but not on another try, so it
 
 pub(super) async fn run(target: &Target, progress: &Tracker<'_>) -> Result<Observations, Error> {
     let mut transport = Transport::new(target.options.server.clone(), target.timeout());
+    // Connect to the main URL, and to the second instance if there is one.
     for template in [&target.template].into_iter().chain(target.variants.get(&Check::SecondInstance)) {
         if let Err(error) = transport.connect(&template.new_request()).await {
             return Err(Error::Unreachable { target: target.describe(template), problem: error.to_string() });
@@ -49,12 +50,14 @@ pub(super) async fn run(target: &Target, progress: &Tracker<'_>) -> Result<Obser
         runner.run_check(check).await?;
         runner.confirm_failure(check).await?;
         if check == Check::History {
-            // The diagnosis may explain the failure, which makes the search for a shorter history needless.
+            // A history is a long, random sequence of requests. The diagnosis may explain its failure, which makes the
+            // search for a shorter one needless.
             runner.diagnose_duplicates().await;
             runner.shrink_history().await;
         }
     }
 
+    // This does nothing if the diagnosis has already run.
     runner.diagnose_duplicates().await;
     runner.diagnose_race().await;
 
@@ -173,8 +176,7 @@ impl Runner<'_> {
         self.await_effects(effects_to_wait_for).await;
     }
 
-    /// Whether any trial of the check so far has failed or is unknown.
-    fn has_failed(&self, check: Check) -> bool {
+    fn has_failed_or_is_unknown(&self, check: Check) -> bool {
         judge::worst_trial_finding(check, &self.observations).status.fails()
     }
 }

@@ -9,8 +9,9 @@
 //! | `response_id` | a, b, c | a, d | *volatile* |
 //! | `currency` | EUR, EUR, EUR | EUR, EUR | neither |
 //!
-//! Names are only the fallback. A response's *named id* is a field that is named like an id, or else its `Location`.
-//! `Reply::names_same_object` and `Reply::names_other_object` compare named ids.
+//! Names still count in two ways. A different top-level `id` usually decides at once. And a response's *named id*, a
+//! field that is named like an id or else its `Location`, decides if it is unique and equal, or if the identifiers do
+//! not. `Reply::names_same_object` and `Reply::names_other_object` compare named ids.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,8 +26,8 @@ const FIELDS_MAX: usize = 5_000;
 const NAME_CHARS_MAX: usize = 64;
 /// The separate operations that it takes to find an identifier. With only two, a clock that ticked would look like one.
 pub(super) const SAMPLES_MIN: usize = 3;
-/// The path of the first word of a top-level `id`.
-const TOP_LEVEL_ID: &str = "/id#0";
+/// The path of the first word of a top-level `id`. The path of a nested `id` ends with it.
+const ID_PATH: &str = "/id#0";
 
 /// A fingerprint of each word of a response, by JSON pointer and position in the value.
 ///
@@ -150,8 +151,8 @@ impl Comparison {
     pub(super) fn relation(&self, one: &Reply, other: &Reply) -> Relation {
         // Another top-level `id` means another result, unless the result has an `id` of its own further down. In
         // `{"id": "msg_2", "order": {"id": 7}}`, the outer one only numbers the response.
-        let has_nested_id = self.identifiers.iter().any(|path| path.ends_with(TOP_LEVEL_ID) && path != TOP_LEVEL_ID);
-        if !has_nested_id && one.fields.differs_at(&other.fields, TOP_LEVEL_ID) {
+        let has_nested_id = self.identifiers.iter().any(|path| path.ends_with(ID_PATH) && path != ID_PATH);
+        if !has_nested_id && one.fields.differs_at(&other.fields, ID_PATH) {
             return Relation::Different;
         }
 

@@ -21,8 +21,9 @@ impl Report {
     /// A scenario with the measured contract. Its `source.unsaid` lists the assumptions.
     pub fn scenario(&self) -> Scenario {
         let measured = self.contract();
-        let unsaid = self.assumptions(&measured);
-        let source = Source { address: Text::new(&self.target), read: Text::new(&today()), unsaid };
+        let measured_on = Text::new(&today());
+        let assumptions = self.assumptions(&measured);
+        let source = Source { address: Text::new(&self.target), read: measured_on, unsaid: assumptions };
         let contract = Contract { name: Text::new("probed"), source: Some(source), ..measured };
         let very_first_request = self.observations.trials_of(Check::Replay)[0].first();
         Scenario { contract, ..record::scenario("probed service", very_first_request) }
@@ -32,6 +33,7 @@ impl Report {
     fn contract(&self) -> Contract {
         let processing = SimDuration::ms(record::millis(self.observations.latency).max(1));
         let mut contract = Contract { processing, ..Contract::default() };
+        // Real retries have new tracing headers. If those defeat the key, it is as good as ignored.
         if !self.showed_deduplication(Check::Replay) || self.found_defect(Check::VolatileHeaders, Defect::Duplicate) {
             return Contract { keys: Keys::Ignored, ..contract };
         }
@@ -56,6 +58,7 @@ impl Report {
         }
 
         if self.found_defect(Check::ChangedBody, Defect::WrongReplay) {
+            // A changed payload gets the first response.
             contract.mismatch = Mismatch::Answer;
         }
         if self.found_defect(Check::Retention, Defect::Duplicate) {

@@ -1,4 +1,4 @@
-//! Plans the `history` check: a seeded schedule of interleaved requests. No clock and no I/O.
+//! Plans the `history` check, a seeded schedule of interleaved requests, and shortens a failing plan. No clock or I/O.
 //!
 //! A plan has six operations, each with its own key and a [`Pattern`] of requests. All times are in percent of the
 //! service's response time, so a request that is sent at 40 gets its response at about 140. A plan might start:
@@ -65,6 +65,7 @@ pub(super) fn plan(seed: u64, bodies: Bodies) -> Vec<Step> {
     let mut planner = Planner { seed, draws: 0, operation: 0, now: 0, steps: Vec::new() };
     for (operation, pattern) in PATTERNS.into_iter().enumerate() {
         planner.operation = operation;
+        // Spread the starts over three response times.
         planner.now = planner.random_in(0..300);
         match pattern {
             Pattern::Copies => planner.copies(),
@@ -115,7 +116,8 @@ impl Planner {
         self.push_after(100..200, Action::Send);
     }
 
-    /// Hangs up on the first request, on its retry, and later on a replay.
+    /// Hangs up on the first request and on its retry, and lets the next complete. Then hangs up on a replay, and
+    /// retries.
     fn hang_ups(&mut self) {
         self.hang_up_and_pause(0..60);
         self.hang_up_and_pause(0..120);

@@ -5,8 +5,8 @@
 //! check gets the most severe finding.
 //!
 //! A *trial* is one experiment of a check, such as a request and its retry. The *count* is the service's number of
-//! effects, read through an option such as `--count`. A *control* sends the changed request under a fresh key, to show
-//! that the service accepts it at all.
+//! effects, read through an option such as `--count`. Some checks reuse a key for a changed request, such as another
+//! payload. A *control* sends that request under a fresh key, to show that the service accepts it at all.
 
 mod advice;
 mod after_error;
@@ -127,8 +127,11 @@ pub(super) fn suspect_key_position(trial: &Trial, observations: &Observations) -
     let operations = trial.by_key();
     let duplicated =
         operations.iter().position(|operation| judge.narrowed_to(operation).ensure_no_duplicate().is_err());
-    if duplicated.is_some() || judge.retry_is_answered() {
+    if duplicated.is_some() {
         return duplicated;
+    }
+    if judge.retry_got_final_answer() {
+        return None;
     }
 
     // The last retry got no answer, so its key is stuck.
@@ -165,6 +168,7 @@ impl Judge<'_> {
     fn decide(&self, check: Check, control: Option<&Trial>) -> OrFinding<Finding> {
         self.ensure_trial_was_carried_out()?;
         match check {
+            // Only a duplicate needs explaining, and it always comes as `Err`.
             Check::Replay => self.replay().map_err(|finding| self.explain_replay(finding)),
             Check::Concurrent => self.concurrent(),
             Check::Disconnect => self.disconnect(),

@@ -36,7 +36,8 @@ pub(super) struct KeyLocation {
     query: Option<String>,
     /// A field of an MCP call's `_meta`.
     pub(super) meta: Option<String>,
-    /// Whether the key is in `_meta` only because the sample has no key and `--key` was not given.
+    /// Whether the key is in `_meta` only because the sample has no key and `--key` was not given. If the tool's schema
+    /// turns out to have a key argument, the probe uses that instead.
     is_fallback: bool,
 }
 

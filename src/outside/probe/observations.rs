@@ -31,7 +31,7 @@ pub(super) enum Counting {
 #[derive(Debug, Default)]
 pub(super) struct Observations {
     pub(super) trials: BTreeMap<Check, Vec<Trial>>,
-    /// Trials that no check rests on: tests of the count, and shorter histories that did not fail.
+    /// Trials that no check rests on: tests of the count, and vain tries to reproduce a failure with fewer requests.
     pub(super) auxiliary: Vec<Trial>,
     /// Many repeats of one completed request. They are sent if a check finds a duplicate, to learn its cause.
     pub(super) diagnosis: Option<Trial>,
@@ -68,7 +68,8 @@ impl Observations {
 
     /// The response to the very first request, which shows what a finished operation looks like.
     fn usual_success(&self) -> Option<&Reply> {
-        self.trials_of(Check::Replay).first()?.first().success()
+        let replay_trial = self.trials_of(Check::Replay).first()?;
+        replay_trial.first().success()
     }
 
     /// The responses to the separate operations of the calibration checks.

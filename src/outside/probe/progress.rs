@@ -1,4 +1,4 @@
-//! How far a run has come, and how long it will still take.
+//! How far a probe has come, and how long it will still take.
 
 use std::cell::{Cell, RefCell};
 use std::time::{Duration, Instant};
@@ -29,7 +29,7 @@ pub struct Progress {
 pub(super) struct Pace {
     /// The time from a request to its response.
     pub(super) response: Duration,
-    /// The time that it takes to count one experiment's effects, including the wait for late ones.
+    /// The time that it takes to count one trial's effects, including the wait for late ones.
     pub(super) count: Duration,
 }
 
@@ -91,5 +91,5 @@ fn estimated_time(check: Check, target: &Target, pace: Pace) -> Duration {
         Some(retention) if check == Check::Retention => std_duration(retention),
         _ => Duration::ZERO,
     };
-    pace.response * cost.response_times + pace.count * cost.waits_for_count + wait
+    pace.response * cost.round_trips + pace.count * cost.waits_for_count + wait
 }

@@ -132,6 +132,7 @@ fn build_trace(check: Check, finding: &Finding, trial: &Trial, observations: &Ob
     let tasks_missing = usize::from(finding.defect == Some(Defect::WrongReplay));
     builder.trace.observe(Observed {
         ledger_known: observations.effects(trial).is_some() && trial.problem.is_none(),
+        // The service's contract is unknown.
         promise_known: false,
         tasks_missing,
         notes: vec![Text::new(&format!("{check}: {}: {}.", finding.status, finding.summary)), Text::new(ESTIMATES)],
@@ -182,6 +183,7 @@ impl<'a> Builder<'a> {
         match phase {
             Phase::Send => {
                 let is_changed = task_of(exchange).is_other_scope || exchange.body != self.trial.first().body;
+                // The default id means the first request's arguments.
                 let args = if is_changed { self.trace.learn_args(args(exchange)) } else { ArgsId::default() };
                 self.record(EventKind::AttemptStarted { attempt, key, times_out_at: None });
                 let payload = Payload::Request { attempt, call: attempt, copy_of: None, key, args };
@@ -223,6 +225,7 @@ impl<'a> Builder<'a> {
         let task = TaskId::from_index(to_u32(task_index));
         let nth = Some(self.effects_per_task[task_index].count);
         let request = self.requests[&index];
+        // `earlier` would mark an effect that is only known from a replay.
         self.record(EventKind::Committed { charge, request, key, task, nth, earlier: false });
     }
 

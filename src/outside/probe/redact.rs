@@ -58,6 +58,7 @@ impl Redactor {
         self.mask(|pass| pass.mask_json(&mut json));
 
         // A declared secret may be echoed as a number, as in `{"echo": 918273}`, so mask the JSON text as well.
+        // `write_like` keeps the body's spelling of numbers.
         let mut text = json_text::write_like(&json, body.trim());
         self.mask(|pass| pass.mask_declared(&mut text));
         excerpt(&text)
@@ -76,7 +77,8 @@ pub(super) fn unmasked_excerpt(body: &str) -> String {
     }
 }
 
-/// `None` for invalid JSON. `serde_json` only checks the syntax, because its `Value` rejects numbers such as `1e999`.
+/// `None` for invalid JSON. This uses `serde_json` only for the syntax, because its `Value` rejects numbers like
+/// `1e999`.
 fn read_json(body: &str) -> Option<Value> {
     serde_json::from_str::<IgnoredAny>(body).ok()?;
     Some(json_text::read(body.trim(), json_text::DEPTH_MAX))

@@ -56,7 +56,7 @@ impl Reply {
     pub(super) fn new(response: &Response<Bytes>, request: &Request, redactor: &Redactor) -> Self {
         // An echo of the key, `{{unique}}` or `{{uuid}}` differs between operations, and could be mistaken for an id.
         // A text is *comparable* once those values are erased.
-        let comparable = |text: &str| request.operation.mask_generated_values(text);
+        let comparable = |text: &str| request.operation.erase_generated_values(text);
 
         let status = response.status().as_u16();
         let is_tool_result = request.framing != Framing::NotMcp && response.status().is_success();
@@ -65,8 +65,8 @@ impl Reply {
         let body = body_text(response, message.as_ref());
         let shown_body = body.as_deref().unwrap_or("(undecodable body)");
         let comparable_body = body.as_deref().map(comparable);
-        let content = comparable_body.as_deref().unwrap_or_default();
-        let json = payload::parse(content.as_bytes()).unwrap_or_else(|| content.into());
+        let comparable_text = comparable_body.as_deref().unwrap_or_default();
+        let json = payload::parse(comparable_text.as_bytes()).unwrap_or_else(|| comparable_text.into());
 
         let comparable_headers: Vec<_> =
             client::header_pairs(response.headers()).map(|(name, value)| (name, comparable(value))).collect();
@@ -97,8 +97,8 @@ impl Reply {
             fields: Fields::new(&json, location.map(comparable).as_deref()),
             is_tool_result,
             is_marked_replay: has_replay_header || has_replay_meta,
-            says_in_progress: reader::says_in_progress(content),
-            may_be_lock: (status == 409 || is_tool_result) && !reader::reports_completion(content),
+            says_in_progress: reader::says_in_progress(comparable_text),
+            may_be_lock: (status == 409 || is_tool_result) && !reader::reports_completion(comparable_text),
             retry_after: retry_after(response.headers()),
             location: location_without_query.map(|location| redactor.text(location)),
             excerpt: redactor.body(shown_body),
@@ -120,7 +120,7 @@ impl Reply {
     }
 
     /// Whether it was refused before any effect.
-    pub(super) fn is_rejection(&self) -> bool {
+    pub(super) fn proves_no_effect(&self) -> bool {
         self.failure.is_some_and(|rule| rule.kind() == Kind::Rejection)
     }
 

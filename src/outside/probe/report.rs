@@ -37,6 +37,7 @@ pub struct Report {
     /// The cause of each failure.
     causes: BTreeMap<Check, Cause>,
     pub(super) observations: Observations,
+    /// `--retention`: how long the `retention` check waited before its retry.
     pub(super) retention: Option<SimDuration>,
     requests_max: usize,
 }

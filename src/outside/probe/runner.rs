@@ -32,7 +32,7 @@ use super::{Check, Error};
 
 /// The pause between two looks at something that the probe waits for, such as the count of effects.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(25);
-/// The least wait for all simultaneous copies to connect.
+/// How long simultaneous copies wait for each other to connect, before allowing for the service's latency.
 const BARRIER_WAIT: Duration = Duration::from_millis(200);
 /// The time between the connections of simultaneous copies. Connecting all at once would overflow a small listen
 /// backlog, and the copies that overflowed would not be released with the others.
@@ -100,7 +100,8 @@ impl<'a> Runner<'a> {
     /// Whether optional work of this many requests is possible. The probe must keep one request, with its resends, for
     /// its final test that effects are still counted.
     pub(super) const fn can_afford(&self, requests: usize) -> bool {
-        requests + RATE_LIMIT_RESENDS < self.requests_left
+        let kept_for_final_test = 1 + RATE_LIMIT_RESENDS;
+        requests + kept_for_final_test <= self.requests_left
     }
 
     /// Sends a whole request, and again after a pause while the service answers 429.

@@ -45,7 +45,7 @@ impl Operation {
 
     /// Replaces the generated values in a response by a constant. Otherwise, a response that only echoes the request
     /// would seem to contain the id of a new effect.
-    pub(super) fn mask_generated_values(&self, text: &str) -> String {
+    pub(super) fn erase_generated_values(&self, text: &str) -> String {
         self.key.iter().chain([&self.uuid, &self.unique]).fold(text.to_owned(), |text, value| text.replace(value, "1"))
     }
 }
@@ -77,7 +77,9 @@ pub(super) enum Peer {
     /// The main client after it has reconnected.
     Reconnected,
     OtherUser,
+    /// Another endpoint of the service (`--other-url`).
     OtherUrl,
+    /// The same endpoint in another instance of the service (`--second-url`).
     SecondInstance,
 }
 

@@ -53,6 +53,7 @@ pub(super) enum Delivery {
 pub(super) struct Transfer {
     pub(super) sent: Instant,
     pub(super) ended: Instant,
+    /// The response, or why there was none.
     pub(super) result: Result<Response<Bytes>, Ending>,
 }
 
@@ -162,6 +163,7 @@ impl Transport {
         let Endpoint::Http(client) = &request.endpoint else { unreachable!("a server command requires --tool") };
 
         let mut http = request.http.clone();
+        // `JsonRpc` is a whole MCP call that the user wrote as the body. With `Tool` above, the probe builds the call.
         if matches!(request.framing, Framing::JsonRpc { new_id_per_attempt: true })
             && let Some(with_new_id) = json_text::set(http.body(), &["id".to_owned()], Some(&fresh_id().to_string()))
         {

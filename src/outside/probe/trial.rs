@@ -114,8 +114,7 @@ impl Exchange {
         self.reply().is_some_and(Reply::is_refusal)
     }
 
-    /// Whether it was refused with the status that the IETF draft on idempotency keys asks for. MCP has no statuses, so
-    /// any refusal by a tool will do.
+    /// Whether it was refused with `status`. MCP has no statuses, so any refusal by a tool will do.
     pub(super) fn is_refused_with(&self, status: u16) -> bool {
         self.reply().is_some_and(|reply| reply.status == Some(status) || (reply.is_tool_result && reply.is_refusal()))
     }
@@ -155,7 +154,7 @@ impl Exchange {
     }
 }
 
-/// One experiment: fresh operations and the requests that follow them. A finished trial has at least one exchange.
+/// One experiment: first requests under new keys, and their repeats. A finished trial has at least one exchange.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Trial {
     pub(super) exchanges: Vec<Exchange>,

@@ -5,7 +5,9 @@
 //! the conclusions.
 
 use crate::probe::Check;
-use crate::probe::catalog::{COPIES, DIAGNOSIS_BURSTS, DIAGNOSIS_RETRIES, STAGGERED_STARTS, STAGGERED_TRIALS_MAX};
+use crate::probe::catalog::{
+    COPIES, DIAGNOSIS_BURSTS, DIAGNOSIS_RETRIES, STAGGERED_START_PERCENTS, STAGGERED_TRIALS_MAX,
+};
 use crate::probe::judge::{self, Defect};
 use crate::probe::runner::{Runner, Scheduled};
 use crate::probe::template::Request;
@@ -43,6 +45,7 @@ impl Runner<'_> {
         if observations.diagnosis.is_some() {
             return false;
         }
+        // If the checks have already shown that the service ignores keys, there is nothing left to find out.
         let mut findings = observations.trials.keys().map(|check| judge::finding_of(*check, observations));
         findings.any(|finding| finding.defect == Some(Defect::Duplicate)) && !judge::ignores_keys(observations)
     }
@@ -62,17 +65,18 @@ impl Runner<'_> {
     /// If the first copy is refused and the second runs, the refusal has freed the key.
     pub(super) async fn diagnose_race(&mut self) {
         for _ in 0..STAGGERED_TRIALS_MAX {
-            if !judge::needs_staggered_trial(&self.observations) || !self.can_afford(STAGGERED_STARTS.len()) {
+            if !judge::needs_staggered_trial(&self.observations) || !self.can_afford(STAGGERED_START_PERCENTS.len()) {
                 return;
             }
             let request = self.target.template.new_request();
+            // The three requests are identical, so even the first is recorded as a copy.
             let schedule = |percent| Scheduled {
                 role: Role::Copy,
                 request: request.clone(),
                 delivery: Delivery::Whole,
                 delay: self.observations.latency * percent / 100,
             };
-            self.send_batch(STAGGERED_STARTS.map(schedule).into()).await;
+            self.send_batch(STAGGERED_START_PERCENTS.map(schedule).into()).await;
 
             let effects_to_await = 1;
             let trial = self.take_settled_trial(effects_to_await).await;

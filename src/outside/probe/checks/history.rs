@@ -33,7 +33,7 @@ impl<'a> Runner<'a> {
     fn refused_other_data(&self) -> Option<&'a Template> {
         let trial = self.observations.trials_of(Check::ChangedBody).first()?;
         let is_refused = trial.last().role == Role::OtherBody && trial.last().is_refused();
-        if !is_refused || self.has_failed(Check::ChangedBody) {
+        if !is_refused || self.has_failed_or_is_unknown(Check::ChangedBody) {
             return None;
         }
         Some(&self.target.variants[&Check::ChangedBody])
@@ -48,6 +48,7 @@ impl<'a> Runner<'a> {
 
         let batch = steps.iter().map(|step| {
             let (role, template, delivery) = match step.action {
+                // `assign_roles` corrects this role afterwards.
                 Action::Send => (Role::Retry, original, Delivery::Whole),
                 Action::HangUp { after } => {
                     (Role::Abandoned, original, Delivery::Abandon(percent_of(handler_time, after)))

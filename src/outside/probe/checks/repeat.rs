@@ -4,7 +4,8 @@
 //! `--count`. A *variant* is the user's request with one part replaced, such as its URL by `--second-url`.
 //!
 //! `retry` resends a request until it gets a final response, such as the result, or until `--lock-wait` is over.
-//! `retry_until` adds one more reason to stop. `settle` waits for late effects.
+//! `retry_until` adds one more reason to stop. `await_effects` waits for the effects that are due, `settle` until the
+//! count stays still, and `await_late_effects` for much later ones.
 //!
 //! `observations.latency` is the time of one successful request. It serves as an estimate of how long the service's
 //! *handler* runs, so the hang-ups and pauses are scaled to it.
@@ -75,7 +76,8 @@ impl Runner<'_> {
 
         for replay in 0..REPLAYS {
             if replay == 0 {
-                // Even a refusal that looks final may be a lock that expires, so keep retrying for `--lock-wait`.
+                // The probe has yet to learn which refusal is final at this service, so none ends the retries by
+                // itself. Even one that looks final may be a lock that expires, so keep retrying for `--lock-wait`.
                 self.retry_until(&request, |retry| got_result(retry, original)).await;
             } else {
                 self.retry_until(&request, |retry| got_result_or_final_refusal(retry, original)).await;
@@ -123,7 +125,7 @@ impl Runner<'_> {
             // A refused copy may have released the lock or overwritten the stored response.
             self.retry(&other_request).await;
             self.finish_single_operation(check).await;
-            if self.has_failed(check) {
+            if self.has_failed_or_is_unknown(check) {
                 return;
             }
         }
@@ -140,10 +142,10 @@ impl Runner<'_> {
             }
 
             let coverage = self.hang_up_and_retry(hang_up).await;
-            if coverage == Coverage::MaybeRateLimited && !self.has_failed(Check::Disconnect) {
+            if coverage == Coverage::MaybeRateLimited && !self.has_failed_or_is_unknown(Check::Disconnect) {
                 self.hang_up_and_retry(hang_up).await;
             }
-            if self.has_failed(Check::Disconnect) {
+            if self.has_failed_or_is_unknown(Check::Disconnect) {
                 return;
             }
         }
@@ -231,7 +233,7 @@ impl Runner<'_> {
         self.send(Role::Control, &second.new_request()).await;
         self.finish_single_operation(check).await;
 
-        if !self.has_failed(check) {
+        if !self.has_failed_or_is_unknown(check) {
             self.race(check, SECOND_INSTANCE_ROUNDS, second).await;
         }
     }

@@ -54,7 +54,8 @@ impl Runner<'_> {
         run_command(self.target.options.restart_command.as_deref().unwrap_or_default()).await?;
 
         let deadline = Instant::now() + self.target.timeout();
-        // Take a new baseline for the count, because a service that keeps its effects in memory starts again from zero.
+        // Wait until the service is back. `read_count` also stores a new baseline, because a service that keeps its
+        // effects in memory starts again from zero.
         while self.transport.connect(request).await.is_err() || self.read_count().await.is_err() {
             if Instant::now() > deadline {
                 return Err(RestartError::ServiceDown);

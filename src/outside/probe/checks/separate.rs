@@ -17,7 +17,7 @@ impl Runner<'_> {
         let template = &self.target.template;
         let request = template.new_request();
         if self.send_first_request(&request).await {
-            // The very first request may have included the service's warm-up.
+            // The very first request may have included the service's warm-up, so keep the shorter latency.
             self.observations.latency = self.observations.latency.min(self.trial.first().duration());
             let under_new_key = template.new_operation_with_payload_of(&request.operation);
             self.send(Role::NewKey, &template.request(&under_new_key)).await;

@@ -7,8 +7,8 @@ use super::{DUPLICATES_UNTESTED, Defect, Finding, Judge, OrFinding, fail, pass, 
 use crate::probe::trial::{Ending, Exchange};
 
 impl Judge<'_> {
-    /// The first rule that applies gives the finding, which counts the same in `Ok` and in `Err`. `self.effects` is the
-    /// total of both requests, or `None` without a reliable count.
+    /// The first rule that applies gives the finding. `Err` is a finding too, so that `?` can return it early.
+    /// `self.effects` is the total of both requests, or `None` without a reliable count.
     pub(super) fn after_error(&self) -> OrFinding<Finding> {
         let first = self.trial.first();
         let retry = self.trial.last();
@@ -29,11 +29,11 @@ impl Judge<'_> {
 
         // The retry must fail again, or be answered with a success or with the service's usual "already done" refusal.
         let failed_again = has_failed_again(first, retry);
-        if !failed_again && !self.retry_is_answered() {
+        if !failed_again && !self.retry_got_final_answer() {
             return Ok(self.stuck_key_finding());
         }
 
-        // Both answers claim that the operation is done, which is wrong if it had no effect.
+        // A success and that refusal both claim that the operation is done, which is wrong if it had no effect.
         let is_refused_as_done = !failed_again && retry.success().is_none();
         if self.effects == Some(0) && is_refused_as_done {
             return Ok(self.stuck_key_finding());
@@ -91,5 +91,5 @@ fn got_other_error(first: &Exchange, retry: &Exchange) -> bool {
 
 fn is_rejected_as_invalid(request: &Exchange) -> bool {
     matches!(request.status(), Some(400 | 401 | 403 | 404 | 413 | 415 | 422))
-        || request.reply().is_some_and(|error| error.is_tool_result && error.is_rejection())
+        || request.reply().is_some_and(|error| error.is_tool_result && error.proves_no_effect())
 }

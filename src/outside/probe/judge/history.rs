@@ -3,8 +3,8 @@
 //! A *history* is one trial that interleaves the requests of several *operations*, each under a key of its own. For
 //! example, it sends A, abandons B, retries A and retries B. That must give two effects, and A's first result twice.
 //!
-//! A retry is *answered* if it gets the result, or the refusal that this service gives to every completed repeat. A
-//! rule returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
+//! A retry's *final answer* is the result, or this service's refusal of every completed repeat, such as "409, already
+//! done". A rule returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
 
 use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, OrFinding, fail, pass, unknown, warn};
 use crate::probe::comparison::Relation;
@@ -48,7 +48,7 @@ impl Judge<'_> {
 
     /// A history ends at the first key that gets no answer, so only the last key can be stuck.
     fn ensure_no_key_is_stuck(&self, operations: &[Trial]) -> OrFinding {
-        if self.retry_is_answered() {
+        if self.retry_got_final_answer() {
             return Ok(());
         }
         let last_key = &self.trial.last().key;
@@ -124,8 +124,8 @@ impl Judge<'_> {
         false
     }
 
-    /// The probe has shortened the history as far as it still fails. A cause is named only if one kind of disturbance
-    /// is left: other keys, a changed body, a hang-up or simultaneous copies.
+    /// The probe has cut the history to the shortest that it saw fail. A cause is named only if one of these is left:
+    /// other keys, a changed body or a hang-up. Simultaneous copies are blamed only if none of those is left.
     fn history_cause(&self, defect: Defect, operation_count: usize) -> Cause {
         let has_changed_body = self.trial.has_role(Role::OtherBody);
         let has_hang_up = self.trial.has_role(Role::Abandoned);

@@ -1,7 +1,8 @@
 //! Checks in which all requests are the same operation, so there must be one effect.
 //!
 //! Each method judges one *trial*, such as a request and its retry. It applies rules such as `ensure_no_duplicate` in
-//! order. The first rule that decides the trial returns its finding as `Err`, so `?` skips the rest.
+//! order. The first rule that decides the trial returns its finding as `Err`, so `?` skips the rest. A finding in `Ok`
+//! is reported in the same way, but lets a calling method go on.
 //!
 //! `self.effects` is the number of effects counted in the trial, or `None` if the probe has no reliable count.
 
@@ -18,7 +19,7 @@ impl Judge<'_> {
     pub(super) fn replay(&self) -> OrFinding<Finding> {
         let original = self.require_first_success()?;
         self.ensure_no_duplicate()?;
-        self.ensure_retry_is_answered("of a completed request")?;
+        self.ensure_retry_got_final_answer("of a completed request")?;
         if let Some(refusal) = self.trial.last().reply().filter(|reply| reply.is_refusal()) {
             return Ok(self.refused_retry(refusal, original));
         }
@@ -30,7 +31,8 @@ impl Judge<'_> {
         Ok(pass("1 effect, and each retry got the same response"))
     }
 
-    /// The service refuses the retry of a completed request instead of replaying its response.
+    /// The service refuses the retry of a completed request instead of replaying its response. A typical message is "1
+    /// effect, but the retry got 409 instead of 201; if that is a lock that expires, raise --lock-wait".
     fn refused_retry(&self, refusal: &Reply, original: &Reply) -> Finding {
         let status = refusal.describe_status();
         let has_original_body = refusal.has_same_content(original);
@@ -40,7 +42,7 @@ impl Judge<'_> {
 
         // A bare 409 may mean "already done", or come from a lock that is never released. Only the `retention` check
         // can tell, because it retries after any lock should have expired.
-        let may_be_lock = !has_original_body && !has_original_id && self.may_be_lock(refusal);
+        let may_be_lock = !has_original_body && !has_original_id && self.could_mean_locked(refusal);
         if may_be_lock && self.observations.trials_of(Check::Retention).is_empty() {
             return unknown(format!(
                 "each retry got {status}{changed_body_note}, which does not show that the first request finished, so the key may \
@@ -64,7 +66,7 @@ impl Judge<'_> {
 
     /// Whether `refusal` could mean that the key is still locked. The copies of `concurrent` show what this service's
     /// lock looks like. If they got "409, in progress", then a differently worded 409 is not that lock.
-    fn may_be_lock(&self, refusal: &Reply) -> bool {
+    fn could_mean_locked(&self, refusal: &Reply) -> bool {
         let copies = self.observations.trials_of(Check::Concurrent).iter().flat_map(|trial| &trial.exchanges);
         let is_distinct_lock =
             |reply: &Reply| reply.is_refusal() && reply.is_temporary_error() && !reply.resembles(refusal);
@@ -92,6 +94,7 @@ impl Judge<'_> {
         }
         let Some(reply) = first_retry.success() else { return Some(Cause::ResponseNeverStored) };
 
+        // There was a duplicate despite this replay. Either the handler ran behind it, or a later retry found no key.
         if self.is_replayed(first_retry) {
             let is_key_kept = self.is_replayed(self.trial.last());
             return Some(if is_key_kept { Cause::HandlerRunsOnReplay } else { Cause::ReplayDeletesKey });
@@ -118,7 +121,7 @@ impl Judge<'_> {
     pub(super) fn later_retry(&self, when: &str) -> OrFinding<Finding> {
         self.require_first_success()?;
         self.ensure_no_duplicate()?;
-        self.ensure_retry_is_answered(when)?;
+        self.ensure_retry_got_final_answer(when)?;
         self.ensure_one_effect_is_proven()?;
 
         // If even a plain retry loses the id, `replay` reports that, and the when are not to blame.
@@ -134,7 +137,7 @@ impl Judge<'_> {
         self.require_first_success()?;
         self.ensure_no_duplicate()?;
         let retry = self.trial.last();
-        if retry.is_refused() && !self.retry_is_answered() {
+        if retry.is_refused() && !self.retry_got_final_answer() {
             let status = retry.describe_status();
             return Ok(warn(format!(
                 "a retry with reordered JSON got {status}, so clients must resend the same bytes"
@@ -170,7 +173,7 @@ impl Judge<'_> {
     pub(super) fn concurrent(&self) -> OrFinding<Finding> {
         self.ensure_no_duplicate().map_err(|finding| self.explain_race(finding))?;
         let original = self.observations.results(self.trial).next().ok_or_else(|| self.not_accepted_finding())?;
-        if !self.retry_is_answered() {
+        if !self.retry_got_final_answer() {
             return Ok(self.stuck_key_finding());
         }
         self.ensure_one_effect_is_proven()?;
@@ -228,6 +231,7 @@ impl Judge<'_> {
             let status = self.trial.last().describe_status();
             return Ok(warn(format!("1 effect, but from an incomplete body; the full retry got {status}")));
         }
+        // `with_cause` only changes a failure.
         Ok(self.hang_up()?.with_cause(Cause::IncompleteBody))
     }
 
@@ -247,7 +251,7 @@ impl Judge<'_> {
     fn hang_up(&self) -> OrFinding<Finding> {
         self.ensure_no_duplicate()?;
         self.ensure_new_keys_are_accepted()?;
-        if !self.retry_is_answered() {
+        if !self.retry_got_final_answer() {
             return Ok(self.stuck_key_finding());
         }
 

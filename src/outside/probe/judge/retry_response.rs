@@ -49,15 +49,15 @@ impl Judge<'_> {
     }
 
     /// Whether the retry got a result, or the usual refusal of a completed repeat, such as "409, already done".
-    pub(super) fn retry_is_answered(&self) -> bool {
+    pub(super) fn retry_got_final_answer(&self) -> bool {
         self.observations.got_final_answer(self.trial.last())
     }
 
     /// The retry of a request that is known to have succeeded must get a final answer. `when` is for the
     /// message, such as "after the restart".
-    pub(super) fn ensure_retry_is_answered(&self, when: &str) -> OrFinding {
+    pub(super) fn ensure_retry_got_final_answer(&self, when: &str) -> OrFinding {
         let retry = self.trial.last();
-        if self.retry_is_answered() {
+        if self.retry_got_final_answer() {
             Ok(())
         } else if retry.is_temporary_error() || retry.success().is_some() {
             // A success that is no answer only asks the client to wait, as a 202 does.

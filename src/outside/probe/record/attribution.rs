@@ -13,8 +13,8 @@ const EFFECTS_MAX: u64 = 1_000;
 /// How well a request explains an effect, best first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum WriterRank {
-    /// The first request with its key on which the probe hung up. The probe never saw its result, so a later replay of
-    /// that result looks like a `NewResult`.
+    /// Of the requests with one key, the first on which the probe hung up. The probe never saw its result, so a later
+    /// replay of that result looks like a `NewResult`, and must be outranked.
     FirstAbandoned,
     NewResult,
     Unclear,

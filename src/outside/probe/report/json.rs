@@ -12,7 +12,7 @@ use crate::report::json::pretty;
 
 pub(super) fn render(report: &Report) -> String {
     let is_counted = matches!(report.observations.counting, Counting::Reliable { .. });
-    let cause = |(cause, checks): (Cause, Vec<Check>)| {
+    let cause_json = |(cause, checks): (Cause, Vec<Check>)| {
         let checks: Value = checks.iter().map(Check::to_string).collect();
         json!({ "cause": cause.description(), "fix": cause.fix(), "checks": checks })
     };
@@ -25,7 +25,7 @@ pub(super) fn render(report: &Report) -> String {
         "requestsMax": report.requests_max,
         "effects": report.effects(),
         "seed": report.observations.seed,
-        "causes": report.grouped_causes().into_iter().map(cause).collect::<Value>(),
+        "causes": report.grouped_causes().into_iter().map(cause_json).collect::<Value>(),
         "checks": Check::all().map(|id| check(report, id)).collect::<Value>(),
     }))
 }
@@ -33,7 +33,7 @@ pub(super) fn render(report: &Report) -> String {
 fn check(report: &Report, id: Check) -> Value {
     let finding = &report.findings[&id];
     let cause = report.causes.get(&id);
-    let trial = |trial: &Trial| {
+    let trial_json = |trial: &Trial| {
         let requests: Value = trial.exchanges.iter().map(request).collect();
         json!({ "effects": report.observations.effects(trial), "requests": requests })
     };
@@ -44,7 +44,7 @@ fn check(report: &Report, id: Check) -> Value {
         "defect": finding.defect.map(|defect| defect.to_string()),
         "cause": cause.map(|cause| cause.description()),
         "fix": cause.map(|cause| cause.fix()),
-        "trials": report.observations.trials_of(id).iter().map(trial).collect::<Value>(),
+        "trials": report.observations.trials_of(id).iter().map(trial_json).collect::<Value>(),
     })
 }
 

@@ -73,7 +73,7 @@ fn requests_max(check: Check, target: &Target) -> usize {
     if target.checks().any(|sent| sent == check) { check.requests_max() } else { 0 }
 }
 
-/// The requests of a check, or why it sends none. A check that calibrates the others is sent even if it is skipped.
+/// The requests of a check, or why it sends none. `replay` and `new-key` calibrate the others, so they always send.
 fn summary(check: Check, target: &Target) -> String {
     match check.skip_reason(&target.options) {
         Some(reason) if !check.calibrates() => format!("skipped: {reason}"),

@@ -57,7 +57,7 @@ fn advice_for_clients(report: &Report) -> Option<String> {
     (!report.causes.is_empty()).then_some(advice)
 }
 
-/// The details of the first failure with each cause, and of the first unknown check for each reason.
+/// Details once for each cause of failure, and once for each distinct summary of an unknown check.
 fn explanations(report: &Report) -> Vec<(Check, Vec<String>)> {
     let mut explanations = Vec::new();
     for (_, checks) in report.grouped_causes() {
@@ -79,7 +79,7 @@ fn explanations(report: &Report) -> Vec<(Check, Vec<String>)> {
     explanations
 }
 
-/// The requests and effects of the deciding trial, and the usual cause and fix.
+/// The requests and effects of the trial that gave the check its status, and the usual cause and fix.
 pub(super) fn details(report: &Report, check: Check) -> Vec<String> {
     let Some(trial) = report.deciding_trial(check) else { return Vec::new() };
     let mut lines = if check == Check::History { history_lines(trial) } else { exchange_lines(trial) };
@@ -139,7 +139,7 @@ fn request_line(exchange: &Exchange) -> String {
     format!("{}  {key}  {}", exchange.route, exchange.body).trim_end().to_owned()
 }
 
-/// Shortens a key as long as a UUID to its first group. Others stay whole, because they may all start with `order-`.
+/// Shortens a 36-byte key to the first group of a UUID. Others stay whole, because they may all start with `order-`.
 fn short_key(key: &str) -> &str {
     const UUID_BYTES: usize = 36;
     if key.len() == UUID_BYTES { &key[..8] } else { key }

@@ -2,7 +2,8 @@
 //!
 //! A *trial* is one experiment of a check, such as a request and its retry. The *count* is a number that the probe
 //! reads from the service, as with `--count "GET /orders"`. Each increase is attributed to the trial in progress. The
-//! *lag* is the time from a response until its effect shows in the count.
+//! *lag* is the time from a response until its effect shows in the count. Once the count has stayed still for the
+//! *quiet time*, no further effect is expected.
 //!
 //! For example, the very first request raises the count from 10 to 13, so one effect is 3 rows. If a later
 //! trial raises the count from 13 to 19, it has two effects, which is a duplicate.
@@ -72,6 +73,7 @@ impl Runner<'_> {
         // rows.
         self.observations.counting = Counting::Reliable { increase_per_effect: 1 };
         self.poll_count(1, FIRST_EFFECT_WAIT).await;
+        // `poll_count` has just measured this lag.
         self.meter.first_lag = self.meter.longest_lag;
         self.settle().await;
 
@@ -102,14 +104,11 @@ impl Runner<'_> {
     /// whichever is longer.
     async fn poll_count(&mut self, expected: u64, patience: Duration) {
         let Counting::Reliable { increase_per_effect } = self.observations.counting else { return };
+        let expected_increase = expected.saturating_mul(increase_per_effect);
         let start = Instant::now();
         let mut waited = Duration::ZERO;
         while self.attribute_increase().await.is_some() {
-            if self
-                .trial
-                .count_increase()
-                .is_some_and(|increase| increase >= expected.saturating_mul(increase_per_effect))
-            {
+            if self.trial.count_increase().is_some_and(|increase| increase >= expected_increase) {
                 self.meter.longest_lag = self.meter.longest_lag.max(waited);
                 return;
             }
@@ -215,12 +214,12 @@ impl Runner<'_> {
         if self.observations.trials.is_empty() {
             return None;
         }
-        let count = if self.is_counting() {
+        let counting_time = if self.is_counting() {
             self.quiet_time() + COUNTS_PER_TRIAL * self.meter.count_time
         } else {
             Duration::ZERO
         };
-        Some(Pace { response: self.observations.latency, count })
+        Some(Pace { response: self.observations.latency, count: counting_time })
     }
 
     /// How long the count must stay still before no further effect is expected.

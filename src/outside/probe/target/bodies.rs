@@ -26,6 +26,7 @@ pub(super) fn validate(base: &Template, options: &Options) -> Result<(), Error> 
         ("--other-data", &options.other_data, Syntax::WellFormed),
         ("--failing-data", &options.failing_data, Syntax::Any),
     ] {
+        // Replace the placeholders by values of the same length, so that an error has the right line and column.
         let Some(body) = body.as_deref().map(fill_keeping_positions) else { continue };
         if let Some(problem) = problem(&body, syntax, base, options) {
             return Err(Error::invalid(option, problem));

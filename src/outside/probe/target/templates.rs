@@ -26,7 +26,7 @@ pub(super) fn base_template(options: &Options) -> Result<Template, Error> {
     let default_body = if options.tool.is_some() { "{}" } else { "" };
     let body = options.data.as_deref().unwrap_or(default_body).to_owned();
 
-    // The key is looked for in a sample request, because a body with placeholders may not parse.
+    // A body with placeholders may not parse, so look for the key in a sample. An `Operation` has a value for each.
     let sample = Operation::new();
     let sample_body = sample.fill(&body);
     let query = endpoint.url().and_then(Uri::query).unwrap_or_default();

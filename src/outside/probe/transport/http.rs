@@ -38,6 +38,7 @@ impl Outgoing {
             Delivery::Whole | Delivery::Abandon(_) => 0,
             Delivery::Together { release: Release::FirstByte, .. } => bytes.len(),
             Delivery::Together { release: Release::LastByte, .. } => 1,
+            // `Abandon` hangs up after the whole request, and `Truncate` in the middle of its body.
             Delivery::Truncate(_) => self.http.body().len().div_ceil(2),
         };
         let (first_part, held_back) = bytes.split_at(bytes.len() - held_back_length);
@@ -111,8 +112,8 @@ async fn write(stream: &mut Box<dyn Stream>, bytes: &[u8]) -> Instant {
 }
 
 /// Opens a connection. Simultaneous copies can fill the server's listen backlog, and TCP would then wait a second
-/// before it tries again. A copy therefore starts over after 1.5 times `patience`, when the other copies have left the
-/// barrier.
+/// before it tries again. The other copies wait at the barrier for at most `patience`, so a copy starts over after 1.5
+/// times that.
 async fn connect(client: &Client, delivery: &Delivery) -> Result<Box<dyn Stream>, ClientError> {
     if let Delivery::Together { patience, .. } = delivery
         && let Ok(connected) = timeout(*patience * 3 / 2, client.connect()).await

@@ -58,7 +58,7 @@ impl Transport {
         Some(&self.tools)
     }
 
-    /// The session in which `base` is sent. It is opened on first use.
+    /// The session in which `base` is sent, opened on first use. Each *peer*, such as another user, has its own.
     async fn session(&mut self, base: &Request) -> Result<Session, TransportError> {
         if let Some(session) = self.sessions.get(&base.peer) {
             return Ok(session.clone());
@@ -88,7 +88,7 @@ impl Transport {
         message: client::Request,
         cancellation: Option<client::Request>,
     ) -> Result<Outgoing, TransportError> {
-        let Endpoint::Http(client) = &base.endpoint else {
+        let Endpoint::Http(http_client) = &base.endpoint else {
             let server = match &mut self.server {
                 Some(server) => server,
                 not_started @ None => {
@@ -98,9 +98,14 @@ impl Transport {
             return Ok(Outgoing::Stdio(server.outgoing(message, cancellation)));
         };
 
-        let http = http_request(base, message);
+        let request = http_request(base, message);
         let cancellation = cancellation.map(|notification| http_request(base, notification));
-        Ok(Outgoing::Http(Box::new(http::Outgoing { client: client.clone(), http, is_mcp: true, cancellation })))
+        Ok(Outgoing::Http(Box::new(http::Outgoing {
+            client: http_client.clone(),
+            http: request,
+            is_mcp: true,
+            cancellation,
+        })))
     }
 }
 

@@ -97,6 +97,7 @@ async fn write(input: &WeakSender<String>, line: String) -> Result<(), ClientErr
     input.upgrade().ok_or(ClientError::Unreachable)?.send(line).await.map_err(|_| ClientError::Unreachable)
 }
 
+/// A message that is ready to send.
 pub(in crate::probe) struct Outgoing {
     input: WeakSender<String>,
     pending: Arc<PendingRequests>,
@@ -111,6 +112,7 @@ impl Outgoing {
     /// Sets `sent` to the time of the write.
     pub(super) async fn send(self, delivery: Delivery, sent: &mut Instant) -> Result<Completion, ClientError> {
         let request = self.id.map(|id| self.pending.register(id));
+        // Simultaneous copies wait for each other, so that they leave at once.
         if let Delivery::Together { barrier, patience, .. } = &delivery {
             _ = timeout(*patience, barrier.wait()).await;
         }
@@ -118,6 +120,7 @@ impl Outgoing {
         write(&self.input, self.line).await?;
 
         let Some(request) = request else { return Ok(Completion::NotAwaited) };
+        // Stdio has no connection to cut, so either kind of hang-up is a cancellation.
         if let (Delivery::Abandon(wait) | Delivery::Truncate(wait), Some(cancellation)) = (delivery, self.cancellation)
         {
             sleep(wait).await;

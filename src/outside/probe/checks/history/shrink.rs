@@ -23,7 +23,7 @@ impl Runner<'_> {
     /// If [`Check::History`] has failed, tries shorter histories while time and requests last.
     pub(in crate::probe::checks) async fn shrink_history(&mut self) {
         let Some(defect) = judge::finding_of(Check::History, &self.observations).defect else { return };
-        // Shrinking explains nothing if any check would show the defect, as when even a plain retry duplicates.
+        // Shrinking explains nothing if the defect does not depend on the history, as when a plain retry duplicates.
         if judge::has_general_cause(defect, &self.observations) {
             return;
         }
@@ -85,6 +85,7 @@ impl Runner<'_> {
     }
 
     fn can_afford_history(&self, steps: &[Step]) -> bool {
+        // Each operation ends with a retry, which is repeated while its key is locked.
         let final_retries = history::operations(steps).len() * LOCKED_RETRIES_MAX;
         // If an effect is missing, one more request tests whether effects are still being counted.
         self.can_afford(steps.len() + final_retries + 1)

@@ -13,18 +13,20 @@ use crate::probe::observations::Observations;
 use crate::probe::reply::Reply;
 use crate::probe::trial::{Exchange, Role, Trial};
 
-/// Which repeats of a completed request run.
+/// Which repeats of a completed request run. The examples are the orders that the request and its repeats get.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Repeats {
+    /// 1, 1, 1, 1, 1.
     NoneRuns,
-    /// A few run, and their results then exist side by side, because each worker has its own key store.
+    /// 1, 2, 1, 2, 1: a few run, and their results exist side by side, because each worker has its own key store.
     OnePerWorker,
-    /// A few run, but at most one of the retries.
+    /// 1, 2, 2, 2, 2: a few run, but at most one of the retries.
     FewRunThenStop,
-    /// Several retries run, but not all.
+    /// 1, 1, 2, 2, 3: several retries run, but not all, as when each replay deletes the key.
     SomeKeepRunning,
     /// All retries run, but a copy gets 409 while another is running.
     AllRunUnlessLocked,
+    /// 1, 2, 3, 4, 5, as when the key is ignored.
     AllRun,
 }
 
@@ -102,12 +104,14 @@ fn has_two_results(trial: &Trial, comparison: &Comparison) -> bool {
 fn has_lost_first_result(trial: &Trial, comparison: &Comparison) -> bool {
     let Some((first, repeats)) = trial.exchanges.split_first() else { return false };
     // A replay may differ in a field that changes anyway, so an unclear difference is not enough.
-    let is_other_result = |repeat: &Exchange| {
+    let is_certainly_other_result = |repeat: &Exchange| {
         let results = repeat.success().zip(first.success());
         results.is_some_and(|(reply, original)| comparison.relation(reply, original) == Relation::Different)
     };
     // A copy may also be refused while another one runs.
-    repeats.iter().all(|repeat| is_other_result(repeat) || (repeat.role == Role::Copy && repeat.is_temporary_error()))
+    repeats
+        .iter()
+        .all(|repeat| is_certainly_other_result(repeat) || (repeat.role == Role::Copy && repeat.is_temporary_error()))
 }
 
 /// Whether a result was replayed after a later one had been made. A single key store would have replaced it.
