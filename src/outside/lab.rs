@@ -10,7 +10,7 @@
 //! - `error_format`: error responses as problem details, in Stripe's format or in MCP's.
 //! - `mock` and `proxy`: the two services. Neither uses the other.
 //! - `control`: the API for test suites.
-//! - [`server`]: the thread that routes requests to the last three.
+//! - [`server`]: the thread that routes requests to `mock`, `proxy` and `control`.
 //! - [`session`]: runs a client against a lab.
 
 mod config;
@@ -31,6 +31,8 @@ pub use self::deprecated::{api, ask, piped, tell};
 pub use self::deprecated::{client, counter, encoding};
 pub use self::report::{event_log, result, save, summary, table};
 pub use self::server::Lab;
+
+// The inline modules below only give items their public paths.
 
 /// The client as a child process.
 pub mod child {

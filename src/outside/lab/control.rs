@@ -23,7 +23,7 @@ use super::config::faults;
 use super::engine::Engine;
 use crate::http::{BODY_BYTES_MAX, Reply, into_reply, read_body};
 
-/// The largest `expect` that a test may state. `--expect` has the same limit.
+/// The most effects that a test may expect. `--expect` has the same limit.
 const EFFECTS_MAX: u32 = 1_000_000;
 const _: () = assert!(EFFECTS_MAX as usize == CALLS_MAX);
 const PREFIX: &str = "/retryscope/";
@@ -64,7 +64,8 @@ enum Command {
     Result,
 }
 
-/// `F` is a [`Fault`], or a `String` with its name. Either field may be omitted, but `present` refuses a null.
+/// `F` is a [`Fault`], or a `String` for a name that only the lab knows, such as `gateway-502`. Either field may be
+/// omitted, but `present` refuses a null.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, bound = "F: Deserialize<'de>")]
 struct ResetBody<F> {

@@ -50,14 +50,15 @@ impl Proxy {
         let client = Client::new(&upstream.address, options.ca_cert.as_deref())?;
 
         // There are three ways to count the upstream's effects. The first that the user has configured applies.
-        let command_counter = options.count_command.as_ref().map(|command| Counter::command(command, &options.pointer));
         let query_counter = upstream.count.map(|query| Counter::http(client.clone(), query));
+        let command_counter = options.count_command.as_ref().map(|command| Counter::command(command, &options.pointer));
         let tool_counter = options.mcp.count_tool.clone().map(ToolCounter::new);
         let counter = query_counter.or(command_counter).or_else(|| tool_counter.clone().map(ToolCounter::into_counter));
 
         let meter = Meter::new(engine.clone(), counter, IN_FLIGHT_TIMEOUT);
         let forwarder = Forwarder { client, engine };
         Ok(Self {
+            // The patterns of `--match`.
             patterns: upstream.struck,
             mcp: Arc::new(McpProxy::new(forwarder.clone(), Arc::clone(&meter), tool_counter)),
             http: Arc::new(HttpProxy { forwarder: forwarder.clone(), meter }),
@@ -125,12 +126,14 @@ impl Proxy {
         // With `--match "POST /orders"`, the user says that this request writes. `POST /*` says nothing about it.
         let declares_write = |pattern: &Pattern| !pattern.is_catch_all() && pattern.matches_body(&decoded);
         let is_declared_write = self.patterns_for_route(&request.head).any(declares_write);
+        // A fault may hold the request for a long time, so free this copy of its body first.
         drop(decoded);
         self.http.intercept(request, is_declared_write).await
     }
 
     /// Whether an unmatched request probably writes, and the user has not chosen to exclude it.
     fn is_overlooked_write(&self, head: &Parts) -> bool {
+        // By default, every POST is matched already.
         let has_write_method = matches!(head.method, Method::PUT | Method::PATCH | Method::DELETE);
         // A DELETE with a session header only ends an MCP session.
         let is_mcp = head.headers.contains_key(SESSION_HEADER);

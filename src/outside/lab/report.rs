@@ -1,7 +1,8 @@
 //! Turns a run of the lab into output.
 //!
 //! - `result`: the run's counts and verdict.
-//! - `summary`: the result with its evidence, including the `request_facts`. It decides whether the run passes.
+//! - `summary`: the result with its evidence. It decides whether the run passes, under options such as `--strict`.
+//! - `request_facts`: where the key was, and how a retry differed from the first attempt.
 //! - `problem` and `advice`: the likeliest reason for a failure, and the text that says how to fix it.
 //! - `table`: several summaries, one for each fault.
 //! - `suite`: whether a test suite passes, across all of its runs.

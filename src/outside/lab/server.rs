@@ -137,6 +137,7 @@ impl Router {
     async fn serve_connection(self, stream: TcpStream, peer: IpAddr, has_request: Arc<AtomicBool>) {
         _ = stream.set_nodelay(true);
         let client = Connection::new(stream);
+        // Only for WebSocket upgrades.
         let tunnel = Tunnel::default();
         let service = service_fn(|mut request: Request<Body>| {
             has_request.store(true, Ordering::Relaxed);
@@ -146,7 +147,8 @@ impl Router {
                 request.extensions_mut().insert(interim);
             }
             Box::pin(async {
-                // The `broken-response` fault trips the breaker, which then cuts the reply's body short.
+                // `attach` makes the breaker a task-local value. The `broken-response` fault trips it there, and it
+                // then cuts the reply's body short.
                 let breaker = Breaker::default();
                 let reply = breaker.attach(self.route(request, peer)).await;
                 client.end_request();
@@ -210,7 +212,7 @@ impl Router {
         if error.is_user() && !is_early_close(error) {
             client.reset_on_close();
         } else if error.is_parse_too_large() {
-            self.refuse_long_head();
+            _ = self.refuse_long_head();
         } else if error.is_parse() {
             self.engine.record_invalid_request(&format!("invalid request ({error}); expected HTTP/1.1 without TLS"));
         }

@@ -67,7 +67,7 @@ pub struct Session {
     started: Instant,
     /// The closing thread, or the error in starting it. `None` in the other two phases.
     closing: Option<io::Result<JoinHandle<LabResult>>>,
-    /// Set to kill the client without a grace period.
+    /// Set to kill the client without a grace period. The closing thread holds a clone until the client has exited.
     kill_now: Arc<AtomicBool>,
     /// The result, once the run has ended.
     result: Option<LabResult>,
@@ -100,6 +100,7 @@ impl Session {
 
     fn start_client(&mut self) -> Result<(), StartError> {
         if self.runs_client() {
+            // The client may be a test suite. Forget the tests of its previous run.
             *self.engine.suite() = Suite::default();
             self.engine.record_client_start();
             self.child = Some(Child::start(&self.options.client, &self.url, self.output)?);
@@ -174,7 +175,7 @@ impl Session {
     /// Stops the client and finishes the run on another thread, because both can take a while.
     fn start_closing(&mut self) -> io::Result<JoinHandle<LabResult>> {
         let engine = self.engine.clone();
-        let run = self.engine.run();
+        let run_number = self.engine.run();
         let kill_now = Arc::clone(&self.kill_now);
         let url = self.url.clone();
         let child = self.child.take();
@@ -184,8 +185,9 @@ impl Session {
             let client_end = child.map(|child| stop_client(child, &engine, &url, &kill_now));
             // Tells `restart` that the client has exited.
             drop(kill_now);
-            engine.finish(run);
+            engine.finish(run_number);
 
+            // A client is cut off if the lab stopped it before it had exited or reported. It may have sent no request.
             let cut_off = client_end == Some(ClientEnd::CutOff);
             let elapsed = if cut_off { since_client_start } else { Duration::from_millis(since_first_request.as_ms()) };
             LabResult::of(&engine, elapsed, cut_off)

@@ -86,8 +86,8 @@ pub(crate) fn for_early_reset(fault: &Fault) -> Option<Fault> {
     for_reset(fault).map(|fault| Fault { name, ..fault })
 }
 
-/// Gives a real API a processing time of at least 1 ms under the fault `concurrent`, so that the copies find the first
-/// request in progress. With the presets' processing time of zero, they would get replays instead.
+/// Under the fault `concurrent`, gives a contract that models a real API a processing time of at least 1 ms, so that
+/// the copies find the first request in progress. With the presets' time of zero, they would get replays instead.
 pub(in crate::lab) fn with_overlapping_copies(scenario: &Scenario) -> Scenario {
     let mut scenario = scenario.clone();
     // Only a contract that describes a real API, such as Stripe's, has a `source`. Any other is simulated as written.

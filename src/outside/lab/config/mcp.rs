@@ -28,7 +28,7 @@ pub enum Errors {
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Settings {
-    /// Whether server errors and rate limits are sent as HTTP 5xx and 429.
+    /// Whether server errors and rate limits are sent as HTTP 5xx and 429, instead of in the style of [`Errors`].
     pub http_errors: bool,
     /// The tool that counts a real server's effects.
     pub count_tool: Option<CountTool>,

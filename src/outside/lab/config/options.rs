@@ -29,12 +29,12 @@ pub struct Options {
     pub any_path: Option<String>,
     /// The requests that the mock of `any_path` counts as writes (`--match`). If empty, every POST and PATCH.
     pub any_path_writes: Vec<Pattern>,
-    /// Whether a run also fails if it left a task or a retry untested, or the client misreported a success
-    /// (`--strict`).
+    /// Whether a run also fails if it left a task or a retry untested, or the client reported a failure although the
+    /// task took effect (`--strict`).
     pub strict: bool,
     /// Whether the end of a run waits for delayed upstream requests. Otherwise they are sent early, with a warning.
     pub real_time: bool,
-    /// `--errors http` and `--count-tool`.
+    /// How MCP errors are sent (`--errors http`), and which tool counts effects (`--count-tool`).
     pub mcp: super::mcp::Settings,
     /// Whether a task may stay undone, if the client's report is true (`--at-most-once`).
     pub(crate) at_most_once: bool,

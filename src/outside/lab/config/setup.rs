@@ -1,4 +1,4 @@
-//! The configuration of one run.
+//! The configuration of one run of the lab.
 
 use clap::ValueEnum;
 use retryscope_core::model::Scenario;

@@ -41,6 +41,7 @@ pub fn effect(noun: &str) -> Effect {
         plural: Text::new(&format!("{noun}s")),
         verb: Text::new("makes"),
         done: Text::new("made"),
+        // The arguments that a lookup compares. Empty selects the default.
         alike: Vec::new(),
         shows: ["tool", "body", "arguments"].map(Text::new).into(),
     }

@@ -30,7 +30,7 @@ pub(super) fn reset(engine: &Engine, fault: Option<Fault>, expect: Option<NonZer
 
 /// Starts an empty ledger, with `fault` or else the fault from the command line.
 fn start_run(engine: &Engine, fault: Option<Fault>) -> Value {
-    let mut setup = Setup::clone(&remember_original_setup(engine));
+    let mut setup = Setup::clone(&activate_suite(engine));
 
     if is_unread(engine) {
         // No test has read the previous run's result, so judge that run here. `settle` waits for its requests, which
@@ -63,14 +63,15 @@ pub(super) fn inject_fault(engine: &Engine, fault: Fault) -> Result<Value, Contr
         return Ok(start_run(engine, Some(fault)));
     }
 
-    // In the middle of a run, the engine applies one entry to the next call, whatever call that entry names.
-    let has_other_entries = if fault.plan.call(1).is_some() { fault.plan.len() > 1 } else { !fault.plan.is_empty() };
-    if has_other_entries {
+    // A fault's plan has an entry for each call that it affects. In the middle of a run, the engine can only apply one
+    // entry, to the next call. So the plan may only cover call 1.
+    let supported_entries = fault.plan.call(1).iter().len();
+    if fault.plan.len() > supported_entries {
         let message = "fault: after the first request, a plan can only cover call 1; reset first";
         return Err(ControlError { status: StatusCode::CONFLICT, ..ControlError::invalid("fault", message) });
     }
 
-    remember_original_setup(engine);
+    activate_suite(engine);
     engine.suite().overlap.note_arm();
     engine.arm(&fault);
     Ok(json!({ "fault": fault.name }))
@@ -78,12 +79,13 @@ pub(super) fn inject_fault(engine: &Engine, fault: Fault) -> Result<Value, Contr
 
 /// The run's result once no request is in flight, with the extra fields `passed` and `failure`.
 pub(super) fn result(engine: &Engine) -> Value {
-    remember_original_setup(engine);
+    activate_suite(engine);
     let run_number = engine.run();
     let traffic = traffic(engine);
     let is_overlapping = engine.suite().overlap.note_result(traffic);
 
     let mut summary = engine.settle();
+    // The test asks about its own run, so the result of the whole suite must not replace that.
     summary.suite = None;
     // Another test may have reset the lab while `settle` was waiting.
     let was_reset = engine.run() != run_number;
@@ -103,9 +105,8 @@ fn traffic(engine: &Engine) -> Traffic {
     engine.inspect(|live, _| Traffic::of(live))
 }
 
-/// Saves the setup from the command line on the first call, and returns it. A saved setup also tells the lab that a
-/// test suite is using it.
-fn remember_original_setup(engine: &Engine) -> Arc<Setup> {
+/// Marks the lab as driven by a test suite, by saving the command line's setup on the first call. Returns that setup.
+fn activate_suite(engine: &Engine) -> Arc<Setup> {
     let current = engine.setup();
     Arc::clone(engine.suite().original_setup.get_or_insert(current))
 }

@@ -1,4 +1,4 @@
-//! The released names of [`api`].
+//! The earlier names of [`api`]. The whole module is deprecated where it is declared.
 
 use std::io;
 use std::time::Duration;

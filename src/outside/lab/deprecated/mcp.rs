@@ -1,4 +1,4 @@
-//! Released names of the MCP modules.
+//! Released names of the MCP modules, re-exported by `lab::mcp`. `server`, `stdio` and `http` are still current.
 
 #[deprecated(note = "use `mcp::proxy`")]
 pub mod between {

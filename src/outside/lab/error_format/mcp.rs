@@ -16,7 +16,8 @@ pub(in crate::lab) fn failed_call_response(id: &Value, error: &ApiError, style: 
     }
 }
 
-/// With `--errors http`, a server error or rate limit as an HTTP status. Other errors stay in JSON-RPC.
+/// Sends a server error or rate limit as an HTTP status, if `--errors http` has set the separate flag `http_errors`.
+/// `None` leaves the error to [`failed_call_response`].
 pub(in crate::lab) fn as_http_error(engine: &Engine, id: &Value, error: &ApiError) -> Option<BufferedResponse> {
     let is_transient = error.status.is_server_error() || error.status == StatusCode::TOO_MANY_REQUESTS;
     if !engine.options().mcp.http_errors || !is_transient {

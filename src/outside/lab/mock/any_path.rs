@@ -50,7 +50,12 @@ impl AnyPath {
             }
         };
 
-        let call = self.describe_write_or_count_unmatched(head, &body);
+        let call = if self.is_write(head, &body) {
+            Some(self.describe_write(head, &body))
+        } else {
+            self.count_unmatched(head);
+            None
+        };
         attempt.set_body(&body, call.is_some());
         let Some(call) = call else { return Ok(into_reply(self.success(None))) };
         if let Some(vendor) = VendorRule::of(&self.engine.setup().scenario.contract)
@@ -94,21 +99,20 @@ impl AnyPath {
             .any(|pattern| pattern.matches_route(&head.method, head.uri.path()) && pattern.matches_body(&body))
     }
 
-    /// Returns `None` for a request that is not a write, after counting it for the report's warnings.
-    fn describe_write_or_count_unmatched(&self, head: &Parts, body: &Bytes) -> Option<Call> {
+    /// Counts a request that is not treated as a write, for the report's warnings.
+    fn count_unmatched(&self, head: &Parts) {
+        let has_match_option = !self.engine.options().any_path_writes.is_empty();
+        if !has_match_option && matches!(head.method, Method::PUT | Method::DELETE) {
+            // A PUT or DELETE changes data, but is not tested by default. It also gets a warning of its own, because
+            // the user may have meant to test it.
+            self.engine.record_unmatched_write();
+        }
+        self.engine.record_unmatched();
+    }
+
+    fn describe_write(&self, head: &Parts, body: &Bytes) -> Call {
         let options = self.engine.options();
         let has_match_option = !options.any_path_writes.is_empty();
-        if !self.is_write(head, body) {
-            if !has_match_option && matches!(head.method, Method::PUT | Method::DELETE) {
-                // A PUT or DELETE changes data, but is not tested by default. It gets a warning of its own in the
-                // report, because the user may have meant to test it.
-                self.engine.record_unmatched_write();
-            }
-            // This total covers every request that is not a write, including such a PUT or DELETE.
-            self.engine.record_unmatched();
-            return None;
-        }
-
         let key_rule = KeyRule::of(options, &self.engine.setup().scenario.contract);
         let mut call = Call::http(head, body, options.key.as_deref(), &key_rule);
         // With `--match`, the user has declared that this request writes. Otherwise that is a guess from its method.
@@ -120,7 +124,7 @@ impl AnyPath {
         if call.key_kind != KeyKind::Idempotency {
             call.key = None;
         }
-        Some(call)
+        call
     }
 
     /// Responds with the body that the user passed to `--any-path`, or else with a default.

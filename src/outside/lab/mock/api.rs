@@ -55,6 +55,7 @@ impl ApiRequest {
             }
             Self::Look { query, limit } => match engine.lookup(query).await {
                 Ok(Some(lookup)) => Some(lookup_result(lookup, limit)),
+                // A fault resets the connection.
                 Ok(None) => None,
                 Err(over_limit) => Some(Err(over_limit.into())),
             },

@@ -3,7 +3,7 @@
 //! Two charges for one task are a duplicate. The first of these that a request has identifies its task:
 //!
 //! 1. The value of the field that `--key` names, such as `order_id`.
-//! 2. The customer. If one task is expected, two charges to `acme` belong to it, even if their amounts differ.
+//! 2. The customer. With `--expect 1`, two charges to `acme` belong to one task, even if their amounts differ.
 //! 3. The idempotency key and the other arguments.
 
 use hyper::header::HeaderMap;
@@ -89,7 +89,8 @@ fn task_name(field: &str, headers: &HeaderMap, key: Option<&str>, args: &Args) -
 }
 
 impl Engine {
-    /// Requests a charge and waits for the response. Dropping the future records a client disconnect.
+    /// Requests a charge and waits for the response, which is `None` if a fault resets the connection. Dropping the
+    /// future records a client disconnect.
     pub async fn charge(&self, key: Option<&str>, args: Args, hooks: CallHooks) -> CallResult<ChargeResponse> {
         let call = charge_call(self, &HeaderMap::new(), &Payer::from_args(&args), key.map(str::to_owned), args);
         match self.submit(call, hooks).await {

@@ -67,7 +67,8 @@ fn parse_charge(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest
     let key = found_key.as_ref().and_then(FoundKey::value_unless_misplaced).map(str::to_owned);
 
     if let Some(found_key) = found_key {
-        // The report says where a misplaced key belongs, which would be bad advice if the API takes no keys.
+        // A key is misplaced if, for example, it is in a header and the API reads the body. The lab's advice then says
+        // where it belongs, which would mislead if the API takes no keys.
         let takes_keys = !matches!(contract.keys, Keys::Ignored | Keys::Refused);
         if takes_keys || !found_key.is_misplaced() {
             engine.record_key(found_key);
@@ -100,7 +101,8 @@ fn parse_list(request: &BufferedRequest) -> Result<ApiRequest, ApiError> {
         (None, Some(customer), None) => Query::Customer(customer.to_owned()),
         (None, Some(customer), Some(cents)) => {
             let invalid = |_| ApiError::param("amountCents", "amountCents must be a whole number of cents");
-            Query::Like(Args::of(customer, cents.parse().map_err(invalid)?), Time::ZERO)
+            let since = Time::ZERO;
+            Query::Like(Args::of(customer, cents.parse().map_err(invalid)?), since)
         }
         (None, None, Some(_)) => return Err(ApiError::param("customer", "customer is required with amountCents")),
         (None, None, None) => Query::All,

@@ -101,8 +101,7 @@ impl Stripe {
         let caller = Caller::from_headers(headers)?;
 
         // Take the key from the place that the contract names, or else from the header that Stripe's SDKs send.
-        let contract_key =
-            take_key(contract, request, &mut params.fields)?.filter(|key| key.value_unless_misplaced().is_some());
+        let contract_key = take_key(contract, request, &mut params.fields)?.filter(|key| !key.is_misplaced());
         let header_key = idempotency_key(headers)?;
         let (key, key_place) = match contract_key {
             Some(found) => (Some(found.value), found.place),
@@ -111,7 +110,7 @@ impl Stripe {
 
         // Stripe keeps its users apart, so the caller becomes a part of both the key and the parameters.
         let key = key.map(|key| caller.scoped_key(key));
-        caller.add_account_to(&mut params);
+        caller.add_account_id_to(&mut params);
 
         // If the contract stores no keys, the account treats the request as having none.
         let key_to_store = if contract.stores_keys() { key.as_deref() } else { None };
@@ -155,8 +154,8 @@ impl Stripe {
     }
 }
 
-/// Whether a rejected request may be a lost charge. A decline is not, because it is a proper outcome of a payment. Nor
-/// is a request about a payment intent that is already paid.
+/// Whether a rejected request may be a charge that the client intended, but that was never made. A decline is not,
+/// because it is a proper outcome of a payment. Nor is a request about a payment intent that is already paid.
 fn purpose(request: &BufferedRequest, failure: &StripeError) -> Purpose {
     let path = request.uri().path();
     let is_payment_path = matches!(path, "/v1/charges" | "/v1/payment_intents") || path.ends_with("/confirm");

@@ -20,9 +20,9 @@ pub(crate) struct ClientConnection {
 }
 
 impl ClientConnection {
-    /// Returns a function that makes a signal each time that the request is forwarded. Only the first signal can fire,
-    /// and only if the client is still connected. Duplicates and late requests come from the simulated network, so the
-    /// client's disconnect does not affect them.
+    /// Call the returned function once for each forwarding of the request, to get its [`Disconnect`]. Only the first
+    /// can fire, and only if the client was still connected at that forwarding. Duplicates and late requests come from
+    /// the simulated network, so the client's disconnect does not affect them.
     pub(crate) fn disconnect_signals(&self) -> impl Fn() -> Disconnect + Send + use<> {
         let receiver = self.is_complete.subscribe();
         let is_first = AtomicBool::new(true);

@@ -78,7 +78,8 @@ impl Forwarder {
             cookies.extend(response.headers().get_all(SET_COOKIE).iter().cloned());
 
             match redirect_target(&response) {
-                // `send_once` has turned every target that the lab can serve into a bare path.
+                // `send_once` has turned every target that the lab can serve into a bare path, so this one is
+                // elsewhere.
                 Some(target) if target.host().is_some() => {
                     let host = target.host().unwrap_or_default();
                     self.engine.record_fatal_error(format!("the service redirects to {host}, bypassing the lab"));
@@ -122,6 +123,7 @@ impl Forwarder {
             });
         }
 
+        // If the client under test disconnects, the upstream sees this connection close too.
         let stream = disconnect.relay_to(self.client.connect().await?);
         let mut response = self.client.send_on(stream, request).await?;
         // The signature may have covered the original `Host`, in which case the lab has caused this refusal.

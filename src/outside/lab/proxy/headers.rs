@@ -170,7 +170,8 @@ fn lab_cookie(cookie: &str, upstream: &Uri) -> String {
 
 /// A cookie's `Path` on the lab. Under the base path `/api/v1`, `/api` becomes `/`, and `/api/v1/cart` becomes `/cart`.
 fn lab_cookie_path<'a>(path: &'a str, base: &str) -> &'a str {
-    if path.starts_with('/') && reference::is_within(base, path) {
+    let covers_base_path = path.starts_with('/') && reference::is_within(base, path);
+    if covers_base_path {
         return "/";
     }
     path.strip_prefix(base).filter(|rest| rest.starts_with('/')).unwrap_or(path)

@@ -33,7 +33,7 @@ pub(super) struct HttpProxy {
 
 impl HttpProxy {
     /// Submits a request to the engine, which decides when it is delivered and what the client receives.
-    /// `is_declared_write` is true if a specific `--match` pattern selects the request.
+    /// `is_declared_write` is true if the user named it, as with `--match "POST /orders"` but not `POST /*`.
     pub(super) async fn intercept(
         self: &Arc<Self>,
         request: HeldRequest,
@@ -46,6 +46,7 @@ impl HttpProxy {
         call.identity = call.identity.with_declared_write(is_declared_write);
 
         let (replies, mut upstream_replies) = unbounded_channel();
+        // If the client disconnects, this is dropped before `complete`, which passes the disconnect on to the service.
         let connection = ClientConnection::default();
         let deliver = self.delivery_hook(request, &connection, replies);
         let hooks = CallHooks { work: Some(deliver), ..CallHooks::default() };

@@ -13,7 +13,7 @@ use tokio::sync::{Mutex, Semaphore};
 use tokio::time::{sleep, timeout};
 
 use crate::count::{CountError, Counter, POLL_INTERVAL, settle_limit};
-use crate::evidence::{Counting, Ledger, Response};
+use crate::evidence::{self, Counting, Ledger};
 use crate::lab::engine::{CountRequest, Dispatch, Engine, IN_FLIGHT_TIMEOUT};
 
 /// The maximum number of write requests that the upstream handles concurrently.
@@ -57,7 +57,7 @@ impl Meter {
     pub(crate) async fn deliver<R>(
         &self,
         dispatch: Dispatch,
-        exchange: impl Future<Output = (Response, R)>,
+        exchange: impl Future<Output = (evidence::Response, R)>,
         send_to_client: impl FnOnce(R),
     ) {
         let run = dispatch.run;
@@ -72,6 +72,7 @@ impl Meter {
             self.count_and_record(run).await;
         }
         let _slot = self.delivery_slots.acquire().await;
+        // If another run has started meanwhile, the request is not sent.
         let Some(delivery) = self.engine.start_delivery(dispatch) else { return };
         drop(started_run);
 
@@ -98,7 +99,8 @@ impl Meter {
         if self.engine.with_ledger(run, |ledger| ledger.has_baseline()) == Some(true) {
             self.count_until_settled(run).await;
         } else if self.counter.as_ref().is_some_and(|counter| !counter.needs_client()) {
-            // Nothing was sent yet, so this only checks that counting works.
+            // Nothing was sent yet, so this only checks that counting works. That leaves out a counter which needs the
+            // client's first request, as `--count-tool` does.
             self.count().await;
         }
         _ = done.send(());
@@ -116,7 +118,8 @@ impl Meter {
         let started = Instant::now();
         while self.count_and_record(run).await.is_none() {
             if started.elapsed() >= BASELINE_TIMEOUT {
-                return self.engine.record_fatal_error(self.engine.error().unwrap_or_default());
+                let last_count_error = self.engine.error().unwrap_or_default();
+                return self.engine.record_fatal_error(last_count_error);
             }
             sleep(POLL_INTERVAL).await;
         }

@@ -123,6 +123,7 @@ impl Problem {
     fn cause_and_fix(self, context: &Context<'_>) -> (&'static str, Fix) {
         match self {
             // There are too many effects.
+            // An ID that a retry repeated, such as `X-Request-Id`, may be a key under an unknown name.
             Self::NoKey if !context.repeated_ids.is_empty() => (
                 "The request has no idempotency key under a name that the lab knows, and its repeat took effect too.",
                 Fix::client(&[PIN_KEY, &context.keyless_api_hint()]),
@@ -160,6 +161,7 @@ impl Problem {
                      call, also in the SDK, and report unknown.",
                 ]),
             ),
+            // `--key` can select a field that only names a task, such as `order_id`, and is no idempotency key.
             Self::SameTaskName if context.service == Service::Upstream => (
                 "The request has no idempotency key, and the service does not deduplicate by the --key field.",
                 Fix::client(&[PIN_KEY, &context.keyless_api_hint()]),

@@ -57,10 +57,11 @@ impl<W: Write> EventLog<W> {
         self.out.flush()
     }
 
-    /// Prints the new events from any source. `catch_up` must bring the trace and the run's number up to date.
-    pub fn follow(&mut self, catch_up: impl FnOnce(&mut Trace, &mut u32) -> Time) -> io::Result<()> {
+    /// Prints the new events from any source. `update` must bring the trace and the run's number up to date. The time
+    /// that it returns is ignored.
+    pub fn follow(&mut self, update: impl FnOnce(&mut Trace, &mut u32) -> Time) -> io::Result<()> {
         let previous_run = self.run;
-        catch_up(&mut self.trace, &mut self.run);
+        update(&mut self.trace, &mut self.run);
         if self.run != previous_run {
             self.printed_events = 0;
         }

@@ -111,7 +111,7 @@ pub(super) enum Problem {
     CountStuckAtPageSize,
     /// The client sent its write in an earlier run, and not in this one.
     WriteSkipped,
-    /// Under `--any-path`, the client stopped after a success.
+    /// Under `--any-path`, the client stopped short after a success, probably because it could not use the mock's body.
     UnusableMockResponse,
     /// No valid write reached the mock payment API or the proxy.
     NoWrite,
@@ -305,7 +305,7 @@ fn fault_of(live: &Live, call: u32) -> Option<&CallFault> {
     live.trace().scenario().fault.plan.call(call)
 }
 
-/// Whether a request to a real service had no effect, and neither a replay nor an injected fault accounts for that.
+/// Whether a real service had no effect at all, or a request lacks one although it was neither replayed nor faulted.
 fn has_request_without_effect(live: &Live) -> bool {
     if is_mock(live) {
         return false;

@@ -12,7 +12,7 @@ use crate::lab::engine::{Judgement, RetryBody, RetryDefect};
 pub(super) struct RequestFacts {
     /// Where the requests had their idempotency keys, such as "the Idempotency-Key header".
     key_places: Vec<String>,
-    /// Where a retry without a key repeated an ID, which may be a key under a name that the lab does not know.
+    /// Where a retry without a key repeated an ID, such as `X-Request-Id`. It may be a key under an unknown name.
     repeated_ids: Vec<String>,
     /// `None` if no retry over HTTP was seen.
     #[serde(serialize_with = "serialize_retry_body")]

@@ -52,9 +52,9 @@ pub struct LabResult {
     pub cut_off: bool,
     /// Warnings.
     pub notes: Vec<Text>,
-    /// An error in the upstream, the count or the record.
+    /// An error in reaching the upstream, in counting its effects, or in saving the run's events.
     pub trouble: Option<String>,
-    /// The number of events dropped from the record.
+    /// The number of events that were dropped because the event log was full.
     #[serde(skip_serializing_if = "is_zero")]
     pub events_let_go: u64,
 }
@@ -208,7 +208,8 @@ impl LabResult {
 fn task_count(live: &Live, judgement: Option<&Judgement>) -> usize {
     let tasks_in_trace = live.charged_each().len();
     let Some(Judgement { assessment, .. }) = judgement else { return tasks_in_trace };
-    let assessed_tasks = assessment.effective + assessment.missing;
+    let tasks_with_effect = assessment.effective;
+    let assessed_tasks = tasks_with_effect + assessment.missing;
     // The trace may show a reworded retry as a second task. So only the assessment can establish several tasks, and the
     // trace only decides between none and one.
     if assessed_tasks > 1 { assessed_tasks } else { tasks_in_trace.min(1) }
@@ -237,7 +238,7 @@ fn notes(live: &Live, judgement: Option<&Judgement>, options: &Options) -> Vec<T
     // Only `--expect`, or a fault-free run that passed, establishes how many tasks the client has.
     let is_task_count_known = matches!(judgement.expectation, Some(Expectation::Stated(_) | Expectation::FaultFree(_)));
     if !is_task_count_known && task_count(live, Some(judgement)) > 1 {
-        // The lab knows the contracts of its mocks, but not that of a real service.
+        // The lab knows the contracts of its two mocks (payments and `--any-path`), but not that of a real service.
         let is_payment_mock = live.trace().knows_contract() && options.any_path.is_none();
         if is_payment_mock && options.key.is_none() {
             notes.push(Text::new(TASKS_BY_CUSTOMER));

@@ -9,7 +9,7 @@
 
 use serde::Serialize;
 
-use super::summary::RunSummary;
+use super::summary::{NO_SCENARIO_EXPECT, RunSummary};
 use crate::lab::engine::suite::Position;
 use crate::lab::engine::{Engine, Shortfall};
 
@@ -69,10 +69,10 @@ pub(in crate::lab) fn run_failure(engine: &Engine, summary: &RunSummary) -> Opti
     if result.attempts == 0 {
         return Some("no valid write request reached the lab".to_owned());
     }
-    if let Some(trouble) = &result.trouble {
-        return Some(trouble.clone());
+    if let Some(lab_error) = &result.trouble {
+        return Some(lab_error.clone());
     }
-    if let Some(failure) = summary.failure_ignoring_suite(None) {
+    if let Some(failure) = summary.failure_ignoring_suite(NO_SCENARIO_EXPECT) {
         return Some(failure);
     }
 

@@ -9,7 +9,7 @@ use retryscope_core::trace::{OutcomeKind, Verdict};
 use super::advice::Advice;
 use super::request_facts::RequestFacts;
 use super::result::{LabResult, QUIET_DUPLICATE, seconds};
-use super::summary::RunSummary;
+use super::summary::{NO_SCENARIO_EXPECT, RunSummary};
 use crate::lab::config::faults::{EARLY_RESET_SUFFIX, RESET_SUFFIX};
 use crate::lab::engine::{InvalidRequests, NEVER_RETRIED, TRY_RESET};
 use crate::report::json::pretty;
@@ -44,7 +44,7 @@ pub fn text(client: &str, runs: &[RunSummary]) -> String {
         _ = writeln!(
             out,
             "{} {name}{} {charges:>7}  {:<9}  {:<15} {attempts:>8}  {:<10} {:>6}",
-            if run.failure(None).is_some() { "!" } else { " " },
+            if run.failure(NO_SCENARIO_EXPECT).is_some() { "!" } else { " " },
             " ".repeat(name_width - width(&name)),
             run.report_word(),
             run.outcome_text(),
@@ -132,12 +132,12 @@ pub fn json(client: &str, runs: &[RunSummary]) -> String {
 pub fn junit(client: &str, runs: &[RunSummary]) -> String {
     let case = |run: &RunSummary| Case {
         name: run.result.fault.clone(),
-        found: match run.failure(None) {
+        found: match run.failure(NO_SCENARIO_EXPECT) {
             None => Found::Passed,
             Some(reason) if run.result.cut_off => Found::Error(reason),
             Some(reason) => Found::Failure(reason),
         },
-        out: format!("{client}\n{}", run.text(None)),
+        out: format!("{client}\n{}", run.text(NO_SCENARIO_EXPECT)),
         err: String::new(),
     };
     junit::suite("retryscope lab", &runs.iter().map(case).collect::<Vec<_>>())
@@ -149,7 +149,7 @@ fn warnings(runs: &[RunSummary]) -> Vec<String> {
     let mut faults_by_warning: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for run in runs {
         invalid.add(run.result.refused.requests, &run.result.refused.why);
-        let strict = run.strict_failure(None).map(|failure| format!("Failed {failure}."));
+        let strict = run.strict_failure(NO_SCENARIO_EXPECT).map(|failure| format!("Failed {failure}."));
         for warning in run.result.notes.iter().map(ToString::to_string).chain(strict) {
             faults_by_warning.entry(warning).or_default().push(&run.result.fault);
         }
@@ -177,7 +177,7 @@ fn warnings(runs: &[RunSummary]) -> Vec<String> {
 /// Each distinct piece of advice once, with the faults under which the run failed that way.
 fn faults_by_advice(runs: &[RunSummary]) -> Vec<(&Advice, Vec<&str>)> {
     let mut groups: Vec<(&Advice, Vec<&str>)> = Vec::new();
-    for run in runs.iter().filter(|run| run.failure(None).is_some()) {
+    for run in runs.iter().filter(|run| run.failure(NO_SCENARIO_EXPECT).is_some()) {
         let Some(advice) = &run.advice else { continue };
         match groups.iter_mut().find(|(other, _)| *other == advice) {
             Some((_, faults)) => faults.push(&run.result.fault),

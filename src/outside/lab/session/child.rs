@@ -39,7 +39,7 @@ pub(crate) struct Child {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Output {
-    /// Copy the client's output to standard error.
+    /// Keep the last line, and copy all output to standard error.
     Passed,
     /// Keep only the last line, for the TUI.
     Kept,
@@ -89,6 +89,7 @@ impl Child {
         let Self { mut process, output_ends, .. } = self;
         process.terminate();
         process.wait_for_exit(GRACE_PERIOD, kill_now);
+        // Dropping the process kills it.
         drop(process);
         _ = output_ends.recv_timeout(OUTPUT_TIMEOUT);
     }

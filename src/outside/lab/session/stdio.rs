@@ -19,7 +19,7 @@ use crate::lab::session;
 use crate::mcp::MESSAGE_BYTES_MAX;
 use crate::mcp::pipes::Pipes;
 
-/// A running stdio lab. Dropping it stops the server.
+/// A running stdio lab. Dropping it stops the thread that serves the client.
 #[derive(Debug)]
 pub struct StdioLab {
     pub engine: Engine,
@@ -28,7 +28,7 @@ pub struct StdioLab {
     /// The thread that writes to the client. It ends when the client disconnects, or the lab drops the MCP session.
     writer: JoinHandle<()>,
     /// Disconnects when the proxied server has exited, or at once if there is none.
-    server_exit: Receiver<()>,
+    proxied_server_exit: Receiver<()>,
     _socket: Option<Socket>,
     _server_thread: ServerThread,
 }
@@ -48,14 +48,14 @@ impl StdioLab {
         let unwatched = watch_socket.as_ref().err().map(ToString::to_string);
         let (socket, listener) = watch_socket.ok().unzip();
 
-        let (server_running, server_exit) = channel();
+        let (proxied_server_running, proxied_server_exit) = channel();
         let bytes_max = if server.is_some() { MESSAGE_BYTES_MAX } else { BODY_BYTES_MAX };
         let (client, writer) = Pipes::open(stdin(), stdout(), bytes_max)?;
         let service: Pin<Box<dyn Future<Output = ()> + Send>> = if let Some(server) = server {
             let proxy = StdioProxy::start(client, server, engine.clone());
             Box::pin(async move {
                 proxy.await;
-                drop(server_running);
+                drop(proxied_server_running);
             })
         } else {
             Box::pin(client.serve(engine.clone()))
@@ -67,7 +67,7 @@ impl StdioLab {
             }
             tokio::spawn(service);
         })?;
-        Ok(Self { engine, unwatched, writer, server_exit, _socket: socket, _server_thread: server_thread })
+        Ok(Self { engine, unwatched, writer, proxied_server_exit, _socket: socket, _server_thread: server_thread })
     }
 
     /// Serves until the client disconnects, the session is dropped, the time limit passes or a signal arrives.
@@ -88,6 +88,7 @@ impl StdioLab {
         record: Option<RecordFile>,
         on_poll: impl FnMut() -> io::Result<()>,
     ) -> io::Result<LabResult> {
+        // The client has started the lab, so the lab starts no client process.
         let mut session = Session::without_client(self.engine.clone(), options.clone());
         session.save = record;
         let result = session::follow(&mut session, signals, on_poll, || self.writer.is_finished())?;
@@ -95,7 +96,7 @@ impl StdioLab {
         // Lets watchers receive the last events.
         thread::sleep(watch::SEND_INTERVAL * 2);
         // The proxied server gets one timeout to finish its calls, and another to exit.
-        _ = self.server_exit.recv_timeout(SHUTDOWN_TIMEOUT * 2);
+        _ = self.proxied_server_exit.recv_timeout(SHUTDOWN_TIMEOUT * 2);
         Ok(result)
     }
 }

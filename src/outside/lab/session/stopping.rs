@@ -26,13 +26,15 @@ pub(super) enum ClientEnd {
     CutOff,
 }
 
-/// Stops a client and records its report.
+/// Stops a client and records its report. Setting `kill_now` cuts its grace period short.
 pub(super) fn stop_client(mut child: Child, engine: &Engine, url: &str, kill_now: &AtomicBool) -> ClientEnd {
     let exit_status = child.process.exit_status();
+    // If the client is a test suite, its exit status is a part of the result.
     engine.suite().command_succeeded = Some(exit_status.is_some_and(|status| status.success()));
     // The client may have sent its report just before exiting.
     drain_requests(url);
     let has_sent_report = has_reported(engine);
+    // For example, a shell exits with 127 if it cannot find the command.
     if let Some(error) = exit_status.and_then(|status| child::start_error(status.code()?)) {
         engine.record_start_error(error);
     }
@@ -54,6 +56,7 @@ pub(super) fn stop_client(mut child: Child, engine: &Engine, url: &str, kill_now
     };
 
     child.end(kill_now);
+    // The client may have sent more during its grace period.
     drain_requests(url);
     client_end
 }

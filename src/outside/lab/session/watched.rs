@@ -112,22 +112,25 @@ impl RemoteLab {
 }
 
 impl Feed for RemoteLab {
-    fn catch_up(&mut self, trace: &mut Trace, run: &mut u32) -> Time {
+    fn catch_up(&mut self, trace: &mut Trace, shown_run_number: &mut u32) -> Time {
         self.read_available();
         if let Some(received) = self.record_reader.so_far() {
-            sync_trace(trace, run, self.run_number, received);
+            sync_trace(trace, shown_run_number, self.run_number, received);
         }
         self.now
     }
 
+    /// Asks the lab to inject this fault into the next write.
     fn arm(&mut self, fault: &Fault) {
         self.send(&json!({ "arm": fault.name.as_str() }));
     }
 
+    /// Asks the lab to start a new run.
     fn begin_anew(&mut self) {
         self.send(&json!({ "fresh": true }));
     }
 
+    /// The status to show.
     fn says(&self) -> String {
         self.ended().unwrap_or("A lab in another terminal").to_owned()
     }

@@ -102,6 +102,7 @@ fn parse_post(server: &McpServer, request: &BufferedRequest) -> Result<(Arc<Sess
         return Ok((single_use_session, message));
     }
 
+    // Stateless requests have returned above, but a handshake may still name that version.
     if let Some(version) = headers.get(VERSION_HEADER).map(|version| String::from_utf8_lossy(version.as_bytes()))
         && version != stateless::VERSION
         && !HANDSHAKE_VERSIONS.contains(&&*version)
@@ -171,7 +172,8 @@ async fn respond_with_json(
 ) -> io::Result<BufferedResponse> {
     let id = call.id.clone();
     let ignore_progress = |_notification| {};
-    match server.execute(call, headers, ignore_progress, None).await {
+    let on_lost_response = None;
+    match server.execute(call, headers, ignore_progress, on_lost_response).await {
         CallOutcome::Response { message, error } => {
             let http_error = error.and_then(|error| as_http_error(&server.engine, &id, &error));
             Ok(http_error.unwrap_or_else(|| http::json(StatusCode::OK, &message)))

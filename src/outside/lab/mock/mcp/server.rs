@@ -162,8 +162,8 @@ impl McpServer {
         })
     }
 
-    /// Runs a tool call through the engine. If a fault loses the response, the outcome can be [`CallOutcome::Lost`]. A
-    /// transport that can resume passes `on_lost_response`, which is called instead while the call stays open.
+    /// Runs a tool call through the engine. If a fault loses the response, the outcome can be [`CallOutcome::Lost`]. If
+    /// the client can reopen its event stream, pass `on_lost_response`. It is called instead, and the call stays open.
     pub(super) async fn execute(
         &self,
         call: ToolCall,
@@ -173,6 +173,7 @@ impl McpServer {
     ) -> CallOutcome {
         let on_arrival = call.progress_token.map(|token| Box::new(move || send_progress(progress(&token))) as _);
         let ticket = Arc::clone(&call.in_flight.ticket);
+        // The engine stores its id for the call in `ticket`. Only a proxy has `work`, which forwards the call.
         let hooks = CallHooks { ticket, in_hand: on_arrival, cut: on_lost_response, work: None };
 
         let run_number = self.engine.run();

@@ -149,7 +149,7 @@ impl Session {
 }
 
 /// The server-sent events of one call. There are at most three (the empty first event, progress and the response), so
-/// the channel is never full.
+/// `try_send` never finds the client's [`EventSender`] full.
 #[derive(Debug)]
 pub(super) struct ResponseStream {
     /// `None` unless the stream is resumable.

@@ -39,6 +39,7 @@ impl Pipes {
 
     async fn next_line(&mut self, session: &Session) -> Option<Line> {
         tokio::select! {
+            // Handle the lines that have already arrived, even if the session has ended.
             biased;
             line = self.incoming.recv() => line,
             () = session.ended.notified() => None,
@@ -50,8 +51,10 @@ async fn execute(server: McpServer, session: Arc<Session>, call: ToolCall, clien
     let progress = client.clone();
     // Progress is optional, so it is dropped if the client is not reading.
     let send_progress = move |notification: Value| _ = progress.try_send(notification.to_string());
-    match server.execute(call, &HeaderMap::new(), send_progress, None).await {
+    let on_lost_response = None;
+    match server.execute(call, &HeaderMap::new(), send_progress, on_lost_response).await {
         CallOutcome::Response { message, .. } => _ = client.send(message.to_string()).await,
+        // Stdio has no connection for each call, so only the whole session can break.
         CallOutcome::Lost => session.end(),
         CallOutcome::Cancelled | CallOutcome::Superseded => {}
     }

@@ -41,6 +41,7 @@ pub(super) fn definitions(contract: &Contract, annotations: Annotations) -> Vec<
     if contract.reads.path == ReadPath::None {
         tools.retain(|tool| tool["annotations"]["readOnlyHint"] == false);
     }
+    // Inverted hints test whether a client trusts them.
     if annotations == Annotations::Wrong {
         for hint in tools.iter_mut().filter_map(|tool| tool["annotations"].as_object_mut()).flat_map(Map::values_mut) {
             let inverted = *hint == false;
@@ -53,6 +54,7 @@ pub(super) fn definitions(contract: &Contract, annotations: Annotations) -> Vec<
 /// Whether repeating a call is safe at any time, even concurrently or after a crash.
 fn is_idempotent(contract: &Contract) -> bool {
     let is_serialized = contract.in_progress != InProgress::BothRun || contract.processing == SimDuration::ZERO;
+    // A key that is recorded after the effect is lost in a crash between the two.
     let is_durable = contract.retention == Retention::Forever && contract.recorded != KeyRecording::After;
     contract.keys == Keys::Required && is_durable && is_serialized
 }

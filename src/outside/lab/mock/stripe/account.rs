@@ -115,6 +115,7 @@ impl Account {
         }
     }
 
+    /// Remembers a payment's key. If another API key reuses it, the verdict becomes unknown.
     pub(super) fn record_payment_key(&mut self, key: Option<&str>, caller: &Caller<'_>) {
         let Some(key) = key.map(Fingerprint::of) else { return };
         if let Some(first_api_key) = self.payment_keys.get(&key) {

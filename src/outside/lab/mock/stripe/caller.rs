@@ -20,6 +20,7 @@ pub(super) struct Caller<'a> {
 impl<'a> Caller<'a> {
     pub(super) fn from_headers(headers: &'a HeaderMap) -> Result<Self, StripeError> {
         let mut caller = Self { account: None, api_key: Fingerprint::of(headers.get(AUTHORIZATION)) };
+        // If several of these headers are present, the last in the list wins.
         for name in ACCOUNT_HEADERS {
             let Some(value) = headers.get(name).filter(|value| !value.is_empty()) else { continue };
             let account = value.to_str().ok().filter(|id| id.len() <= ACCOUNT_BYTES_MAX && !id.contains(' '));
@@ -37,7 +38,7 @@ impl<'a> Caller<'a> {
     }
 
     /// Makes the account part of the request, so that payments for two accounts differ.
-    pub(super) fn add_account_to(&self, params: &mut Params) {
+    pub(super) fn add_account_id_to(&self, params: &mut Params) {
         if let Some(account) = self.account {
             params.fields.insert(ACCOUNT_FIELD.to_owned(), account.into());
         }

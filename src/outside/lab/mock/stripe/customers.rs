@@ -57,7 +57,8 @@ impl Account {
     }
 
     fn save_card(&mut self, card: &str, customer: Option<&str>, params: &Params) -> Value {
-        self.cards.insert(self.payment_methods.next_id(), card.to_owned());
+        let new_method_id = self.payment_methods.next_id();
+        self.cards.insert(new_method_id, card.to_owned());
         let billing_details = billing_details(params.get("billing_details"));
         let method = json!({ "type": "card", "customer": customer, "billing_details": billing_details });
         self.payment_methods.insert(method, params)

@@ -31,6 +31,7 @@ impl From<CallError> for StripeError {
     }
 }
 
+/// `Full` means that the run has reached a limit, or has ended.
 impl From<Full> for StripeError {
     fn from(full: Full) -> Self {
         Self::Service(full.into())
@@ -38,7 +39,7 @@ impl From<Full> for StripeError {
 }
 
 impl StripeError {
-    /// Adds a field to the error object.
+    /// Adds a field to the error object of `Rejected`. The other variants stay as they are.
     pub(super) fn with_field(mut self, name: &str, value: impl Into<Value>) -> Self {
         if let Self::Rejected { details, .. } = &mut self {
             details.insert(name.to_owned(), value.into());

@@ -48,7 +48,7 @@ impl Account {
 
     pub(super) fn update_intent(&mut self, id: &str, changes: &Params) -> Result<Value, StripeError> {
         changes.refuse(&["confirm"])?;
-        if !self.can_confirm(id) {
+        if !self.is_intent_open(id) {
             return Err(StripeError::unexpected_state("update", self.current_intent(id)?));
         }
         let intent = self.intents.get_mut(id)?;
@@ -62,7 +62,7 @@ impl Account {
     pub(super) fn cancel_intent(&mut self, id: &str, params: &Params) -> Result<Value, StripeError> {
         params.allow_only(&["cancellation_reason"])?;
         // The engine returns false if a confirmation has charged the intent in the meantime.
-        if self.can_confirm(id) && self.engine.cancel_intent(id) {
+        if self.is_intent_open(id) && self.engine.cancel_intent(id) {
             self.intents.get_mut(id)?.is_canceled = true;
         } else {
             let charge = self.uncaptured_charge(id, "cancel")?;
@@ -86,7 +86,7 @@ impl Account {
         Err(error.with_field("payment_intent", self.current_intent(id)?))
     }
 
-    pub(super) fn can_confirm(&self, id: &str) -> bool {
+    pub(super) fn is_intent_open(&self, id: &str) -> bool {
         self.intents.get(id).is_ok_and(|intent| !intent.is_canceled) && self.intent_charge(id).is_none()
     }
 

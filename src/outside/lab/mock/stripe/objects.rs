@@ -30,6 +30,7 @@ pub(super) fn intent_id(charge: &Charge) -> Option<String> {
     match text("object")? {
         // An intent that was created with `confirm=true` takes its id from its charge: `ch_3` gives `pi_3`.
         CONFIRMED_ON_CREATION => Some(format!("pi_{}", charge.id.number())),
+        // A later call of `/confirm` names its intent.
         CONFIRMATION => text("payment_intent").map(str::to_owned),
         _ => None,
     }
@@ -67,6 +68,7 @@ fn intent_fields(id: &str, params: &Params, amount: u64, created_unix_s: u64) ->
 
 /// Adds the fields that charges and payment intents share.
 fn with_payment_fields(mut object: Value, params: &Params) -> Value {
+    // `GUEST` is only the ledger's placeholder for a payment without a customer.
     object["customer"] = params.text("customer").filter(|customer| *customer != GUEST).into();
     object["livemode"] = false.into();
     object["metadata"] = params.get("metadata").as_object().cloned().unwrap_or_default().into();
@@ -85,6 +87,7 @@ impl Account {
         let params = params(charge);
         let refunded = match settlement {
             Settlement::Authorized => 0,
+            // A released authorisation is shown as a full refund.
             Settlement::Released => amount(charge),
             Settlement::Captured { refunded, .. } => refunded,
         };

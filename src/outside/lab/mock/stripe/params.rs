@@ -57,14 +57,14 @@ impl Params {
     }
 
     /// An amount from 1 to `max`, in the smallest currency unit.
-    pub(super) fn amount(&self, name: &str, max: u64) -> Result<Option<u64>, StripeError> {
+    pub(super) fn amount_up_to(&self, name: &str, max: u64) -> Result<Option<u64>, StripeError> {
         let Some(value) = self.fields.get(name) else { return Ok(None) };
         let amount = value.as_str().and_then(|text| text.parse().ok()).filter(|amount| (1..=max).contains(amount));
         amount.map(Some).ok_or_else(|| StripeError::invalid(name, &format!("an integer from 1 to {max}")))
     }
 
     pub(super) fn payment_amount(&self) -> Result<u64, StripeError> {
-        self.amount("amount", Args::AMOUNT_MAX)?.ok_or_else(|| StripeError::missing("amount"))
+        self.amount_up_to("amount", Args::AMOUNT_MAX)?.ok_or_else(|| StripeError::missing("amount"))
     }
 
     /// Refuses every parameter but these, `expand` and the connected account.
@@ -156,7 +156,8 @@ impl Params {
 
     /// Whether a payment only authorises the card.
     pub(super) fn is_manual_capture(&self) -> bool {
-        // An intent says `capture_method=manual`, which its card options can override. A charge says `capture=false`.
+        // A payment intent says `capture_method=manual`, which its card options can override. A charge says
+        // `capture=false`.
         let card_override = self.get("payment_method_options")["card"].get("capture_method");
         let capture_method = card_override.unwrap_or_else(|| self.get("capture_method"));
         capture_method == "manual" || matches!(self.flag("capture"), Ok(Some(false)))

@@ -74,7 +74,8 @@ impl Account {
     pub(super) fn prepare_confirmation(&mut self, id: &str, params: &Params) -> Result<Payment, StripeError> {
         params.refuse(&["amount", "confirm", "currency", "customer"])?;
         let intent_json = self.current_intent(id)?;
-        // An intent that exists but is not stored was already confirmed when it was created.
+        // An intent that was confirmed on creation exists only as a charge in the ledger, and cannot be confirmed
+        // again.
         let Ok(intent) = self.intents.get(id) else {
             return Err(StripeError::unexpected_state("confirm", intent_json));
         };
@@ -89,7 +90,7 @@ impl Account {
         // A valid request goes to the engine even if the intent is already paid or cancelled. It may be a retry that
         // needs a replay, and a fault may delay it, so the engine checks the state on arrival.
         match self.prepare_payment(CONFIRMATION, &params) {
-            Err(_) if !self.can_confirm(id) => Err(StripeError::unexpected_state("confirm", intent_json)),
+            Err(_) if !self.is_intent_open(id) => Err(StripeError::unexpected_state("confirm", intent_json)),
             Err(error) if error.is_decline() => self.decline_intent(id, error),
             result => result,
         }
@@ -138,7 +139,7 @@ impl Stripe {
             // The intent was already paid or cancelled when this confirmation arrived.
             (Response::Refused(Refusal::Status { .. }), Some(id)) => {
                 let error = StripeError::unexpected_state("confirm", self.account().current_intent(&id)?);
-                // Respond directly. The caller would record an `Err` as a rejection, which the engine has already done.
+                // Turn the error into a response here. Otherwise the caller would record the rejection a second time.
                 return error.response().ok_or(StripeError::ConnectionReset);
             }
             _ => return Err(StripeError::Service(ApiError::from_service(result))),

@@ -1,8 +1,8 @@
 //! Stripe's GET requests.
 //!
-//! Charges and payment intents are read through the engine, so a fault can make such a *lookup* lag, fail or be lost.
-//! Other objects come straight from the account. Lists are newest first, and continue after a *cursor*: with
-//! `starting_after=ch_3`, a page starts at `ch_2`.
+//! Charges and payment intents are read through the engine, which simulates the ledger, so a fault can make such a
+//! *lookup* lag, fail or be lost. Other objects come straight from the account's tables. Lists are newest first, and
+//! continue after a *cursor*: with `starting_after=ch_3`, a page starts at `ch_2`.
 
 use hyper::Method;
 use retryscope_core::model::json::quote;
@@ -75,13 +75,16 @@ impl Stripe {
     }
 
     async fn look_up(&self, query: Query) -> Result<Matches, StripeError> {
-        let result = self.engine.lookup(query).await?.ok_or(StripeError::ConnectionReset)?;
-        let (count, first_page) = result.ok_or_else(|| StripeError::Service(ApiError::lookup_failed()))?;
+        let response_unless_lost = self.engine.lookup(query).await?;
+        let matches_unless_failed = response_unless_lost.ok_or(StripeError::ConnectionReset)?;
+        let (count, first_page) =
+            matches_unless_failed.ok_or_else(|| StripeError::Service(ApiError::lookup_failed()))?;
         Ok(Matches { count, first_page })
     }
 
     async fn retrieve_charge(&self, id: &str) -> Result<Value, StripeError> {
         let not_found = || StripeError::not_found("charge", id);
+        // "Strict" accepts `ch_3`, but not `pi_3`.
         let query = Query::Charge(strict_charge_id(id).ok_or_else(not_found)?);
         let charge = self.look_up(query).await?.first_page.pop().ok_or_else(not_found)?;
         let account = self.account();
@@ -153,7 +156,9 @@ impl Stripe {
 /// is `(ch_2, MAX)`, `(ch_3, 0)`, `(ch_3, 1)`, `(ch_3, MAX)`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Position {
+    /// For a stored intent, the next charge after its creation. Otherwise its own charge.
     charge: ChargeId,
+    /// The row of a stored intent, or `MAX` for an intent that exists only in the ledger.
     index: usize,
 }
 

@@ -51,7 +51,7 @@ impl Account {
         self.engine.find_charge(|_| strict_charge_id(id)).ok_or_else(|| StripeError::not_found("charge", id))
     }
 
-    /// The charge of an intent whose status is `requires_capture`. `action` is the verb for the error message.
+    /// The charge of a payment intent whose status is `requires_capture`. `action` is the verb for the error message.
     pub(super) fn uncaptured_charge(&self, intent: &str, action: &str) -> Result<Charge, StripeError> {
         match self.intent_charge(intent) {
             Some(charge) if self.settlement(&charge) == Settlement::Authorized => Ok(charge),
@@ -86,7 +86,7 @@ impl Account {
             return Err(StripeError::invalid("final_capture", "true, because the lab does not support multicapture"));
         }
         let authorized = objects::amount(charge);
-        let amount = params.amount(amount_param, authorized)?.unwrap_or(authorized);
+        let amount = params.amount_up_to(amount_param, authorized)?.unwrap_or(authorized);
         self.settlements.insert(charge.id, Settlement::Captured { amount, refunded: 0 });
         self.engine.warn(UNTESTED_WARNING);
         Ok(())
@@ -130,7 +130,7 @@ impl Account {
         match self.settlement(charge) {
             Settlement::Captured { amount, refunded } if refunded < amount => {
                 let remaining = amount - refunded;
-                let refund = params.amount("amount", remaining)?.unwrap_or(remaining);
+                let refund = params.amount_up_to("amount", remaining)?.unwrap_or(remaining);
                 self.settlements.insert(charge.id, Settlement::Captured { amount, refunded: refunded + refund });
                 Ok(refund)
             }

@@ -46,7 +46,7 @@ struct RequestTemplate {
 #[derive(Clone, Debug)]
 enum Transport {
     /// Streamable HTTP without a handshake. The `Session` has no id, and only repeats the client's `_meta` fields.
-    Sessionless(Session),
+    Stateless(Session),
     /// Streamable HTTP. Each count starts with `initialize`.
     WithSessions,
     /// HTTP+SSE, from revision 2024-11-05. Responses arrive on a separate event stream, at this URL.
@@ -81,13 +81,14 @@ impl ToolCounter {
         let transport = match legacy_stream {
             Some(stream) => Transport::Legacy { stream },
             None if head.headers.contains_key(SESSION_HEADER) => Transport::WithSessions,
-            None => Transport::Sessionless(Session::with_meta_of(call)),
+            None => Transport::Stateless(Session::with_meta_of(call)),
         };
         *template =
             Some(RequestTemplate { forwarder: forwarder.clone(), run, head: without_call_headers(head), transport });
     }
 
     async fn count(&self) -> Result<u64, BoxError> {
+        // The template comes from the client's tool calls. Without one, some other request has caused this count.
         let template = self.template.lock().clone().ok_or("a request is not an MCP tool call; narrow --match")?;
         let forwarder = template.forwarder;
         let mut channel = ServerChannel { forwarder: &forwarder, head: template.head, legacy_stream: None };
@@ -137,7 +138,7 @@ impl ServerChannel<'_> {
 
     async fn open_session(&mut self, transport: Transport) -> Result<Session, BoxError> {
         match transport {
-            Transport::Sessionless(session) => return Ok(session),
+            Transport::Stateless(session) => return Ok(session),
             Transport::Legacy { stream } => self.open_legacy_stream(stream).await?,
             Transport::WithSessions => {}
         }

@@ -106,6 +106,7 @@ async fn find_endpoint_or_pass_through(reader: &mut EventReader<ReplyBody>, clie
 }
 
 /// An endpoint as a path on the lab, so that the client does not bypass it. `stream` is the path of the event stream.
+/// For the upstream `http://host/api`, the endpoint `http://host/api/messages?s=1` becomes `/messages?s=1`.
 pub(super) fn resolve_endpoint(upstream: &Uri, stream: &Uri, endpoint: &str) -> String {
     let base_path = upstream.path().trim_end_matches('/');
     let endpoint_path = reference::split(endpoint).path_and_query;
@@ -126,7 +127,8 @@ impl LegacyStream {
         while let Some(event) = reader.next().await.transpose() {
             let Ok(event) = event else { return self.send_to_client(Err(reset())).await };
             if event.is_message() {
-                // `route` takes the response to an intercepted call, and hands it to the waiting `exchange`.
+                // `route` hands the response to an intercepted call to the waiting `exchange`, and returns any other
+                // message.
                 let Some(message) = self.pending.route(Message::parse(event.data)) else { continue };
                 proxy.interceptor.update_read_only_tools(&message);
             }
@@ -142,6 +144,7 @@ impl LegacyStream {
     }
 
     async fn run(self: Arc<Self>, call: Arc<HeldCall>) {
+        // A fault may deliver the call several times, so each use of this closure needs its own clones.
         let exchange = {
             let stream = Arc::clone(&self);
             let call = Arc::clone(&call);

@@ -23,12 +23,13 @@ use crate::mcp::http::{SESSION_HEADER, is_readable_event_stream};
 use crate::mcp::message::Message;
 use crate::mcp::rpc::{self, ErrorCode};
 
-/// How many calls and sessions are remembered. A call that is forgotten counts as failed.
+/// How many calls or sessions are remembered, before all are forgotten at once. A forgotten call counts as failed.
 const REMEMBERED_MAX: usize = 10_000;
 
 #[derive(Debug, Default)]
 pub(super) struct Resumption {
-    /// The engine's ids for the latest calls, by scope (the session or caller) and JSON-RPC request id.
+    /// The latest calls, by scope (the session or caller) and JSON-RPC request id. A `Ticket` is the engine's id for a
+    /// call, which the engine fills in when it accepts the call.
     calls: Mutex<HashMap<Fingerprint, Arc<OnceLock<Ticket>>>>,
     ended_sessions: Mutex<HashSet<Fingerprint>>,
 }

@@ -33,9 +33,9 @@ use crate::process::Process;
 
 /// How long the server may take to finish its calls after the client has gone, and then again to exit.
 pub const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
-/// A client may close its output and keep reading. It gets responses for this long.
+/// After the wait of [`HALF_CLOSE_TIMEOUT`], the client still gets responses for this long.
 const HALF_CLOSE_GRACE: Duration = Duration::from_millis(500);
-/// How long that grace period is postponed at most, while the server is still working on a tool call.
+/// A client may close its output and keep reading. The lab then waits up to this long for its running tool calls.
 const HALF_CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A running MCP server.
@@ -155,11 +155,11 @@ impl StdioProxy {
             let request = Arc::clone(&request);
             move |id| Arc::clone(&proxy).exchange(Arc::clone(&request), id)
         };
-        let headers = HeaderMap::new();
+        let no_headers = HeaderMap::new();
         let mut client = self.client.subscribe();
         let result = tokio::select! {
             biased;
-            result = self.interceptor.intercept(request_id_scope(), &request, &headers, exchange) => result,
+            result = self.interceptor.intercept(request_id_scope(), &request, &no_headers, exchange) => result,
             _ = client.wait_for(Option::is_none) => Interception::Abandoned,
         };
         match result {
@@ -167,6 +167,7 @@ impl StdioProxy {
             Interception::Error(error) => {
                 self.send_to_client(self.interceptor.error_response(&request, &error).to_string()).await;
             }
+            // Stdio has no connection for each call, so only the whole session can break.
             Interception::Lost => self.disconnect_client(),
             Interception::Abandoned => {}
         }

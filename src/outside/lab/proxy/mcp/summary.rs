@@ -29,19 +29,20 @@ fn table(live: &Live) -> String {
 
     // The ledger calls every effect a charge. Here, each is one execution of a tool. Collect them in reverse, so that
     // the map keeps each task's first.
-    let first_by_task: BTreeMap<_, _> =
+    let first_id_by_task: BTreeMap<_, _> =
         live.charges().iter().rev().map(|entry| (entry.task.index(), entry.charge)).collect();
     let effect = live.trace().scenario().task.effect();
     let mut table = "Executions, by tool and arguments:\n".to_owned();
-    for (task, first) in &first_by_task {
+    for (task, first_id) in &first_id_by_task {
         let times = live.charged_each()[*task];
-        let call = live.charge(*first).map(|charge| effect.argument_texts(&charge.args).join(" ")).unwrap_or_default();
+        let call =
+            live.charge(*first_id).map(|charge| effect.argument_texts(&charge.args).join(" ")).unwrap_or_default();
         _ = writeln!(table, "{} {times:>3}  {call}", if times > 1 { "!" } else { " " });
     }
 
     let duplicates = live.charged_each().iter().filter(|times| **times > 1).count();
     // If the lab cannot be sure that it saw every effect, the number is a lower bound.
     let at_least = if live.trace().knows_ledger() { "" } else { "at least " };
-    _ = writeln!(table, "Executed more than once: {at_least}{duplicates} of {}", first_by_task.len());
+    _ = writeln!(table, "Executed more than once: {at_least}{duplicates} of {}", first_id_by_task.len());
     table
 }

@@ -42,7 +42,7 @@ pub(in crate::lab::report) struct Context<'a> {
     pub(super) has_vendor_contract: bool,
     /// Whether the lab has seen the client without a fault.
     pub(super) has_fault_free_run: bool,
-    /// Where a retry without an idempotency key repeated an ID.
+    /// The headers and fields in which a retry without an idempotency key repeated an ID.
     pub(super) repeated_ids: Vec<KeyPlace>,
     has_stopped_at_injected_error: bool,
     pub(super) time_scale: f64,

@@ -83,6 +83,8 @@ impl Context<'_> {
         if matches!(self.service, Service::PaymentMock) {
             ""
         } else if self.options.has_default_match {
+            // The command line had no `--match`. For a user of the library, this and `has_explicit_match` are both
+            // false.
             "If the write is not a POST, select it with --match."
         } else {
             "Check --match."
@@ -137,8 +139,8 @@ impl Context<'_> {
         let limit = SimDuration::ms(if half_ms >= 1_000 { half_ms - half_ms % 1_000 } else { half_ms.max(1) }).human();
         let shorten = format!("make the client give up within {limit} in the test, for example with a shorter timeout");
 
-        // Advise full-length delays only with `--at-most-once`, which lets a client give up. Without it, the full
-        // length of an outage would fail most clients.
+        // `--time-scale` stretches outages too, and most clients give up before a full-length outage ends. So advise
+        // the full length only with `--at-most-once`, which lets a client give up.
         if self.options.at_most_once && self.time_scale < 1.0 {
             format!("Use --time-scale 1, so that the delay has its full length. Or {shorten}.")
         } else {
@@ -258,6 +260,7 @@ impl Context<'_> {
 
 /// Counting the effects.
 impl Context<'_> {
+    /// Follows "The requests do not show how many effects the client intends."
     pub(super) const fn state_expectation_hint(&self) -> &'static str {
         if self.options.expect.is_some() {
             "Let the client carry out one task per run, and lower --expect to match."

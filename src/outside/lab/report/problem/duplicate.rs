@@ -61,6 +61,7 @@ impl Problem {
             return match task_names {
                 NameComparison::Different if judgement.may_have_retry => Self::NewTaskName,
                 NameComparison::Different => Self::ExtraEffects,
+                // A real service may use the task name as its key.
                 NameComparison::Same if were_simultaneous && !is_mock(live) => Self::KeyNotLocked,
                 NameComparison::Same => Self::SameTaskName,
             };
@@ -77,6 +78,7 @@ impl Problem {
             if have_same_key {
                 return Self::CopiedToKeylessApi;
             }
+            // Copies without a shared key are handled below.
         }
 
         if !have_same_key {
@@ -113,11 +115,12 @@ impl Problem {
         let key_by_call: BTreeMap<_, _> = live.charges().iter().map(|entry| (entry.call, entry.key)).collect();
         let are_all_keyed = key_by_call.values().all(Option::is_some);
         let distinct_keys = live.keys();
+        let has_each_call_own_key = distinct_keys == live.calls_keyed();
         if key_by_call.len() < 2 {
             Self::ExtraEffects
         } else if key_by_call.values().all(Option::is_none) {
             Self::NoKey
-        } else if are_all_keyed && distinct_keys == live.calls_keyed() {
+        } else if are_all_keyed && has_each_call_own_key {
             Self::NewKey
         } else if are_all_keyed && distinct_keys == 1 {
             Self::KeyIgnored

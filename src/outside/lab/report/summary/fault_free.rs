@@ -27,6 +27,7 @@ impl Engine {
         if fault_free.suite.is_some() {
             return;
         }
+        // The baseline says which requests write, and so aims the fault.
         self.set_baseline(fault_free.baseline.clone());
 
         let LabResult { charges: effects, verdict, cut_off, .. } = fault_free.result;
@@ -55,6 +56,7 @@ impl RunSummary {
             return;
         }
 
+        // Record why the first run tested nothing.
         let shortfall = Shortfall::FailsWithoutFault;
         self.result.notes.push(Text::new(&format!("{}.", capital(&shortfall.reason()))));
         self.shortfall = Some(shortfall);

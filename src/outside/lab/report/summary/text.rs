@@ -60,8 +60,7 @@ impl RunSummary {
         }
     }
 
-    /// The outcome in a table. Unless it is a duplicate, it is replaced by a defect in a retry, such as a lost field,
-    /// or by "untested".
+    /// The outcome in a table: a duplicate, else a defect in a retry, else "untested", else the run's own outcome.
     pub(in crate::lab::report) fn outcome_text(&self) -> &'static str {
         if !self.is_duplicate() {
             if let Some(defect) = self.request_facts.retry_defect() {

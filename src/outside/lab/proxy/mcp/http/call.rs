@@ -50,7 +50,7 @@ impl HeldCall {
             _ = stream_headers.changed() => None,
         };
         let Some(headers) = stream_headers.borrow().clone() else {
-            // There was no early event, so the call has ended.
+            // There was no early event, so the call has ended, and its result is present.
             return self.whole_reply(result_if_ended.ok_or_else(reset)?);
         };
 
@@ -73,6 +73,7 @@ impl HeldCall {
     /// how MCP revision 2026-07-28 cancels a call.
     async fn run(self: Arc<Self>, early: EarlyEvents) -> Interception<FinalResponse> {
         let connection = ClientConnection::default();
+        // A fault may deliver the call several times, and each delivery gets its own signal.
         let next_disconnect = connection.disconnect_signals();
         let call = Arc::clone(&self);
         let exchange = move |id| Arc::clone(&call).exchange(id, next_disconnect(), early.clone());
@@ -99,7 +100,7 @@ impl HeldCall {
                 Ok(into_reply(http_error.unwrap_or_else(|| http::json(StatusCode::OK, &self.error_response(&error)))))
             }
             Interception::Abandoned => {
-                // Without a sender, the stream ends with no result.
+                // The call was cancelled, or a new run began. Without a sender, the stream ends with no result.
                 let (_, empty_stream) = sse::channel();
                 Ok(empty_stream.into_reply())
             }

@@ -41,6 +41,7 @@ pub(super) struct FinalResponse {
 pub(super) struct EarlyEvents {
     /// The server's response headers, once the client's stream has to start.
     pub(super) headers: watch::Sender<Option<HeaderMap>>,
+    /// Weak, so that a late delivery does not keep the client's stream open.
     pub(super) events: WeakSender<io::Result<Bytes>>,
 }
 
@@ -53,6 +54,7 @@ impl EarlyEvents {
     }
 }
 
+/// Reads a whole response at once: JSON, or an event stream that [`read_stream`] cannot read event by event.
 pub(super) async fn read_body(
     response: Response<Incoming>,
     client_id: &Value,
