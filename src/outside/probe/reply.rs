@@ -164,7 +164,7 @@ impl Reply {
     }
 
     /// Whether this is the same kind of response, possibly about another object, like "409, order 1 exists" and
-    /// "409, order 2 exists".
+    /// "409, order 2 exists". Other words, as in "409, in progress", make another kind.
     pub(super) fn resembles(&self, other: &Self) -> bool {
         self.status == other.status
             && self.failure == other.failure
