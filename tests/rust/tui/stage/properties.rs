@@ -70,6 +70,10 @@ static VOCABULARY: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
     let mut vocabulary = BTreeSet::new();
     let own = [
         "agent.rs",
+        "agent/events.rs",
+        "agent/sending.rs",
+        "agent/waits.rs",
+        "keys/chip.rs",
         "arrows.rs",
         "calls.rs",
         "effect.rs",
