@@ -116,7 +116,7 @@ fn ordinary_events(bencher: Bencher, strategy: &str) {
     const ROUNDS: usize = 21;
     let spec =
         RunSpec::from_scenario(Scenario { strategy: Strategy::preset(strategy).expect("a preset"), ..scenario() });
-    let events = || spec.ordinary_events(&Bounds::default());
+    let events = || spec.run_ordinary_events(&Bounds::default());
     let whole_check = || {
         let search = spec.exploration(Bounds::default(), Forbid::USUAL.to_vec());
         divan::black_box(search.extra_runs());
@@ -146,7 +146,7 @@ fn witnesses(bencher: Bencher, strategy: &str) {
     let mut ratios = [(); ROUNDS].map(|()| {
         let plans = duration_of(|| search().finish());
         (plans + duration_of(extra_runs))
-            .div_duration_f64(plans + duration_of(|| spec.ordinary_events(&Bounds::default())))
+            .div_duration_f64(plans + duration_of(|| spec.run_ordinary_events(&Bounds::default())))
     });
     ratios.sort_by(f64::total_cmp);
     eprintln!("\n{strategy}: explore with / without the witnesses <= {:.3} (median)", ratios[ROUNDS / 2]);

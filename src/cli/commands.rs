@@ -60,8 +60,8 @@ pub(super) struct CheckFlags {
 pub(super) fn check_files(files: &[PathBuf], flags: CheckFlags, format: CiFormat) -> Result<u8, Failure> {
     let CheckFlags { strict, details } = flags;
     let results = input::read_all(files, |file| {
-        let input::FileRun { run, states_horizon } = input::read_record_or_simulate(file)?;
-        Ok(check_file(input::shown(file), run, CheckOptions { strict, states_horizon }))
+        let input::FileRun { run, has_explicit_horizon } = input::read_record_or_simulate(file)?;
+        Ok(check_file(input::shown(file), run, CheckOptions { strict, has_explicit_horizon }))
     })?;
 
     let is_short = format == CiFormat::Text && !details;

@@ -117,7 +117,7 @@ pub fn record(file: &Path) -> Result<Trace, String> {
 pub(super) struct FileRun {
     pub(super) run: Trace,
     /// Whether the file's author chose a `horizon`: how long messages can still arrive after the last report.
-    pub(super) states_horizon: bool,
+    pub(super) has_explicit_horizon: bool,
 }
 
 /// Reads a record, or runs a scenario. The file is opened only once, so it may be a pipe.
@@ -131,13 +131,13 @@ pub(super) fn read_record_or_simulate(file: &Path) -> Result<FileRun, String> {
     if is_record {
         // A record always lists its horizon, so only a value other than the default shows that someone chose one.
         let run = record_from(file, reader)?;
-        return Ok(FileRun { states_horizon: run.scenario().horizon != Scenario::HORIZON, run });
+        return Ok(FileRun { has_explicit_horizon: run.scenario().horizon != Scenario::HORIZON, run });
     }
 
     let text = read_text(file, reader)?;
     let run = simulate_text(file, &text)?;
     let horizon = json::Document::parse(&text).ok().and_then(|document| document.read_at("horizon").ok());
-    Ok(FileRun { run, states_horizon: matches!(horizon, Some(serde_json::Value::String(_))) })
+    Ok(FileRun { run, has_explicit_horizon: matches!(horizon, Some(serde_json::Value::String(_))) })
 }
 
 /// Reads a recorded run from `lines`. `file` names it in errors.

@@ -11,7 +11,9 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use clap::Args;
 use retryscope_core::model::text::cause;
-use retryscope_screen::internal::{JoinAddress, has_ended_for_good, host, phones_with_addresses, set_earlier_quiz};
+use retryscope_screen::internal::{
+    JoinAddress, is_workshop_over, phones_with_addresses, set_earlier_quiz, start_hosting,
+};
 
 use super::output::warn;
 use super::quiz_results;
@@ -79,7 +81,7 @@ pub(super) fn open_resumable_workshop(
 
 /// Removes the workshop's state if the workshop is over. Otherwise it saves the state for the next start.
 pub(super) fn close_workshop(autosave: Autosave, app: &App) {
-    let (result, failure) = if has_ended_for_good(app) {
+    let (result, failure) = if is_workshop_over(app) {
         (autosave.stop_and_remove_files(), "the next start resumes this workshop, because its state cannot be removed")
     } else {
         (autosave.save_and_stop(), "the latest changes to this workshop are lost, because its state cannot be saved")
@@ -114,7 +116,7 @@ fn not_started(error: &io::Error) -> String {
 pub(super) fn open_seats(options: &RoomOptions, app: &mut App) -> Result<(), String> {
     let room = listen(options, |address| SeatRoom::open(address, app.challenges()))?;
     let JoinAddress { url, reach } = best_join_address(room.address(), SEATS_REACH);
-    host(app, room.audience(url, reach));
+    start_hosting(app, room.audience(url, reach));
     Ok(())
 }
 

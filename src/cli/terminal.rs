@@ -52,7 +52,7 @@ pub(super) fn run_tui(mut program: impl Program, options: &LookOptions) -> Resul
 pub(super) fn run_walkthrough(runtime: &mut Runtime, options: &LookOptions) -> Result<u8, Failure> {
     let status = run_with(options, |choice| screen::run_walkthrough(runtime, choice))?;
     // Ctrl-C saves an open quiz and quits at once, so no screen has shown the result of that save.
-    let unreported_save = screen::save_at_interrupt(screen::app_of(runtime));
+    let unreported_save = screen::result_of_interrupt_save(screen::app_of(runtime));
     match unreported_save {
         Some(Ok(saved)) => print(&format!("{saved}\n"))?,
         Some(Err(problem)) => warn(problem),

@@ -165,7 +165,7 @@ impl Challenge {
 
     /// The scenario that the player starts with.
     pub fn start(&self) -> Scenario {
-        self.to_spec().start().to_scenario()
+        self.to_spec().initial_run().to_scenario()
     }
 
     /// The bounds of the search that grades a policy or a claim.

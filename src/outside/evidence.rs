@@ -4,7 +4,7 @@
 //! observed or inferred ([`Source`]). If another plausible reading gives another verdict, the verdict is unknown and a
 //! [`Doubt`] names the option that settles it. Word lists and similarity may raise a doubt, but never remove one.
 //!
-//! - [`fields`] and [`payload`] read names and bodies. `json_size` limits what is parsed, and `spelling` unifies
+//! - [`fields`] and [`payload`] read names and bodies. `json_size` limits what is parsed, and `spelling` normalizes
 //!   Unicode.
 //! - `json_text` reads and edits JSON without changing the spelling of the rest.
 //! - `reader` decides whether a response is a success, a rejection or an error that may have followed an effect.

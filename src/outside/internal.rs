@@ -34,7 +34,7 @@ pub struct CheckOptions {
     /// Whether warnings are failures.
     pub strict: bool,
     /// Whether the file spells out `horizon` (how long late messages can still arrive), even with the default value.
-    pub states_horizon: bool,
+    pub has_explicit_horizon: bool,
 }
 
 /// Checks the run of a file.

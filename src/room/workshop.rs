@@ -12,7 +12,9 @@ use std::{io, thread};
 
 use hyper::body::Bytes;
 use retryscope_core::model::text::cause;
-use retryscope_screen::internal::{Audience, Broadcast, Checkpoint, RightVote, Still, WorkshopServer, host_workshop};
+use retryscope_screen::internal::{
+    Audience, Broadcast, Checkpoint, CorrectAnswer, Still, WorkshopServer, host_workshop,
+};
 use serde::Serialize;
 
 use super::Room;
@@ -80,7 +82,7 @@ struct Score {
 }
 
 impl Score {
-    fn new(answer_key: &[RightVote], vote_in: impl Fn(u32) -> Option<usize>) -> Self {
+    fn new(answer_key: &[CorrectAnswer], vote_in: impl Fn(u32) -> Option<usize>) -> Self {
         Self {
             right: answer_key.iter().filter(|answer| vote_in(answer.round) == Some(answer.option)).count(),
             answered: answer_key.iter().filter_map(|answer| vote_in(answer.round)).count(),

@@ -26,7 +26,7 @@ pub use crate::lesson::state::QuestionBeats;
 pub use crate::lesson::voting::quiz_rounds;
 use crate::lesson::voting::{Ballot, Phones};
 pub use crate::lesson::workshop::{
-    Activity, Broadcast, Checkpoint, EarlierQuiz, JoinNotice, Moment, RightVote, Still, WorkshopQuiz,
+    Activity, Broadcast, Checkpoint, CorrectAnswer, EarlierQuiz, JoinNotice, Moment, Still, WorkshopQuiz,
 };
 pub use crate::runs::pace::Pace;
 pub use crate::runs::schedule::{FRAME, Position, Schedule, Span, Stop};
@@ -79,7 +79,7 @@ pub fn timed_key(app: &mut App, key: KeyEvent, repeated_after: Option<Duration>)
 // Rooms and workshops
 
 /// Makes the list of challenges show how to join a room, and count its seats.
-pub fn host(app: &mut App, audience: Audience) {
+pub fn start_hosting(app: &mut App, audience: Audience) {
     app.host_seats(audience);
 }
 
@@ -134,13 +134,13 @@ pub fn set_earlier_quiz(app: &mut App, quiz: Option<EarlierQuiz>) {
 }
 
 /// Whether the host has quit after the second quiz, with all results saved.
-pub fn has_ended_for_good(app: &App) -> bool {
-    app.has_ended_for_good()
+pub fn is_workshop_over(app: &App) -> bool {
+    app.is_workshop_over()
 }
 
 /// The confirmation or the error of the save that Ctrl-C has caused.
-pub fn save_at_interrupt(app: &App) -> Option<&Result<String, String>> {
-    app.save_at_interrupt()
+pub fn result_of_interrupt_save(app: &App) -> Option<&Result<String, String>> {
+    app.result_of_interrupt_save()
 }
 
 /// The quizzes of a workshop that have unsaved answers. A quiz is a lesson of questions, so it has a `LessonState`.
@@ -230,7 +230,7 @@ pub fn scenario_to_save(app: &App) -> Option<RunSpec> {
         return Some(app.spec().clone());
     }
     if let Some(game) = game(app) {
-        return Some(game.scenario());
+        return Some(game.to_spec());
     }
     Some(app.editor_state()?.spec().clone())
 }

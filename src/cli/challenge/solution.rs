@@ -36,8 +36,8 @@ pub(super) fn solve(challenge: &ChallengeSpec) -> Result<String, String> {
 fn solve_break(challenge: &ChallengeSpec) -> Result<String, String> {
     match challenge.best_moves().map(|moves| moves.count()) {
         Some(0) => Err("it breaks without any fault, so there is nothing to inject".to_owned()),
-        Some(1) => Ok(format!("{} breaks it", challenge.counted_moves(1))),
-        Some(n) => Ok(format!("{} break it", challenge.counted_moves(n))),
+        Some(1) => Ok(format!("{} breaks it", challenge.moves_text(1))),
+        Some(n) => Ok(format!("{} break it", challenge.moves_text(n))),
         None => {
             // `best_moves` does not try the faults in `rules.bestWithout`, which win but do not earn the best mark.
             // So either nothing breaks the strategy, or only those faults do.
@@ -52,7 +52,7 @@ fn solve_break(challenge: &ChallengeSpec) -> Result<String, String> {
 
 fn solve_read(challenge: &ChallengeSpec) -> Result<String, String> {
     let target = challenge.spec().simulate().map_err(|error| error.to_string())?;
-    let starting_run = challenge.start().simulate();
+    let starting_run = challenge.initial_run().simulate();
     if starting_run.is_ok_and(|run| ledger_and_reports(&run) == ledger_and_reports(&target)) {
         return Err("the fault does not change the outcome, so there is nothing to find".to_owned());
     }
@@ -67,7 +67,7 @@ fn solve_read(challenge: &ChallengeSpec) -> Result<String, String> {
 fn solve_mend(challenge: &ChallengeSpec) -> Result<String, String> {
     // Only a correct policy has a score, and a lower score is better.
     let best = challenge.best_fix_score().ok_or(NO_FIX)?;
-    let starting_score = challenge.judge_fix_or_claim(&challenge.start()).grade.score;
+    let starting_score = challenge.judge_fix_or_claim(&challenge.initial_run()).grade.score;
     if starting_score.is_some_and(|score| score <= best) {
         return Err("the starting policy is already optimal, so there is nothing to fix".to_owned());
     }
@@ -116,7 +116,7 @@ fn solve_level(level: &ChallengeSpec) -> Result<String, String> {
 /// Submits the challenge unchanged, which claims that nothing breaks it, as `=` does.
 /// The grader gives a score only if it agrees with the claim.
 fn claim_unbreakable(challenge: &ChallengeSpec) -> Result<String, String> {
-    let Grade { score, told: feedback, .. } = challenge.judge_fix_or_claim(&challenge.start()).grade;
+    let Grade { score, told: feedback, .. } = challenge.judge_fix_or_claim(&challenge.initial_run()).grade;
     match score {
         Some(_) => Ok(format!("its only solution is to press =, because the goal is impossible. {feedback}")),
         None => Err(feedback),

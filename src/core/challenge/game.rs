@@ -95,7 +95,7 @@ pub struct PlayedMove {
 impl Game {
     /// The first stop of a challenge in which the player breaks a strategy or reproduces a run.
     pub fn new(challenge: &ChallengeSpec) -> Result<Self, TooManyEvents> {
-        let mut start = challenge.start();
+        let mut start = challenge.initial_run();
         let rules = challenge.rules();
         // A rewording sets the words of the first call as well as the retry's. Adding it in the middle of a game would
         // change that first call, and so its hash. So start with a rewording whose retry repeats the first words. The
@@ -177,7 +177,7 @@ impl Game {
     }
 
     /// The spec that replays the moves. In an unfinished game, the held messages are released now.
-    pub fn scenario(&self) -> RunSpec {
+    pub fn to_spec(&self) -> RunSpec {
         let mut released = self.clone();
         released.release_all();
         released.spec_with_moves()

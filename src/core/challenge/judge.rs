@@ -164,7 +164,7 @@ impl ChallengeSpec {
 
     /// A number of moves in words: "2 tricks" if the challenge lists its tricks, "2 faults" if it offers only faults,
     /// and otherwise "2 moves".
-    pub fn counted_moves(&self, moves: usize) -> String {
+    pub fn moves_text(&self, moves: usize) -> String {
         if self.rules.lists_tricks() {
             return counted(moves, "trick");
         }

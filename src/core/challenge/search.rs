@@ -57,7 +57,7 @@ impl ChallengeSpec {
     /// The bounds of the search that grades a fix, or the claim that nothing breaks a policy, before any circumstance
     /// is chosen.
     pub fn search_bounds(&self) -> Bounds {
-        self.bounds_for(&self.start(), &[])
+        self.bounds_for(&self.initial_run(), &[])
     }
 
     /// The fewest moves that earn the best mark of a `break` challenge. `None` if nothing within its rules does.
@@ -65,18 +65,18 @@ impl ChallengeSpec {
         // The faults in `best_without` do not earn the best mark, so exclude them too.
         let mut strict = self.clone();
         strict.rules.without.extend(&self.rules.best_without);
-        strict.search_all_moves(&self.start()).shortest_failure.map(|(moves, _)| moves)
+        strict.search_all_moves(&self.initial_run()).shortest_failure.map(|(moves, _)| moves)
     }
 
     /// The player's run in the challenge's fixed circumstances, and under these moves.
-    pub fn under(&self, run: &RunSpec, moves: &Moves) -> RunSpec {
+    pub fn run_with_moves(&self, run: &RunSpec, moves: &Moves) -> RunSpec {
         self.in_circumstances(run, &moves.circumstances)
             .with(|parts| parts.base_scenario.fault.plan = moves.plan.clone())
     }
 
     /// The player's run in the challenge's fixed circumstances, and in the `chosen` ones, which cost a move each.
     pub(super) fn in_circumstances(&self, run: &RunSpec, chosen: &[Circumstance]) -> RunSpec {
-        let circumstances = [self.start().circumstances(), chosen].concat();
+        let circumstances = [self.initial_run().circumstances(), chosen].concat();
         run.with(|parts| parts.circumstances = circumstances)
     }
 
@@ -140,7 +140,7 @@ impl ChallengeSpec {
 
     /// The usual variants of the challenge's strategy. A pinned key comes with each lifetime that the rules offer.
     pub(super) fn standard_policies(&self) -> Vec<RunSpec> {
-        let start = self.start();
+        let start = self.initial_run();
         let has_circumstance_or_newer_key = !start.is_scenario_only();
         let needs_record = has_circumstance_or_newer_key || self.rules.offers_circumstances_or_lifetimes();
         let mut policies = Vec::new();

@@ -58,7 +58,7 @@ impl ChallengeSpec {
     }
 
     /// The run that the player starts with. It has none of the circumstances that the player can choose to add.
-    pub fn start(&self) -> RunSpec {
+    pub fn initial_run(&self) -> RunSpec {
         self.rules.without_chosen_circumstances(&self.spec).with(|parts| {
             let scenario = &mut parts.base_scenario;
             // A player who fixes a strategy first sees it under the file's fault. Other players inject their own.

@@ -116,7 +116,7 @@ pub(crate) fn is_beyond_rewording(task: &Task, sent: &Args) -> bool {
         return true;
     }
     let mut changed = task.args.map().iter().filter(|(name, value)| sent.map().get(*name) != Some(value));
-    changed.any(|(name, _)| name != "customer" && task.is_material(name))
+    changed.any(|(name, _)| name != "customer" && task.identifies_operation(name))
 }
 
 impl Caveat {

@@ -35,7 +35,7 @@ impl Task {
     }
 
     /// Whether a change to this argument makes a retry another operation. Only a change to text can be a rewording.
-    pub(crate) fn is_material(&self, name: &str) -> bool {
+    pub(crate) fn identifies_operation(&self, name: &str) -> bool {
         let is_not_text = self.args.map().get(name).is_some_and(|value| !value.is_string());
         if is_not_text || ["customer", "currency"].contains(&name) {
             return true;

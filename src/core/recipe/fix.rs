@@ -40,7 +40,7 @@ pub struct RunFix {
     pub further: Vec<String>,
     /// A closing remark. For a fix of the client alone, it is about keys: "The service already honours keys." If the
     /// service has to change, it is about the client's limits: "The client cannot fix this alone."
-    pub condition: &'static str,
+    pub closing_remark: &'static str,
     /// The changes that `spec` leaves out, because the client corrects this run alone. For example, the client sends
     /// once for now. Later, the service can store keys, and then the client can resend.
     pub remaining_service_changes: Vec<String>,
@@ -66,7 +66,11 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
     Some(RunFix {
         needed: sentences(needed),
         further: sentences(further),
-        condition: if changes_service { describe_client_limit(run, &changes) } else { describe_key_support(&changes) },
+        closing_remark: if changes_service {
+            describe_client_limit(run, &changes)
+        } else {
+            describe_key_support(&changes)
+        },
         remaining_service_changes: sentences(later),
         changes_service,
         spec: with_fix(run, &applied),
@@ -80,7 +84,7 @@ pub(crate) fn with_client_changes_for_check(run: &RunSpec) -> RunSpec {
 }
 
 /// Whether a run failed, truthfully, only because the service insists on a key or takes none. That has a fix too.
-pub fn fails_over_key(trace: &Trace) -> bool {
+pub fn fails_because_of_key(trace: &Trace) -> bool {
     let is_about_key = |event: &Event| {
         matches!(event.what, EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. })
     };
@@ -88,7 +92,7 @@ pub fn fails_over_key(trace: &Trace) -> bool {
 }
 
 /// Whether a task is left undone only because the service replays a stored error.
-pub fn fails_over_stored_error(trace: &Trace) -> bool {
+pub fn fails_because_of_stored_error(trace: &Trace) -> bool {
     let without_stored_errors =
         trace.spec().with(|parts| parts.base_scenario.contract.stores = StoredOutcomes::Successes);
     let is_simulated = trace.observed().is_none();

@@ -170,7 +170,7 @@ impl Delays {
 /// that report comes after the hour. A request could then arrive later still, however long the wait, and no policy
 /// would pass. With a person, `horizon` limits the delay itself.
 pub(super) fn delay_limit(spec: &RunSpec) -> Option<SimDuration> {
-    spec.participants().has_person().then(|| spec.settings().horizon)
+    spec.participants().can_person_decide().then(|| spec.settings().horizon)
 }
 
 /// The limits of a search. Its result says nothing about plans outside them.

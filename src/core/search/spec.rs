@@ -28,7 +28,7 @@ impl RunSpec {
 
     /// Runs only the *ordinary events*, which `explore` adds to its search: everyday faults, such as a 503 or a lost
     /// response from a slow service.
-    pub fn ordinary_events(&self, bounds: &Bounds) -> ExtraRuns {
+    pub fn run_ordinary_events(&self, bounds: &Bounds) -> ExtraRuns {
         ExtraRuns::default().with_ordinary_events(self, bounds)
     }
 

@@ -100,11 +100,11 @@ impl Arguments {
     }
 
     fn from_value(value: &Value) -> Self {
-        let unified = spelling::unified_value(value);
+        let normalized = spelling::normalized_json(value);
         Self {
-            payload: Some(payload::fingerprints(unified.as_ref().unwrap_or(value))),
+            payload: Some(payload::fingerprints(normalized.as_ref().unwrap_or(value))),
             shown_json: StoredJson::new(value),
-            compared_json: unified.as_ref().map(StoredJson::new),
+            compared_json: normalized.as_ref().map(StoredJson::new),
             labels: Box::default(),
             without_ids: None,
         }
@@ -131,7 +131,7 @@ impl Arguments {
             Some(Label {
                 kind,
                 name: Fingerprint::of(name),
-                value: Fingerprint::of(spelling::unified(&unquoted_text(value))),
+                value: Fingerprint::of(spelling::normalized_text(&unquoted_text(value))),
             })
         });
         Self {
@@ -146,8 +146,8 @@ impl Arguments {
     /// Compares by `identity` instead of the whole payload. For a shell command, `identity` omits options such as
     /// `--timeout`.
     pub(crate) fn identified_by(self, tool_or_route: &str, identity: &Value) -> Self {
-        let unified = spelling::unified_value(identity);
-        let identity = unified.as_ref().unwrap_or(identity);
+        let normalized = spelling::normalized_json(identity);
+        let identity = normalized.as_ref().unwrap_or(identity);
         Self {
             payload: Some(payload::fingerprints(identity)),
             compared_json: Some(StoredJson::new(identity)),

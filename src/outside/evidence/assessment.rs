@@ -146,7 +146,7 @@ pub struct Assessment {
     /// The index of the first call of each task whose route never changed the count.
     pub(crate) uncounted: Vec<usize>,
     /// Whether `--key` named the tasks, and no call had an idempotency key.
-    pub(crate) has_only_names: bool,
+    pub(crate) has_task_names_but_no_keys: bool,
     /// How it is known which requests are the same task.
     pub identity: Source,
     /// How the effects are known.

@@ -2,7 +2,7 @@
 //! connection ends.
 //!
 //! That happens in two ways. The lab injects it as a fault by tripping a [`Breaker`], or an upstream service's response
-//! really breaks off, and the proxy reproduces that for its client with [`pass_on`].
+//! really breaks off, and the proxy reproduces that for its client with [`reproduce_break`].
 
 use std::error::Error;
 use std::pin::Pin;
@@ -57,23 +57,23 @@ impl Breaker {
     }
 }
 
-/// Marks a reply that [`pass_on`] has made.
+/// Marks a reply that [`reproduce_break`] has made.
 #[derive(Clone, Copy, Debug)]
 struct BrokenOff;
 
 /// The reply for a response that failed with `error` after the bytes `received`.
-pub(crate) fn pass_on(mut head: Parts, received: Bytes, error: BoxError) -> Reply {
+pub(crate) fn reproduce_break(mut head: Parts, received: Bytes, error: BoxError) -> Reply {
     head.extensions.insert(BrokenOff);
     Response::from_parts(head, PartialBody { received, error: Some(error) }.boxed_unsync())
 }
 
 /// Whether a reply is known to break off. Call it in the handler of its request.
 pub(crate) fn is_broken(reply: &Reply) -> bool {
-    is_passed_on(reply) || Breaker::current().is_some_and(|breaker| breaker.is_tripped())
+    is_reproduced_break(reply) || Breaker::current().is_some_and(|breaker| breaker.is_tripped())
 }
 
-/// Whether [`pass_on`] has made this reply.
-pub(crate) fn is_passed_on(reply: &Reply) -> bool {
+/// Whether [`reproduce_break`] has made this reply.
+pub(crate) fn is_reproduced_break(reply: &Reply) -> bool {
     reply.extensions().get::<BrokenOff>().is_some()
 }
 

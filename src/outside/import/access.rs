@@ -39,7 +39,12 @@ impl Access {
 
     /// Whether a name suggests a write. False for a read, and for a name that does not say, such as `frobnicate`.
     pub(super) fn name_writes(name: &str) -> bool {
-        matches!(Self::of_name(name), Some(Self::MayWrite | Self::Create))
+        Self::of_name(name).is_some_and(Self::may_write)
+    }
+
+    /// Whether repeating the call may have a second effect. False for an idempotent write.
+    pub(super) const fn may_write(self) -> bool {
+        matches!(self, Self::MayWrite | Self::Create)
     }
 }
 
@@ -71,7 +76,7 @@ pub(super) fn of_verb(word: &str) -> Option<Access> {
 }
 
 /// [`Access::name_writes`] for a tool's full name, whose MCP prefix is ignored.
-pub(super) fn is_named_write(tool: &str) -> bool {
+pub(super) fn tool_name_writes(tool: &str) -> bool {
     Access::name_writes(base_name(tool))
 }
 
@@ -113,7 +118,7 @@ pub(super) fn of_script(name: &str) -> Option<Access> {
     if is_for_development || !creates {
         return None;
     }
-    Access::of_name(stem).filter(|access| matches!(access, Access::MayWrite | Access::Create))
+    Access::of_name(stem).filter(|access| access.may_write())
 }
 
 /// Whether a tool may undo an earlier call, so that repeating that call is a new task.

@@ -40,7 +40,7 @@ impl Default for Coverage {
 }
 
 /// Counts a task's effects, and returns true. If the task only reads, leaves it alone and returns false.
-pub(super) fn count_effects_unless_read(task: &mut Task, coverage: Coverage) -> bool {
+pub(super) fn count_effects_unless_read_only(task: &mut Task, coverage: Coverage) -> bool {
     let log_shows_writes =
         coverage.is_complete || task.deliveries().any(|delivery| delivery.source == Some(Source::Observed));
     let source = if log_shows_writes { Source::Observed } else { Source::Inferred };

@@ -59,7 +59,7 @@ fn may_have_unlogged_effect(call: &Call) -> bool {
 impl Contribution {
     /// Adds this to the delivery during which the call was made, unless the log shows that delivery's own writes.
     pub(super) fn credit(self, delivery: &mut Delivery) {
-        if delivery.write_kind.is_some() || delivery.has_user_named_effects {
+        if delivery.write_kind.is_some() || delivery.has_explicit_effects {
             return;
         }
         let has_failed = delivery.status.is_some_and(|status| status >= 400);

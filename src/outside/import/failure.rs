@@ -88,7 +88,7 @@ pub(super) fn of_tool_result(result: &str, is_flagged: bool) -> Outcome {
 }
 
 /// The outcome of a tool call, from the text of its result alone.
-pub(super) fn of_unflagged_result(result: &str) -> Outcome {
+pub(super) fn of_result_text(result: &str) -> Outcome {
     to_outcome(read_result(result))
 }
 

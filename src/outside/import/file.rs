@@ -184,7 +184,7 @@ impl FileSink<'_> {
             return Ok(());
         }
 
-        record.unify_spelling(self.options);
+        record.normalize_spelling(self.options);
         let span = Span::new(&record, SpanSource { format, file: self.file, line }, self.options, &mut self.strings);
         self.usage.add(span.usage())?;
         self.contents.spans.push(span);
@@ -196,7 +196,7 @@ impl FileSink<'_> {
     fn name_services<'n>(&mut self, first_span: usize, name_of: impl Fn(&str) -> Option<&'n str>) {
         for span in &mut self.contents.spans[first_span..] {
             if let Some(name) = name_of(&span.service) {
-                span.service = self.strings.intern(&spelling::unified(name));
+                span.service = self.strings.intern(&spelling::normalized_text(name));
             }
         }
     }

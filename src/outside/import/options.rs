@@ -85,7 +85,7 @@ impl TrackedOptions {
     }
 
     /// Whether `matches` holds for any pattern of `--match`. Each such pattern is marked as matched.
-    pub(super) fn any_match_pattern(&self, matches: impl Fn(&Pattern) -> bool) -> bool {
+    pub(super) fn note_matching_patterns(&self, matches: impl Fn(&Pattern) -> bool) -> bool {
         self.matched.note_matches(OptionValue::Match, &self.given.selection.calls, matches)
     }
 
@@ -99,7 +99,7 @@ impl TrackedOptions {
             return false;
         }
         let arguments: Vec<Value> = task.calls.iter().map(|call| call.argument_map().into()).collect();
-        self.any_match_pattern(|pattern| {
+        self.note_matching_patterns(|pattern| {
             arguments.iter().any(|arguments| pattern.matches_task(&task.operation, arguments))
         })
     }

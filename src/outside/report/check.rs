@@ -6,7 +6,7 @@
 //! FAIL mine.json: duplicate, charges=2, agent reported: completed (WRONG: …). Why: expected exactly-once
 //! ```
 
-use retryscope_core::internal::recipe::fix::{Changes, STORED_ERROR, fails_over_stored_error};
+use retryscope_core::internal::recipe::fix::{Changes, STORED_ERROR, fails_because_of_stored_error};
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::{assumption, caveat, outcome};
 use retryscope_core::model::{Scenario, Text};
@@ -40,11 +40,15 @@ impl CheckResult {
     /// A request that is still in flight when the simulation stops (its *horizon*) fails the check if it would change
     /// the verdict. It is only a warning if the scenario has an `expect`, or another horizon than the default.
     pub fn of(file: Text, run: Trace, strict: bool) -> Self {
-        let states_horizon = run.scenario().horizon != Scenario::HORIZON;
-        Self::of_file(file, run, CheckOptions { strict, states_horizon })
+        let has_explicit_horizon = run.scenario().horizon != Scenario::HORIZON;
+        Self::of_file(file, run, CheckOptions { strict, has_explicit_horizon })
     }
 
-    pub(crate) fn of_file(file: Text, mut run: Trace, CheckOptions { strict, states_horizon }: CheckOptions) -> Self {
+    pub(crate) fn of_file(
+        file: Text,
+        mut run: Trace,
+        CheckOptions { strict, has_explicit_horizon }: CheckOptions,
+    ) -> Self {
         let mut why = Vec::new();
         let is_recording_complete = record::is_complete(&run);
         if !is_recording_complete {
@@ -57,7 +61,7 @@ impl CheckResult {
         let mut warnings = run.all_warnings();
         if let Some(late) = caveat::late_request(&run) {
             let problem = late.sentences().join(" ");
-            if states_horizon || run.scenario().expect.is_some() {
+            if has_explicit_horizon || run.scenario().expect.is_some() {
                 warnings.push(problem);
             } else {
                 why.push(problem.trim_end_matches('.').to_owned());
@@ -177,7 +181,7 @@ pub(crate) fn advice(checked: &[CheckResult], length: Length) -> Option<String> 
     if let Some(wrong) = failed.iter().find(|checked| is_wrong(checked.run.worst())) {
         return Some(advice_for_wrong_outcome(&wrong.file, &wrong.run, length));
     }
-    let undone = failed.iter().find(|checked| fails_over_stored_error(&checked.run))?;
+    let undone = failed.iter().find(|checked| fails_because_of_stored_error(&checked.run))?;
     Some(format!("{} leaves its task undone. {STORED_ERROR}", undone.file))
 }
 

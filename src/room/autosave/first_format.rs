@@ -37,6 +37,6 @@ pub(super) fn question_beats(saved_hash: &str, saved: &Snapshot, lesson: &Lesson
 
     // The lesson was edited, so only the votes show the old beats. If two questions had been asked, and there are votes
     // for beats 2 and 6, those were questions 1 and 2. That works only if no question went without votes.
-    let every_asked_question_has_votes = checkpoint.has_reached_exactly(&voted_beats);
+    let every_asked_question_has_votes = checkpoint.matches_asked_questions(&voted_beats);
     every_asked_question_has_votes.then_some(voted_beats)
 }

@@ -19,7 +19,7 @@ impl App {
     /// The command that leads back to the page. `None` if the key keeps its usual `action`.
     pub(super) fn clicker_command(&self, key: KeyCode, action: Option<Action>) -> Option<Command> {
         // PgUp turns back within a popup. On the popup's first page, it closes the popup instead.
-        if self.has_overlay_or_modal() {
+        if self.has_popup() {
             let closes = key == KeyCode::PageUp && self.is_on_page() && self.is_popup_on_first_page();
             return closes.then_some(Command::InPopup(Action::Close));
         }

@@ -9,7 +9,7 @@ use ratatui::style::Style;
 use super::{App, Layer};
 use crate::frame::annotations::Annotations;
 use crate::frame::input::ViewInput;
-use crate::frame::window::{SIZE_MIN, draw_too_small_notice, replace_non_ascii};
+use crate::frame::window::{SIZE_MIN, draw_too_small_notice, replace_non_ascii_if_needed};
 use crate::stage::caption;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
@@ -55,7 +55,7 @@ fn draw_in_normal_size(frame: &mut Frame<'_>, app: &App, view: &ViewInput<'_>) -
         app.draw_layer(frame, area, app.layer(), view);
     }
     // This does nothing unless the appearance is limited to ASCII.
-    replace_non_ascii(frame, appearance);
+    replace_non_ascii_if_needed(frame, appearance);
 
     // The view has marked the cells of its headline. This removes the marks, and returns their area.
     double::take_marked(frame.buffer_mut())

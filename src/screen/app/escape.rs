@@ -47,7 +47,7 @@ impl App {
             return true;
         }
         // One press closes the menu or undoes a jump, and removes any message as well.
-        if self.has_overlay_or_modal() || self.talk.before_jump.is_some() {
+        if self.has_popup() || self.talk.before_jump.is_some() {
             return false;
         }
 

@@ -18,7 +18,7 @@ pub(super) enum Exit {
 
 impl App {
     /// Whether a workshop is over, so that the next start need not resume it.
-    pub(crate) fn has_ended_for_good(&self) -> bool {
+    pub(crate) fn is_workshop_over(&self) -> bool {
         let Some(final_quiz) = self.workshop_quiz(WorkshopQuiz::After) else { return false };
         let was_ended_by_host = self.exit.is_some();
         let has_final_results = final_quiz.is_quiz_finished() && final_quiz.is_saved_in_full();
@@ -29,7 +29,7 @@ impl App {
 
     /// The confirmation or the error, if Ctrl-C has saved a quiz. The screen has closed by then, so the caller prints
     /// it.
-    pub(crate) fn save_at_interrupt(&self) -> Option<&Result<String, String>> {
+    pub(crate) fn result_of_interrupt_save(&self) -> Option<&Result<String, String>> {
         if self.exit == Some(Exit::Interrupt { saves_quiz: true }) { self.last_quiz_save.as_ref() } else { None }
     }
 }

@@ -48,7 +48,7 @@ impl App {
                 None => self.clear_message(),
             }
         } else {
-            self.open_grid(Grid::with_shared_circumstances(&spec));
+            self.open_grid(Grid::around_spec_sharing_settings(&spec));
         }
         // Both branches show a problem if the run has too many events.
         self.file_is_wrong = matches!(self.message(), Some(StatusMessage::Problem(_)));

@@ -47,7 +47,7 @@ impl App {
         self.modal.map_or_else(|| Layer::Place(self.view()), Layer::Modal)
     }
 
-    pub(crate) const fn has_overlay_or_modal(&self) -> bool {
+    pub(crate) const fn has_popup(&self) -> bool {
         self.overlay.is_some() || self.modal.is_some()
     }
 

@@ -196,7 +196,7 @@ impl App {
 
     fn has_talk_begun(&self) -> bool {
         let lesson = self.main_lesson();
-        let is_quiz = lesson.is_quiz_or_review();
+        let is_quiz = lesson.is_quiz_in_any_phase();
         lesson.begun && !is_quiz
     }
 }

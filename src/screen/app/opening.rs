@@ -53,7 +53,7 @@ impl App {
         self.push(Place::new(view, self.grid().clone(), Time::ZERO));
         match self.grid().cell_of(run) {
             Some(cell) if self.grid().has_own_contract() => self.switch_run_keeping_clock(cell),
-            _ => self.open_grid(Grid::with_shared_circumstances(run)),
+            _ => self.open_grid(Grid::around_spec_sharing_settings(run)),
         }
         self.pause_at(Time::ZERO);
     }

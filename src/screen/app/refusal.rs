@@ -43,7 +43,7 @@ impl App {
         }
         if let Some(reason) = self.refusal(action) {
             // A page or a list must keep its text.
-            let has_own_caption = self.is_on_page() || self.has_overlay_or_modal();
+            let has_own_caption = self.is_on_page() || self.has_popup();
             return Some(if has_own_caption { hint(reason) } else { StatusMessage::News(reason.to_owned()) });
         }
 
@@ -258,7 +258,7 @@ impl App {
         }
         // The user may have left an unanswered question with Esc, and be stepping through its run. The answer stays
         // hidden until they reach the end of that run.
-        let shows_run_of_question = !self.shows_summary() && *self.spec() == lesson.beat_run();
+        let shows_run_of_question = !self.shows_summary() && *self.spec() == lesson.current_beat_run();
         let has_page_below = self.depth_of(View::Page).is_some();
         has_page_below && lesson.has_open_question() && shows_run_of_question && self.clock_time() < self.end_of_run()
     }

@@ -99,7 +99,7 @@ impl App {
     /// Whether the screen that `action` opens is already open.
     pub(crate) fn is_on_screen_of(&self, action: Action) -> bool {
         match (self.view(), action) {
-            (View::Page, Action::Summary) => self.lesson_or_quiz.is_on_final_summary(),
+            (View::Page, Action::Summary) => self.lesson_or_quiz.is_on_main_summary(),
             (View::Page, Action::Lesson) => !self.is_quiz_over_lesson(),
             (view, _) => view_opened_by(action) == Some(view),
         }

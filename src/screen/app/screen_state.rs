@@ -77,7 +77,7 @@ impl App {
 
     /// Whether the menu's selection is a chapter of the lesson. The chapters are numbered after the screens.
     pub(crate) fn is_menu_on_chapters(&self) -> bool {
-        matches!(self.modal, Some(Modal::Menu { selected }) if selected >= self.menu_contents().screen_count())
+        matches!(self.modal, Some(Modal::Menu { selected }) if selected >= self.menu_contents().entry_count())
     }
 
     /// The run selected on Search or Map. `None` if there is none or it exceeds the event limit.

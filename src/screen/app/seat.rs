@@ -216,7 +216,7 @@ impl Seat {
             message.text().clone_into(&mut announcement.prompt);
         }
         // A screen reader would repeat the progress of a search at every frame.
-        if self.app.is_in_level() && !self.app.has_overlay_or_modal() && self.app.is_grading_submission() {
+        if self.app.is_in_level() && !self.app.has_popup() && self.app.is_grading_submission() {
             "Grading.".clone_into(&mut announcement.prompt);
         }
 

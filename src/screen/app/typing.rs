@@ -43,6 +43,6 @@ impl App {
         // Advice also has the context `Typing`, but for a field of its own.
         let has_fields =
             matches!(self.context(), Context::Edit | Context::Typing) && self.layer() != Layer::Place(View::Advice);
-        if has_fields && !self.has_overlay_or_modal() { self.analysis.edit.as_mut() } else { None }
+        if has_fields && !self.has_popup() { self.analysis.edit.as_mut() } else { None }
     }
 }

@@ -18,7 +18,7 @@ use crate::keys::menu::WORKSHOP_ENTRIES;
 use crate::lesson::state::{LessonState, PageKind};
 use crate::lesson::voting;
 use crate::lesson::workshop::{
-    Activity, Broadcast, Checkpoint, EarlierQuiz, JoinNotice, Moment, Part, RightVote, Still, WorkshopQuiz,
+    Activity, Broadcast, Checkpoint, CorrectAnswer, EarlierQuiz, JoinNotice, Moment, Part, Still, WorkshopQuiz,
 };
 use crate::screens::challenges::audience::Audience;
 use crate::screens::challenges::state::Challenges;
@@ -163,7 +163,7 @@ impl App {
         if self.lesson_or_quiz.workshop_quiz.is_some() {
             return None;
         }
-        let is_page_visible = self.is_on_page() && !self.has_overlay_or_modal();
+        let is_page_visible = self.is_on_page() && !self.has_popup();
         if is_page_visible { Some(self.still()) } else { previous }
     }
 
@@ -190,7 +190,7 @@ impl App {
 
     /// The right answers of both quizzes, from which each phone gets its score. They are secret until the second quiz
     /// is past its questions, and whenever the lesson is withheld.
-    fn revealed_quiz_answers(&self) -> Option<[Vec<RightVote>; 2]> {
+    fn revealed_quiz_answers(&self) -> Option<[Vec<CorrectAnswer>; 2]> {
         let second_quiz = self.workshop_quiz(WorkshopQuiz::After)?;
         if second_quiz.page().kind == PageKind::Question || self.withholds_lesson_from_phones() {
             return None;

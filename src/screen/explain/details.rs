@@ -42,7 +42,7 @@ pub(crate) fn headline(trace: &Trace) -> String {
 
 /// Inserts a first paragraph that lists the circumstances, such as `The agent restarts.`, if there are any.
 pub(crate) fn prepend_circumstances(paragraphs: &mut Vec<Paragraph>, grid: &Grid) {
-    let circumstances = wording::circumstances(grid);
+    let circumstances = wording::circumstance_clauses(grid);
     if !circumstances.is_empty() {
         paragraphs.insert(0, (Topic::WhatIf, sentence(&wording::join_with_and(&circumstances))));
     }

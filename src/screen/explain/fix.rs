@@ -45,7 +45,7 @@ pub(crate) fn find(history: History<'_>, duplicate: Option<&Charge>) -> Option<F
         further.push("A risk remains.".to_owned());
         further.extend(simulated.remaining_service_changes);
     }
-    Some(Fix::new(simulated.spec, &simulated.needed.join(" "), &further.join(" "), simulated.condition))
+    Some(Fix::new(simulated.spec, &simulated.needed.join(" "), &further.join(" "), simulated.closing_remark))
 }
 
 /// The fix for a real client, whose code is unknown. It starts from a simulated client that follows the recipe, with
@@ -60,7 +60,7 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
     // If the service keeps no keys, and the fix does not change that, the client must never resend.
     let [_name, _pin, _resend, ask_a_person] = recipe::STEPS;
     if !recorded.contract.stores_keys() && !simulated.changes_service {
-        return Some(Fix::new(simulated.spec, "Send once.", ask_a_person, simulated.condition));
+        return Some(Fix::new(simulated.spec, "Send once.", ask_a_person, simulated.closing_remark));
     }
 
     let has_reused_key = duplicate.is_some_and(|duplicate| {
@@ -68,7 +68,7 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
     });
     // A recording may not show whether the real service honours keys.
     let condition =
-        if history.trace.knows_contract() { simulated.condition } else { "The service must honour the key." };
+        if history.trace.knows_contract() { simulated.closing_remark } else { "The service must honour the key." };
 
     // If even the recipe is not enough, the other changes come first.
     let changes_beyond_recipe = [simulated.needed, simulated.further].concat().join(" ");

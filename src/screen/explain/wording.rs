@@ -90,7 +90,7 @@ pub(crate) fn column_title(strategies: &[Strategy], column: usize) -> String {
 }
 
 /// The circumstances that all runs of a grid meet, each as a clause: `the agent restarts`.
-pub(crate) fn circumstances(grid: &Grid) -> Vec<String> {
+pub(crate) fn circumstance_clauses(grid: &Grid) -> Vec<String> {
     let settings = grid.current_spec().settings();
     simulated_circumstances(grid).iter().map(|circumstance| circumstance.describe_in(settings)).collect()
 }

@@ -145,7 +145,7 @@ fn parts(area: Rect, input: &ViewInput<'_>) -> [Rect; 3] {
 /// footer.
 fn footer_message(input: &ViewInput<'_>, area: Rect) -> Vec<Line<'static>> {
     let (role, text) = match input.message {
-        Some(StatusMessage::Elsewhere(text)) => (StyleRole::Late, text),
+        Some(StatusMessage::Elsewhere(text)) => (StyleRole::WARNING, text),
         Some(StatusMessage::Problem(text)) if !input.has_caption => (StyleRole::Bad, text),
         Some(StatusMessage::News(text)) if !input.has_caption => (StyleRole::Title, text),
         _ => return Vec::new(),

@@ -72,12 +72,12 @@ impl<'a> ViewInput<'a> {
     }
 
     /// Lets the user click or tap an area.
-    pub(crate) fn add_target(&self, area: Rect, click: impl Into<Click>) {
-        self.add_targets([(area, click.into())]);
+    pub(crate) fn add_click_target(&self, area: Rect, click: impl Into<Click>) {
+        self.add_click_targets([(area, click.into())]);
     }
 
-    /// Like [`Self::add_target`]. The iterator runs only if the frame is annotated.
-    pub(crate) fn add_targets(&self, targets: impl IntoIterator<Item = (Rect, Click)>) {
+    /// Like [`Self::add_click_target`]. The iterator runs only if the frame is annotated.
+    pub(crate) fn add_click_targets(&self, targets: impl IntoIterator<Item = (Rect, Click)>) {
         if let Some(annotations) = &self.annotations {
             annotations.borrow_mut().targets.extend(targets.into_iter().filter(|(area, _)| !area.is_empty()));
         }
@@ -85,21 +85,25 @@ impl<'a> ViewInput<'a> {
 
     /// Makes targets of the buttons in a text that is drawn in `area`.
     pub(crate) fn add_buttons(&self, area: Rect, text: &TextBlock) {
-        self.add_targets(area.rows().zip(text.actions()).filter_map(|(row, action)| Some((row, action?.into()))));
+        self.add_click_targets(area.rows().zip(text.actions()).filter_map(|(row, action)| Some((row, action?.into()))));
     }
 
     /// Gives a seat's screen reader a sentence, after any earlier ones on the topic.
-    pub(crate) fn announce(&self, topic: Topic, sentence: &str) {
+    pub(crate) fn announce_to_screen_reader(&self, topic: Topic, sentence: &str) {
         if let Some(annotations) = &self.annotations {
             annotations.borrow_mut().announce(topic, sentence);
         }
     }
 
     /// Announces text that is already wrapped.
-    pub(crate) fn announce_lines<'l>(&self, topic: Topic, lines: impl IntoIterator<Item = &'l Line<'static>>) {
+    pub(crate) fn announce_lines_to_screen_reader<'l>(
+        &self,
+        topic: Topic,
+        lines: impl IntoIterator<Item = &'l Line<'static>>,
+    ) {
         if self.is_seat() {
             for line in lines {
-                self.announce(topic, line.to_string().trim());
+                self.announce_to_screen_reader(topic, line.to_string().trim());
             }
         }
     }

@@ -22,7 +22,7 @@ pub(crate) fn draw_too_small_notice(frame: &mut Frame<'_>, area: Rect, appearanc
 }
 
 /// In ASCII mode, replaces the symbols in text that does not come from the theme.
-pub(crate) fn replace_non_ascii(frame: &mut Frame<'_>, appearance: Appearance) {
+pub(crate) fn replace_non_ascii_if_needed(frame: &mut Frame<'_>, appearance: Appearance) {
     if !appearance.ascii {
         return;
     }

@@ -13,7 +13,7 @@ use crate::frame::input::ViewInput;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum StopProgress {
     /// The run has not reached a stop. The page may have none.
-    Ahead,
+    NotReached,
     Waiting,
     Passed,
 }
@@ -29,7 +29,7 @@ pub(crate) struct PageInput<'a> {
     pub(crate) is_playing_answer: bool,
     pub(crate) stop: StopProgress,
     /// Whether the user has stepped the clock away from the page's end.
-    pub(crate) is_clock_off_page_end: bool,
+    pub(crate) has_user_moved_clock: bool,
     /// The sentence that replaces the page's text until its run has ended. It introduces the run, or comments on the
     /// stop.
     pub(crate) interim_sentence: Option<&'a Text>,
@@ -48,13 +48,13 @@ pub(crate) struct PageInput<'a> {
 
 impl<'a> PageInput<'a> {
     /// The lesson, or `None` if the screen is not one of its pages.
-    pub(crate) fn open_lesson(&self) -> Option<&'a LessonState> {
+    pub(crate) fn lesson_on_screen(&self) -> Option<&'a LessonState> {
         self.view.is_lesson_page().then_some(self.lesson)
     }
 
     /// Whether the page is the lesson's last summary, in which a run can be selected.
     pub(crate) fn is_selectable_summary(&self) -> bool {
-        self.open_lesson().is_some_and(LessonState::is_on_selectable_summary)
+        self.lesson_on_screen().is_some_and(LessonState::is_on_selectable_summary)
     }
 
     pub(crate) fn page_end_time(&self) -> Time {

@@ -79,7 +79,7 @@ pub(crate) fn interim_text(
     text.is_tall = is_tall;
     let appearance = input.view.appearance;
     match input.stop {
-        StopProgress::Ahead => headline::add_quiet(&mut text, appearance, sentence, columns),
+        StopProgress::NotReached => headline::add_quiet(&mut text, appearance, sentence, columns),
         StopProgress::Waiting => headline::add(&mut text, appearance, sentence, columns),
         StopProgress::Passed => headline::add_past(&mut text, appearance, sentence, columns),
     }
@@ -90,7 +90,7 @@ pub(crate) fn interim_text(
 
 /// Describes the current event if the user has stepped the clock, unless that could give away a hidden column.
 fn add_stepped_caption(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scene<'_>, columns: usize) {
-    if input.is_clock_off_page_end && input.lesson.staging().hide.is_empty() {
+    if input.has_user_moved_clock && input.lesson.staging().hide.is_empty() {
         let [one_row, two_rows] = [1, 2].map(|rows| {
             let (_role, lines) = caption::lines(scene, columns, rows);
             styled(input.view.appearance, StyleRole::Request, lines).collect()
@@ -167,7 +167,7 @@ pub(super) fn add_score_and_links(text: &mut TextBlock, input: &PageInput<'_>, c
 /// Tells the audience that their phones can save the lesson as a file. Empty except on the last summary and the last
 /// page.
 pub(crate) fn handout_notice(input: &PageInput<'_>, columns: usize) -> Vec<Line<'static>> {
-    let (role, notice) = match input.open_lesson().and_then(LessonState::announced_handout) {
+    let (role, notice) = match input.lesson_on_screen().and_then(LessonState::announced_handout) {
         Some(HandoutStatus::Preparing) => (StyleRole::Text, "This lesson is being prepared as a file to save."),
         Some(HandoutStatus::Ready) => (StyleRole::Key, "The voting page now offers this lesson as a file."),
         None => return Vec::new(),
@@ -195,7 +195,7 @@ pub(crate) fn note_lines(input: &PageInput<'_>, columns: usize, rows: usize) -> 
         .note
         .as_ref()
         .map_or_else(Vec::new, |note| lines::wrap_to_rows(input.view.appearance, note, columns, rows));
-    styled(input.view.appearance, StyleRole::Late, lines)
+    styled(input.view.appearance, StyleRole::WARNING, lines)
 }
 
 /// Draws the note at the bottom of an area and returns the rest.

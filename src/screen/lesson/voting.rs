@@ -16,7 +16,7 @@ use retryscope_core::lesson::{self, Choice, Code};
 
 use super::join_address::AddressChoice;
 use super::state::{FIRST_ROUND, HandoutStatus, LessonState, PageKind, SECOND_ROUND};
-use super::workshop::{RightVote, WorkshopQuiz, round_numbers_of};
+use super::workshop::{CorrectAnswer, WorkshopQuiz, round_numbers_of};
 
 pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -213,7 +213,7 @@ fn premise(lesson: &LessonState) -> Vec<String> {
 
 /// The [`Question::number`] of both rounds of each question of a quiz. Empty for any other lesson.
 pub fn quiz_rounds(lesson: &LessonState) -> Vec<[u32; 2]> {
-    if !lesson.is_quiz_or_review() {
+    if !lesson.is_quiz_in_any_phase() {
         return Vec::new();
     }
     let asked = lesson.lesson.beats.iter().enumerate().filter(|(_, beat)| beat.question.is_some());
@@ -221,13 +221,13 @@ pub fn quiz_rounds(lesson: &LessonState) -> Vec<[u32; 2]> {
 }
 
 /// The right vote in the first round of each question of a quiz.
-pub(crate) fn right_votes(quiz: &LessonState) -> Vec<RightVote> {
+pub(crate) fn right_votes(quiz: &LessonState) -> Vec<CorrectAnswer> {
     let mut votes = Vec::new();
     for ([first_round, _], (_, question, poll)) in quiz_rounds(quiz).into_iter().zip(quiz.questions_with_polls()) {
         // In an unfinished quiz, a question without answers may never have been asked.
         let was_asked = quiz.is_quiz_finished() || !poll.is_unanswered();
         if was_asked {
-            votes.push(RightVote { round: first_round, option: question.right });
+            votes.push(CorrectAnswer { round: first_round, option: question.right });
         }
     }
     votes

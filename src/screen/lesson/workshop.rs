@@ -65,8 +65,8 @@ impl Checkpoint {
     }
 
     /// Whether `questions` has one entry for each question that had been asked when the workshop was saved.
-    pub fn has_reached_exactly(&self, questions: &QuestionBeats) -> bool {
-        self.lesson.has_reached_exactly(questions)
+    pub fn matches_asked_questions(&self, questions: &QuestionBeats) -> bool {
+        self.lesson.matches_asked_questions(questions)
     }
 
     /// Finds the page in a lesson that has been edited. `saved` has the positions of its questions before the edit.
@@ -113,7 +113,7 @@ pub struct Broadcast {
     /// The two voting rounds of each question of the open quiz.
     pub quiz_rounds: Vec<[u32; 2]>,
     /// The answer keys of the quiz before and the quiz after, once the second has shown its results.
-    pub right_votes: Option<[Vec<RightVote>; 2]>,
+    pub right_votes: Option<[Vec<CorrectAnswer>; 2]>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
@@ -159,7 +159,7 @@ impl fmt::Display for Still {
 
 /// The right answer to a quiz question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct RightVote {
+pub struct CorrectAnswer {
     /// The number of the question's first round.
     pub round: u32,
     /// The index of the right option.

@@ -32,7 +32,7 @@ pub(crate) fn run_name(input: &ViewInput<'_>) -> String {
 /// It is the first of these forms that fits: all in full, all in brief, or the newest with a count of the others, as in
 /// `the agent restarts, and 2 more`.
 pub(crate) fn clause(input: &ViewInput<'_>, columns: usize) -> Option<String> {
-    let full_clauses = wording::circumstances(input.grid);
+    let full_clauses = wording::circumstance_clauses(input.grid);
     if full_clauses.is_empty() {
         return None;
     }

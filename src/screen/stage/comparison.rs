@@ -41,7 +41,7 @@ pub(crate) fn draw_text(
     wordings: &[String],
     remarks: impl IntoIterator<Item = Line<'static>>,
 ) -> Rect {
-    input.announce(Topic::Goal, headline);
+    input.announce_to_screen_reader(Topic::Goal, headline);
     let columns = columns_in(area);
 
     // During a long wait, the sentence names the key that skips it, because the key bar may have no room for that key.

@@ -82,7 +82,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sce
     // A click that snapped to a hidden event would show its time.
     let snap_to = if hidden_panes.is_empty() { Some(scene.trace) } else { None };
     let picture_end = scene.until;
-    input.add_targets(click_targets(&scale, snap_to).map(|(cell, at)| (cell, Click::Seek(at.min(picture_end)))));
+    input.add_click_targets(click_targets(&scale, snap_to).map(|(cell, at)| (cell, Click::Seek(at.min(picture_end)))));
 }
 
 /// Draws one bar for several runs that play on one clock.
@@ -96,7 +96,7 @@ pub(crate) fn draw_shared(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'
 
     let hurry_sign = if input.clock.is_hurried { input.appearance.fast_forward_mark() } else { "" };
     draw_bar(frame, &scale, input.appearance, &format!("{} {hurry_sign}", tick_at_or_before(now)), &marks, Some(now));
-    input.add_targets(click_targets(&scale, None).map(|(cell, at)| (cell, Click::Seek(at))));
+    input.add_click_targets(click_targets(&scale, None).map(|(cell, at)| (cell, Click::Seek(at))));
 }
 
 /// Each cell of the bar, with the time that a click on it seeks to.

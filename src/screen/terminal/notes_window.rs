@@ -22,7 +22,7 @@ use retryscope_core::model::Text;
 use super::Program;
 use super::notes_files::{NotesFolder, Publication};
 use crate::frame::chrome;
-use crate::frame::window::replace_non_ascii;
+use crate::frame::window::replace_non_ascii_if_needed;
 use crate::keys::{self, Action, Context, ControlFlow};
 use crate::lesson::notes::PresenterNotes;
 use crate::theme::{Appearance, StyleRole};
@@ -45,7 +45,7 @@ impl NotesView {
     /// Whether the speaker is ahead of the lesson's schedule or behind it, and a blank line. Empty without a schedule.
     fn schedule_lines(&self, columns: usize) -> Vec<(StyleRole, String)> {
         let Some(Publication { notes, slot: Some(planned_time) }) = &self.publication else { return Vec::new() };
-        let role = if planned_time.is_overrun(notes.talked_s) { StyleRole::Late } else { StyleRole::Good };
+        let role = if planned_time.is_overrun(notes.talked_s) { StyleRole::WARNING } else { StyleRole::Good };
         let lines = wrap(&planned_time.describe(notes.talked_s), columns).into_iter().chain([String::new()]);
         lines.map(|line| (role, line)).collect()
     }
@@ -127,7 +127,7 @@ impl Program for NotesView {
 
         let footer = Rect { y: area.bottom().saturating_sub(1), height: area.height.min(1), ..area };
         write(frame, footer, &Line::styled(" t theme  q quit", self.appearance.style(StyleRole::Dim)));
-        replace_non_ascii(frame, self.appearance);
+        replace_non_ascii_if_needed(frame, self.appearance);
     }
 
     fn key(&mut self, key: KeyEvent) -> ControlFlow {

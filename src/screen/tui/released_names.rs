@@ -56,7 +56,7 @@ impl App {
 
     /// Whether the user has stepped the clock away from the current page's end time.
     pub fn is_stepped(&self) -> bool {
-        self.is_clock_off_page_end()
+        self.has_user_moved_clock()
     }
 }
 

@@ -36,7 +36,7 @@ impl App {
 
     /// Opens the lesson's current page.
     pub fn with_lesson(lesson: LessonState, appearance: Appearance) -> Result<Self, TooManyEvents> {
-        let mut app = Self::showing(lesson.beat_run().simulate()?, lesson, appearance);
+        let mut app = Self::showing(lesson.current_beat_run().simulate()?, lesson, appearance);
         app.start_talk();
         Ok(app)
     }
@@ -57,7 +57,7 @@ impl Evidence {
     pub fn open(&mut self, scenario: &Scenario, appearance: Appearance) {
         let faultless = without_fault(&RunSpec::from_scenario(scenario.clone()));
         match self.tab {
-            Tab::Search => self.search.open_spec(&faultless, &threads()),
+            Tab::Search => self.search.start_unless_cached(&faultless, &threads()),
             Tab::Map => self.heat.open(scenario, self.size.unwrap_or(USUAL_SIZE), appearance),
             Tab::Policies => self.policy.open(&faultless.to_scenario()),
             Tab::Odds => self.chance.open(&faultless.to_scenario()),
@@ -68,14 +68,14 @@ impl Evidence {
 impl Search {
     /// Starts a search, unless its result is cached.
     pub fn open(&mut self, scenario: &Scenario) {
-        self.open_spec(&RunSpec::from_scenario(scenario.clone()), &threads());
+        self.start_unless_cached(&RunSpec::from_scenario(scenario.clone()), &threads());
     }
 }
 
 impl HeatMap {
     /// Computes a map that fills the screen.
     pub fn open(&mut self, scenario: &Scenario, screen: Size, appearance: Appearance) {
-        self.open_spec(&RunSpec::from_scenario(scenario.clone()), screen, appearance, &threads());
+        self.start_unless_cached(&RunSpec::from_scenario(scenario.clone()), screen, appearance, &threads());
     }
 }
 

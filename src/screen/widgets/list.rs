@@ -61,7 +61,7 @@ pub(crate) fn draw_with_headings(
         let row = LineBuilder::list_row(appearance, is_selected).append(build_row(index, columns));
         write(frame, row_area, &row.line());
         if is_selected {
-            frame.buffer_mut().set_style(indented(row_area), appearance.filled(StyleRole::Key));
+            frame.buffer_mut().set_style(indented(row_area), appearance.filled(StyleRole::HIGHLIGHT));
         }
     }
 

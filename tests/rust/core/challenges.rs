@@ -1,4 +1,5 @@
-//! The grader, the built-in fixes and the rules of earlier files. The solutions are found by playing every move, not by the grader's search.
+//! The grader, the built-in fixes and the rules of earlier files. The solutions are found by playing every move, not by
+//! the grader's search.
 
 use std::collections::BTreeSet;
 
@@ -63,7 +64,7 @@ fn assert_harm(challenge: &ChallengeSpec, trace: &Trace) {
 
 /// The fewest moves that earn the best mark, and every way to make them.
 fn best_solutions(challenge: &ChallengeSpec) -> Option<(u32, BTreeSet<String>)> {
-    let mut runs = vec![challenge.start()];
+    let mut runs = vec![challenge.initial_run()];
     assert_eq!(challenge.judge_run(&runs[0].simulate().unwrap()), None, "it starts unsolved");
     for moves in 1..=challenge.rules().move_limit {
         runs = runs.iter().flat_map(|run| next_runs(challenge, run)).collect();
@@ -95,7 +96,11 @@ fn each_earlier_puzzle_has_its_own_solutions_and_four_need_two_moves() {
         let played = best_solutions(challenge);
         let searched = challenge.best_moves().map(|moves| moves.count());
         assert_eq!(played.as_ref().map(|(moves, _)| *moves as usize), searched, "{name}");
-        assert_eq!(challenge.judge_fix_or_claim(&challenge.start()).grade.score.is_some(), played.is_none(), "{name}");
+        assert_eq!(
+            challenge.judge_fix_or_claim(&challenge.initial_run()).grade.score.is_some(),
+            played.is_none(),
+            "{name}"
+        );
 
         let (moves, solutions) = played.unwrap_or_default();
         assert!(all.iter().all(|other| other.is_disjoint(&solutions)), "{name} repeats a solution: {solutions:?}");
@@ -110,7 +115,7 @@ fn each_earlier_puzzle_has_its_own_solutions_and_four_need_two_moves() {
 
 /// Every combination of the settings on a fix's screen, with its description.
 fn fixes(challenge: &ChallengeSpec) -> Vec<(String, RunSpec)> {
-    let start = challenge.start();
+    let start = challenge.initial_run();
     let pin = start.with(Parts::pin_key);
     let mut keys = vec![
         ("no key".to_owned(), KeyPolicy::None, KeySource::None),
@@ -148,13 +153,13 @@ fn every_best_fix_pins_the_key_and_no_two_challenges_share_one() {
     let mut all: Vec<BTreeSet<String>> = Vec::new();
     for challenge in built_in().iter().filter(|one| one.challenge().kind == Kind::Mend) {
         let name = &challenge.challenge().name;
-        assert!(!challenge.start().simulate().unwrap().worst().is_honest(), "{name} starts with its duplicate");
+        assert!(!challenge.initial_run().simulate().unwrap().worst().is_honest(), "{name} starts with its duplicate");
 
         let mut best = BTreeSet::new();
         for (words, fix) in fixes(challenge) {
             let submission = challenge.judge_fix_or_claim(&fix);
             if let Some(moves) = &submission.counterexample {
-                let worst = challenge.under(&fix, moves).simulate().unwrap().worst();
+                let worst = challenge.run_with_moves(&fix, moves).simulate().unwrap().worst();
                 assert!(!worst.is_honest(), "{name}, {words}: the counterexample ends in {worst}");
             }
             if submission.grade.at_par {
@@ -186,7 +191,7 @@ fn a_lifetime_without_a_margin_gets_no_best_mark() {
         ("75s", true, false, "leaves no margin"),
         ("2m", false, false, "This run ends in"),
     ] {
-        let mut fix = json!(challenge.start());
+        let mut fix = json!(challenge.initial_run());
         fix["strategy"]["keyLifetime"] = lifetime.into();
         let grade = challenge.judge_fix_or_claim(&RunSpec::from_json(&fix.to_string()).unwrap()).grade;
         assert_eq!((grade.score.is_some(), grade.at_par), (is_solved, at_par), "{lifetime}: {}", grade.told);
@@ -199,7 +204,7 @@ fn a_harness_that_sends_once_is_not_said_to_resend() {
     let mut once = file("10-pinned-key");
     once["scenario"]["strategy"]["keyLifetime"] = "0s".into();
     let challenge = read(&once);
-    let told = challenge.judge_fix_or_claim(&challenge.start()).grade.told;
+    let told = challenge.judge_fix_or_claim(&challenge.initial_run()).grade.told;
     assert!(told.ends_with("sends it only once.") && !told.contains("resends"), "{told}");
 }
 
@@ -231,7 +236,7 @@ fn a_copy_with_other_words_has_the_same_rules() {
 #[test]
 fn a_run_beyond_the_rules_is_acknowledged_but_solves_nothing() {
     let run = |challenge: &ChallengeSpec, fault: Value, circumstances: &[&str]| {
-        let mut scenario = json!(challenge.start());
+        let mut scenario = json!(challenge.initial_run());
         (scenario["fault"], scenario["whatIf"]) = (fault, json!(circumstances));
         let grade = challenge.judge_run(&RunSpec::from_json(&scenario.to_string()).unwrap().simulate().unwrap());
         grade.map(|grade| (grade.score.is_some(), grade.told)).unwrap()
@@ -260,12 +265,12 @@ fn the_best_mark_and_the_claim_of_impossibility_follow_the_rules() {
     };
     let unreachable = with_rules(json!({"bestWithout": ["faults"]}));
     assert_eq!(
-        (unreachable.best_moves(), unreachable.judge_fix_or_claim(&unreachable.start()).grade.score),
+        (unreachable.best_moves(), unreachable.judge_fix_or_claim(&unreachable.initial_run()).grade.score),
         (None, None)
     );
 
     let other_goal = with_rules(json!({"goal": "false-success"}));
-    let claim = other_goal.judge_fix_or_claim(&other_goal.start()).grade;
+    let claim = other_goal.judge_fix_or_claim(&other_goal.initial_run()).grade;
     assert!(
         claim.at_par && claim.told.contains("causes a false report") && claim.told.contains("up to 1 h"),
         "{claim:?}"
@@ -279,7 +284,7 @@ fn a_circumstance_can_be_the_solution_of_a_diagnosis() {
         "rules": {"circumstances": ["second-worker", "agent-restarts"]},
         "scenario": {"strategy": "naive-retry", "fault": "none", "whatIf": [{"agent-restarts": {"at": "3s", "resumeAfter": "9s"}}]},
     }));
-    assert_eq!(challenge.start().circumstances(), []);
+    assert_eq!(challenge.initial_run().circumstances(), []);
     assert_eq!(best_solutions(&challenge), Some((1, BTreeSet::from(["agent-restarts".to_owned()]))));
 }
 
@@ -325,7 +330,7 @@ fn an_earlier_file_keeps_the_rules_that_were_in_the_program_unless_it_is_renamed
 #[test]
 fn a_fix_that_fails_an_ordinary_event_solves_its_level_but_not_at_par() {
     let level = built_in().into_iter().find(|level| level.challenge().kind == Kind::Mend).unwrap();
-    let pinned = level.start().with(Parts::pin_key);
+    let pinned = level.initial_run().with(Parts::pin_key);
     assert!(level.judge_fix_or_claim(&pinned).grade.at_par);
 
     let grade =

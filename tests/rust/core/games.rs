@@ -43,7 +43,7 @@ fn past(game: &Game, until: Time) -> Vec<String> {
 /// Makes a move, and checks the rules that hold for every move.
 fn play(game: &Game, made: Move) -> Game {
     let next = game.after(made).unwrap();
-    let context = || format!("{made:?} at {} after {:?} in {}", game.now(), game.played(), json!(game.scenario()));
+    let context = || format!("{made:?} at {} after {:?} in {}", game.now(), game.played(), json!(game.to_spec()));
     assert!(game.moves().len() <= 6, "{}", context());
     let [before, after] = [game, &next].map(|position| past(position, game.now()));
     assert!(after.starts_with(&before), "{}\n{before:#?}\n{after:#?}", context());
@@ -99,7 +99,7 @@ fn every_game_of_each_level_keeps_the_past_and_none_beats_the_par() {
         let par = wins.first().map(|(tricks, _)| *tricks);
         assert_eq!((level.rules().par, level.fewest_tricks()), (par, par), "{name}");
         if level.challenge().kind == Kind::Break {
-            assert_eq!(level.judge_fix_or_claim(&level.start()).grade.score.is_some(), par.is_none(), "{name}");
+            assert_eq!(level.judge_fix_or_claim(&level.initial_run()).grade.score.is_some(), par.is_none(), "{name}");
         }
         table.push(format!("{name}: {} of {games} games win", wins.len()));
         table.extend(wins.iter().filter(|(tricks, _)| Some(*tricks) == par).map(|(_, moves)| format!("  {moves}")));
@@ -113,7 +113,7 @@ fn a_saved_game_gives_the_same_run() {
         let mut games = Vec::new();
         every_game(&Game::new(&level).unwrap(), &mut |game| games.push(game.clone()));
         for game in sampled(games, 5) {
-            let saved = RunSpec::from_json(&json!(game.scenario()).to_string()).unwrap();
+            let saved = RunSpec::from_json(&json!(game.to_spec()).to_string()).unwrap();
             assert_eq!(saved.simulate().unwrap().events(), game.trace().events(), "{}", moves_of(&game));
         }
     }
@@ -198,7 +198,7 @@ fn a_cancelled_search_proves_nothing() {
     monitor.cancel();
     let level = levels().last().unwrap().watched_by(monitor);
     assert_eq!(level.play_every_game(), GameSearchResult::Incomplete);
-    assert_eq!(level.judge_fix_or_claim(&level.start()).grade.score, None);
+    assert_eq!(level.judge_fix_or_claim(&level.initial_run()).grade.score, None);
 }
 
 #[test]

@@ -59,7 +59,7 @@ fn the_older_name_has_a_record_from_the_start_of_a_challenge_that_offers_a_rewor
         let scenario = json!({"strategy": "pinned-intent-key", "fault": "none"});
         let rules = json!({"circumstances": [offered]});
         let file = json!({"name": "x", "kind": "break", "ask": "x", "rules": rules, "scenario": scenario});
-        let start = ChallengeSpec::from_json(&file.to_string()).unwrap().start();
+        let start = ChallengeSpec::from_json(&file.to_string()).unwrap().initial_run();
         assert_eq!((start.key().pin().is_some(), start.circumstances().len()), (has_record, 0));
     }
 }

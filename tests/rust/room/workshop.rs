@@ -13,7 +13,7 @@ use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope::tui::runtime::Runtime;
 use retryscope::tui::theme::Appearance;
 use retryscope::tui::{ControlFlow, Program as _};
-use retryscope_screen::internal::{Audience, host, start_motion, unsaved_quizzes};
+use retryscope_screen::internal::{Audience, start_hosting, start_motion, unsaved_quizzes};
 use serde_json::{Value, json};
 
 use super::seats::Browser;
@@ -290,7 +290,7 @@ fn a_phone_gets_a_still_of_every_stop_and_nothing_before_the_projector() {
 fn the_host_learns_of_a_seats_error_on_the_list_of_levels() {
     let mut app = App::with_lesson(two_slides(), Appearance::default()).unwrap();
     let error = Cell::new(Some("overflow".to_owned()));
-    host(&mut app, Audience::new(String::new(), "", Vec::new).with_errors(move || error.take()));
+    start_hosting(&mut app, Audience::new(String::new(), "", Vec::new).with_errors(move || error.take()));
     app.advance(Duration::ZERO);
     assert!(app.told.is_none());
     app.key(KeyCode::Char('j').into());

@@ -113,7 +113,7 @@ fn a_fix_does_not_rely_on_the_horizon() {
 fn the_client_is_only_called_helpless_if_waiting_longer_does_not_help() {
     let condition = |fault: Value, contract: Value| {
         let run = scenario(&json!({ "strategy": "pinned-intent-key", "fault": fault, "contract": contract }));
-        fix::find(&RunSpec::from_scenario(run)).expect("a fix").condition
+        fix::find(&RunSpec::from_scenario(run)).expect("a fix").closing_remark
     };
     let slow = json!([{ "call": 1, "request": { "delay": "2m" } }]);
     assert!(condition(slow, json!({ "retention": "70s" })).starts_with("A longer timeout"));

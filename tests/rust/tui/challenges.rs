@@ -31,7 +31,7 @@ fn with_plan(challenge: &Challenge, plan: &str) -> Scenario {
 
 fn with_every_circumstance(challenge: &Challenge) -> RunSpec {
     let challenge = ChallengeSpec::of(challenge.clone());
-    challenge.start().with(|parts| parts.circumstances = challenge.circumstances())
+    challenge.initial_run().with(|parts| parts.circumstances = challenge.circumstances())
 }
 
 #[test]
@@ -531,7 +531,7 @@ fn only_a_rewording_breaks_the_hashed_key() {
 
 fn judge_hashed(challenge: &Challenge) -> retryscope::challenge::Grade {
     let challenge = ChallengeSpec::of(challenge.clone());
-    challenge.judge_fix_or_claim(&challenge.start().with(|parts| parts.set_policy(Policy::hashed()))).grade
+    challenge.judge_fix_or_claim(&challenge.initial_run().with(|parts| parts.set_policy(Policy::hashed()))).grade
 }
 
 #[test]

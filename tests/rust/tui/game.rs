@@ -259,13 +259,13 @@ fn every_move_can_be_undone_and_redone() {
         let mut app = level(number, "");
         let mut stops = Vec::new();
         for key in keys.split(' ') {
-            stops.push(format!("{:?}", game(&app).map(|game| (game.now(), game.scenario(), game.moves()))));
+            stops.push(format!("{:?}", game(&app).map(|game| (game.now(), game.to_spec(), game.moves()))));
             play(&mut app, key);
         }
         let won = screen(&app);
         for stop in stops.iter().rev() {
             play(&mut app, "undo");
-            assert_eq!(format!("{:?}", game(&app).map(|game| (game.now(), game.scenario(), game.moves()))), *stop);
+            assert_eq!(format!("{:?}", game(&app).map(|game| (game.now(), game.to_spec(), game.moves()))), *stop);
         }
         press_in_vain(&mut app, "u");
         play(&mut app, &"U ".repeat(stops.len()));

@@ -14,7 +14,7 @@ use retryscope::tui::app::{App, Overlay, Screen};
 use retryscope::tui::challenges::{Challenges, Progress};
 use retryscope::tui::theme::{Appearance, Theme};
 use retryscope_screen::internal::{
-    Audience, Job, Seat, SeatButton, SeatFrame, SeatInput, SeatTemplate, Spawner, Standing, host,
+    Audience, Job, Seat, SeatButton, SeatFrame, SeatInput, SeatTemplate, Spawner, Standing, start_hosting,
 };
 
 use crate::support::effort;
@@ -457,7 +457,7 @@ fn projector() -> App {
     ];
     let mut app = app("naive-retry", "none", Appearance::default());
     app.show_challenges(Challenges::default());
-    host(
+    start_hosting(
         &mut app,
         Audience::new("http://192.168.100.100:4243".to_owned(), "Join the same network.", move || seats.clone()),
     );

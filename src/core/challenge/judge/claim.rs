@@ -40,7 +40,7 @@ impl ChallengeSpec {
     fn judge_claim_by_plans(&self, spec: &RunSpec) -> Grade {
         let MoveSearch { totals, shortest_failure } = self.search_all_moves(spec);
         if let Some((moves, _outcome)) = shortest_failure {
-            return Grade::unsolved(format!("Keep trying: {} can break it.", self.counted_moves(moves.count())));
+            return Grade::unsolved(format!("Keep trying: {} can break it.", self.moves_text(moves.count())));
         }
         let has_skipped_long_runs = totals.too_long > 0;
         if has_skipped_long_runs {
@@ -52,7 +52,7 @@ impl ChallengeSpec {
         let bounds = if self.rules.circumstances.is_empty() {
             self.search_bounds().brief(scenario)
         } else {
-            format!("at most {}", self.counted_moves(self.rules.move_limit as usize))
+            format!("at most {}", self.moves_text(self.rules.move_limit as usize))
         };
         let does_harm = match self.rules.goal {
             Some(goal) => format!("causes {}", goal.describe()),

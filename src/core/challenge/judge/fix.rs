@@ -145,7 +145,7 @@ impl ChallengeSpec {
         if !self.rules.allows_faults() {
             bounds.faults = 0;
         }
-        spec.ordinary_events(&bounds).failure(&any_wrong_outcome())
+        spec.run_ordinary_events(&bounds).failure(&any_wrong_outcome())
     }
 
     /// The best score among the standard policy variants. `None` if none of them is correct.

@@ -39,7 +39,7 @@ pub(crate) struct RunRules<'a> {
 pub(crate) struct AgentRules<'a> {
     pub(crate) key: &'a KeySource,
     /// A second crash, from `agent-restarts`, if the agent's strategy already has its own at another time.
-    pub(crate) circumstance_crash: Option<&'a Crash>,
+    pub(crate) second_crash: Option<&'a Crash>,
     args: AttemptArgs,
 }
 
@@ -91,7 +91,7 @@ impl<'a> RunRules<'a> {
     }
 
     /// Whether a person can decide in this run. A person resolves a record, which only a pinned key has.
-    pub(super) fn has_person(&self) -> bool {
+    pub(super) fn can_person_decide(&self) -> bool {
         self.person_waits.is_some() && self.agents.iter().any(|agent| agent.key.pin().is_some())
     }
 
@@ -114,13 +114,13 @@ impl<'a> AgentRules<'a> {
         table: &mut IdTable<'_>,
     ) -> Self {
         let key = parts.key_of(index);
-        let circumstance_crash =
+        let second_crash =
             parts.circumstances.iter().find_map(|circumstance| circumstance.second_crash_of(index, settings));
 
         // `RunSpec::check` rejects a rewording if it is undefined which key the reworded retry would carry. If such
         // a run is simulated anyway, this agent ignores the rewording.
         let rewording = if key.defines_reworded_retry(agent.strategy) { parts.rewording() } else { None };
-        Self { key, circumstance_crash, args: AttemptArgs::new(agent, rewording, table) }
+        Self { key, second_crash, args: AttemptArgs::new(agent, rewording, table) }
     }
 
     /// The arguments that the model writes for the agent's `nth` attempt, from 1. `is_repeat` says whether any agent

@@ -48,7 +48,7 @@ impl RunSpec {
 
         let asks_for_person = self.person_waits().is_some();
         // A person takes part only if some agent has a record to resolve.
-        if asks_for_person && !self.participants().has_person() {
+        if asks_for_person && !self.participants().can_person_decide() {
             warnings.push(NO_RECORD_TO_RESOLVE.to_owned());
         }
         warnings

@@ -87,7 +87,7 @@ impl Parts {
         // A strategy's `drift` can change any argument in a retry. That is only a rewording if the argument is text,
         // and does not identify the effect as a customer or a currency does.
         let is_drifted = self.base_scenario.strategy.drift.as_ref().is_some_and(|drift| drift.args.contains_key(name));
-        if is_drifted && !task.is_material(name) {
+        if is_drifted && !task.identifies_operation(name) {
             return true;
         }
 

@@ -40,7 +40,7 @@ impl Walk<'_> {
             let earliest = late_from.max(node.frontier.earliest_arrival(target, events));
             // Suppose that a person waits 1 h before deciding. The last report then comes after that hour, so a request
             // could arrive later still, however long the wait. With a person, the horizon limits the delay itself.
-            let latest = if participants.has_person() { end.min(start + scenario.horizon) } else { end };
+            let latest = if participants.can_person_decide() { end.min(start + scenario.horizon) } else { end };
 
             let mut plan = node.plan.clone();
             let (stretches, found_all) =

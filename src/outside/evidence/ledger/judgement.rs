@@ -70,7 +70,8 @@ impl Judge<'_> {
             has_tested_effect: false,
             uncounted: Vec::new(),
             // `--key` named the tasks, as by an order number, but none has an idempotency key.
-            has_only_names: self.has_named_task && ledger.tasks.all.iter().all(|task| task.identity.key.is_none()),
+            has_task_names_but_no_keys: self.has_named_task
+                && ledger.tasks.all.iter().all(|task| task.identity.key.is_none()),
             identity: if are_tasks_inferred { Source::Inferred } else { Source::Observed },
             effects: if ledger.counting == Counting::Responses { Source::Inferred } else { Source::Observed },
             doubts: ledger.doubts.clone(),

@@ -50,7 +50,7 @@ pub(super) fn review_writes(task: &mut Task) {
 /// A mark such as `Idempotent-Replayed: true` overrules effects that were guessed from database writes or responses.
 /// It does not overrule a span that the user named with `--effect`, or the work of a message consumer.
 fn replay_mark_overrules_effects(delivery: &Delivery) -> bool {
-    if !delivery.is_replay || delivery.has_user_named_effects || delivery.consumer.is_some() {
+    if !delivery.is_replay || delivery.has_explicit_effects || delivery.consumer.is_some() {
         return false;
     }
     delivery.write_kind.is_some() || delivery.source == Some(Source::Inferred)

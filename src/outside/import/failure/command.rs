@@ -17,7 +17,7 @@ pub(in crate::import) use self::output::Output;
 use super::error_lines::{
     ambiguous_request_failure_in, has_output_before_error, request_failure_in, says_program_did_not_start,
 };
-use super::{of_unflagged_result, read_error, to_outcome};
+use super::{of_result_text, read_error, to_outcome};
 use crate::evidence::reader::Rule;
 use crate::import::shell::{Preconditions, ProgramKind};
 use crate::import::task::Outcome;
@@ -80,7 +80,7 @@ impl PlaceInCommand {
     /// The log flags no error, but it may have no exit code, or only that of a later `tail`. So the text decides.
     fn outcome_from_printed_text(&self, output: Output<'_>) -> Outcome {
         let printed = output.printed();
-        let outcome = of_unflagged_result(printed.trim());
+        let outcome = of_result_text(printed.trim());
         if outcome.is_success() {
             return failure_in_trailing_json(printed).unwrap_or(outcome);
         }
@@ -130,6 +130,6 @@ impl PlaceInCommand {
 /// doubt on a success, but never rules out an effect for good.
 fn failure_in_trailing_json(printed: &str) -> Option<Outcome> {
     let json = printed.trim_end().lines().next_back().filter(|line| line.starts_with('{'))?;
-    let outcome = of_unflagged_result(json);
+    let outcome = of_result_text(json);
     (outcome.is_ambiguous() || outcome == Outcome::Failed).then_some(outcome)
 }

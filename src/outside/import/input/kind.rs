@@ -4,7 +4,7 @@
 //! A *container* only holds records, as `{"spans": [...]}` does.
 
 use crate::evidence::words;
-use crate::import::transcript::unread::{CALL_KEYS, has_call_keys};
+use crate::import::transcript::unread::{CALL_LIST_KEYS, is_call};
 
 /// The members that hold OTLP resources and scopes.
 const GROUP_KEYS: &str = "resourceSpans resource_spans batches scopeSpans scope_spans instrumentationLibrarySpans \
@@ -100,12 +100,10 @@ pub(super) fn record_kind(keys: &[String], expected: Expected) -> Option<RecordK
         return None;
     }
 
-    // `has_call_keys` finds an object that is a call, as `{"tool": ..., "args": ...}` is. `CALL_KEYS` finds an object
-    // that holds calls, as `{"tool_calls": [...]}` does.
     let resembles_message = has_any(&["role", "type", "jsonrpc"])
-        || has_call_keys(keys.iter())
+        || is_call(keys.iter())
         || (has("name") && has("arguments"))
         || (has("message") && has_any(&["uuid", "sessionId"]))
-        || words::list_contains_any(CALL_KEYS, keys);
+        || words::list_contains_any(CALL_LIST_KEYS, keys);
     resembles_message.then_some(RecordKind::Message)
 }

@@ -101,7 +101,7 @@ impl Event {
         const KINDS: &str = "sent, received, effect, replied, answered, timed-out, broke or reported";
         let name = item.text("event")?;
         // For example, " Sent." is read as "sent".
-        let kind = keyword(&spelling::unified(&name)).to_lowercase().parse();
+        let kind = keyword(&spelling::normalized_text(&name)).to_lowercase().parse();
         let kind = kind.map_err(|_| invalid("event", &name.into(), KINDS))?;
 
         // A report may give a reason after a colon, as in "failed: card declined".
@@ -133,7 +133,7 @@ impl Event {
         let mut key = Key::new(&item.text("key")?);
         key.fill_from(&payload.key);
         payload.key = key;
-        let task = spelling::unified(&item.text("task")?).into_owned();
+        let task = spelling::normalized_text(&item.text("task")?).into_owned();
         Ok(Self { kind, at, logged_at, line, call, task, payload, status, is_replay, report })
     }
 
@@ -335,7 +335,7 @@ fn emit_tasks(name: TaskName<'_>, events: Vec<&Event>, emit: &mut dyn FnMut(Task
         if task.calls.iter().any(|call| call.link == Some(Link::Repeat)) {
             task.note("No event names a task. Equal calls are treated as one task, even after a success.");
         }
-        count::count_effects_unless_read(&mut task, Coverage::default());
+        count::count_effects_unless_read_only(&mut task, Coverage::default());
         emit(task);
     }
 }
@@ -363,7 +363,7 @@ fn apply_to_call(event: &Event, call: &mut Call) {
             delivery.effect_times.push(at);
             delivery.source = Some(Source::Observed);
             // The log states this effect, so it counts even if the response is marked as a replay.
-            delivery.has_user_named_effects = true;
+            delivery.has_explicit_effects = true;
         }
         (EventKind::Replied, Some(delivery)) => {
             delivery.responded_at = Some(at);

@@ -134,7 +134,7 @@ fn writes_rows(code: &str, calls: &[&str], literals: &[String]) -> bool {
 /// Whether an MCP tool that may write is called. Some agents call tools from code: `tools.mcp__shop__pay(...)`.
 fn calls_writing_tool(calls: &[&str]) -> bool {
     let mut tools = calls.iter().filter_map(|call| call.strip_prefix("tools.")).filter(|tool| tool.contains("__"));
-    tools.any(|tool| Access::of_name(access::base_name(tool)).is_none_or(|access| access >= Access::MayWrite))
+    tools.any(|tool| Access::of_name(access::base_name(tool)).is_none_or(Access::may_write))
 }
 
 /// Whether the first function that is named like `create_issue` comes from a library. As a heuristic, later ones are

@@ -102,7 +102,7 @@ pub(super) fn write_of(command: &Command) -> Option<ProgramWrite> {
     } else if program == "grpcurl" {
         // The last argument is the method, as in `shop.Orders/CreateOrder`.
         let method = arguments.last()?.rsplit(['/', '.']).next()?;
-        let access = Access::of_name(method).filter(|access| matches!(access, Access::MayWrite | Access::Create))?;
+        let access = Access::of_name(method).filter(|access| access.may_write())?;
         ProgramWrite::new(program, access, Identity::of_arguments(arguments))
     } else if has_script_extension(path) || is_path_without_extension {
         script_write(path, arguments).or_else(|| write_of_input(command))?

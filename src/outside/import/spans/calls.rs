@@ -167,7 +167,7 @@ impl<'a> Builder<'a> {
             for wrapper in self.wrappers(index) {
                 self.nodes_by_wrapper.entry(wrapper).or_default().push(node);
             }
-            if matches!(request.access, Access::MayWrite | Access::Create) && self.has_too_many_wrappers(index) {
+            if request.access.may_write() && self.has_too_many_wrappers(index) {
                 self.calls.limits.push(span.reached_limit(Limit::SpanDepth));
             }
         }

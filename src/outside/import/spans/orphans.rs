@@ -22,7 +22,6 @@ use super::span::Span;
 use super::tree::SpanTree;
 use crate::evidence::Fingerprint;
 use crate::evidence::history::ORDER_WINDOW_NS;
-use crate::import::access::Access;
 use crate::import::failure;
 use crate::import::task::Outcome;
 
@@ -68,7 +67,7 @@ fn orphaned_write<'a>(tree: &'a SpanTree, node: &CallNode) -> Option<(&'a Span, 
     }
 
     let was_rejected = request.outcome.and_then(Outcome::status).is_some_and(failure::is_rejection);
-    let may_write = node.access >= Access::MayWrite && request.protocol != Protocol::Message && !was_rejected;
+    let may_write = node.access.may_write() && request.protocol != Protocol::Message && !was_rejected;
     if may_write { Some((span, request)) } else { None }
 }
 
@@ -90,7 +89,7 @@ impl<'a> Traffic<'a> {
         let mut traffic = Self::default();
         for node in nodes {
             let span = &tree.spans[node.span];
-            if node.access >= Access::MayWrite && node.call.is_ambiguous() {
+            if node.access.may_write() && node.call.is_ambiguous() {
                 traffic.first_failure_in_trace.entry(&span.trace).or_insert(span.start);
             }
         }

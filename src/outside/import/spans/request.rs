@@ -118,7 +118,7 @@ impl Request {
         let query_fingerprints_without_ids = parameters.and_then(Arguments::payload_without_ids);
 
         let ending = Ending::of(record);
-        if matches!(access, Access::MayWrite | Access::Create) && ending.is_too_deep {
+        if access.may_write() && ending.is_too_deep {
             limits.push(Limit::ResultDepth);
         }
         let arguments = payload.arguments.or_else(|| attributes::as_arguments(record, &key, options, &mut limits));
@@ -263,7 +263,7 @@ impl Ending {
 fn route(target: &str, query: Option<Fingerprints>) -> Fingerprint {
     let decoded = percent_decode_str(target).decode_utf8().unwrap_or_else(|_| target.into());
     let parameters = query.map(|query| query.essential);
-    Fingerprint::of((spelling::unified(&decoded), parameters))
+    Fingerprint::of((spelling::normalized_text(&decoded), parameters))
 }
 
 /// The access of a span that `--match` names. Users name writes with that option, so a matched `POST /search` may

@@ -172,7 +172,7 @@ fn annotations(record: &SpanRecord, options: &TrackedOptions) -> Annotations {
         options.matched.add(OptionValue::TaskField);
     }
     Annotations {
-        task: named_task.map(|name| Fingerprint::of(spelling::unified(&name))).or(exported_task),
+        task: named_task.map(|name| Fingerprint::of(spelling::normalized_text(&name))).or(exported_task),
         conversation: record.conversation().map(Fingerprint::of),
         // Only the status before any colon is read, such as `completed`.
         report: record
@@ -201,7 +201,7 @@ fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interne
     }
 
     // A span that `--match` names is a request, even if it is a database statement.
-    let is_matched = options.any_match_pattern(matches);
+    let is_matched = options.note_matching_patterns(matches);
     if !is_matched && let Some(system) = system {
         return statement(record, options)
             .map_or(Activity::Other, |statement| Activity::Database { system, statement });

@@ -184,7 +184,7 @@ impl Builder<'_> {
         task.calls[0].is_transport_retry = false;
 
         count::suspect_repeated_errors(&mut task.calls);
-        let may_write = count::count_effects_unless_read(&mut task, coverage);
+        let may_write = count::count_effects_unless_read_only(&mut task, coverage);
         if !may_write {
             return None;
         }

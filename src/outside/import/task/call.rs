@@ -169,7 +169,7 @@ pub(in crate::import) struct Delivery {
     /// The consumer, if this is a message from a queue. Each of several consumers may process the message once.
     pub consumer: Option<Fingerprint>,
     /// Whether the effects are spans that `--effect` names, or `effect` lines of an event log.
-    pub has_user_named_effects: bool,
+    pub has_explicit_effects: bool,
     /// Whether the service recognised a repeat, and returned its first response.
     pub is_replay: bool,
     /// Whether the service called another service, which recognised that call as a repeat.

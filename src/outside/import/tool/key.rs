@@ -53,7 +53,7 @@ impl Payload {
         Self {
             key: key.map_or(Key::Absent, |key| Key::new(&key)),
             arguments: (!members.is_empty()).then(|| Arc::new(Arguments::from_payload_of_tool(operation, members))),
-            task_name: task_name.map(|name| Fingerprint::of(spelling::unified(&name))),
+            task_name: task_name.map(|name| Fingerprint::of(spelling::normalized_text(&name))),
         }
     }
 }

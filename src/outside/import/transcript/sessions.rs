@@ -64,7 +64,7 @@ fn join(mut earlier: Task, mut later: Task) -> Task {
     for call in &mut earlier.calls {
         call.part = part;
         // A transcript's deliveries (arrivals at the service) are only inferred from its responses.
-        // `count_effects_unless_read` infers them again for the joined task.
+        // `count_effects_unless_read_only` infers them again for the joined task.
         call.deliveries.clear();
     }
 
@@ -72,6 +72,6 @@ fn join(mut earlier: Task, mut later: Task) -> Task {
     // The earlier count and its notes covered only some of the calls, so discard them and count again.
     earlier.effect_source = None;
     earlier.notes.clear();
-    count::count_effects_unless_read(&mut earlier, Coverage::default());
+    count::count_effects_unless_read_only(&mut earlier, Coverage::default());
     earlier
 }

@@ -19,7 +19,7 @@ use crate::evidence::{Fingerprint, words};
 /// Endings of the `type` of a tool call, without punctuation.
 const CALL_TYPES: [&str; 5] = ["tooluse", "toolcall", "functioncall", "toolinvocation", "dynamictool"];
 /// JSON keys whose value is a tool call or a list of them.
-pub(in crate::import) const CALL_KEYS: &str =
+pub(in crate::import) const CALL_LIST_KEYS: &str =
     "toolUse toolCall tool_call tool_calls toolCalls functionCall function_call toolInvocations";
 /// JSON keys that are not searched in a record, because they hold a call's data or repeat earlier messages.
 const SKIPPED_KEYS: &str = "input args arguments action output result response toolUseResult tool_use_result tools \
@@ -109,7 +109,7 @@ impl UnreadCalls {
 }
 
 /// Whether an object with these members resembles a tool call.
-pub(in crate::import) fn has_call_keys<'a>(mut keys: impl Iterator<Item = &'a String> + Clone) -> bool {
+pub(in crate::import) fn is_call<'a>(mut keys: impl Iterator<Item = &'a String> + Clone) -> bool {
     keys.clone().any(|key| words::list_contains(TOOL_KEYS, key))
         && keys.any(|key| words::list_contains(ARGUMENT_KEYS, key))
 }
@@ -167,7 +167,7 @@ fn collect_calls<'a>(value: &'a Value, is_under_call_key: bool, search: Search, 
             }
             for (key, member) in members {
                 if (member.is_array() || member.is_object()) && !words::list_contains(search.skipped_keys, key) {
-                    collect_calls(member, words::list_contains(CALL_KEYS, key), search, calls);
+                    collect_calls(member, words::list_contains(CALL_LIST_KEYS, key), search, calls);
                 }
             }
         }
@@ -179,7 +179,7 @@ fn is_lookalike(members: &Map<String, Value>) -> bool {
     let is_string = |key: &str| members.get(key).is_some_and(Value::is_string);
     // If `arguments` is a list, the object is the definition of an MCP prompt, and not a call.
     let is_function = is_string("name") && members.get("arguments").is_some_and(|arguments| !arguments.is_array());
-    is_function || (has_call_keys(members.keys()) && TOOL_KEYS.split(' ').any(is_string))
+    is_function || (is_call(members.keys()) && TOOL_KEYS.split(' ').any(is_string))
 }
 
 fn has_call_type(object: &Value) -> bool {

@@ -37,8 +37,8 @@ fn start_run(engine: &Engine, fault: Option<Fault>) -> Value {
         // also keeps a real service's late effects out of the next test's count.
         let failure = unread_failure(engine, &engine.settle());
         let mut suite = engine.suite();
-        if suite.unread_failure.is_none() {
-            suite.unread_failure = failure;
+        if suite.earlier_unread_failure.is_none() {
+            suite.earlier_unread_failure = failure;
         }
         suite.has_tested = true;
     }
@@ -72,7 +72,7 @@ pub(super) fn inject_fault(engine: &Engine, fault: Fault) -> Result<Value, Contr
     }
 
     activate_suite(engine);
-    engine.suite().overlap.note_arm();
+    engine.suite().overlap.note_fault_added();
     engine.arm(&fault);
     Ok(json!({ "fault": fault.name }))
 }

@@ -44,9 +44,9 @@ pub(crate) struct Judgement {
     /// Why the run tested less than its fault promises, for example because the fault only hit a login.
     pub shortfall: Option<Shortfall>,
     /// If this run had no fault, what it shows about the client, such as which requests write.
-    pub baseline: Baseline,
+    pub baseline_for_later_runs: Baseline,
     /// Whether the client reported something other than "completed", and has not been run without a fault.
-    pub lacks_fault_free_run: bool,
+    pub needs_completion_check: bool,
     /// Whether any request passed through because it did not match `--match`.
     pub has_unmatched_request: bool,
     /// Whether requests of several kinds, such as `POST /login` and `POST /orders`, were all taken for writes.

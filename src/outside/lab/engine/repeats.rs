@@ -23,7 +23,7 @@ pub(crate) struct RepeatedEffect {
     pub second: Entry,
     /// Whether the two values of the `--key` field are the same. `None` unless both requests have that field, and
     /// neither has an idempotency key.
-    pub names: Option<NameComparison>,
+    pub task_names: Option<NameComparison>,
     pub has_same_caller: bool,
 }
 
@@ -66,7 +66,7 @@ impl Repeats {
             RepeatedEffect {
                 first: *first,
                 second: *second,
-                names: ledger.compare_names(both_calls),
+                task_names: ledger.compare_names(both_calls),
                 has_same_caller: ledger.have_same_caller(both_calls),
             }
         });

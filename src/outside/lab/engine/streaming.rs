@@ -20,7 +20,7 @@ impl Engine {
     }
 
     /// Records that the mock answers a tool call with an event stream. Returns false if it must use JSON instead.
-    pub(crate) fn begin_stream(&self) -> bool {
+    pub(crate) fn try_begin_stream(&self) -> bool {
         let mut state = self.lock();
         // A substitute is what the client gets in place of a lost response. A broken one should be a JSON body,
         // because a connection reset already tests a broken stream.

@@ -21,7 +21,7 @@ pub(in crate::lab) struct Suite {
     /// Whether any earlier run had a request or was read.
     pub has_tested: bool,
     /// The first failure among the runs whose result no test has read.
-    pub unread_failure: Option<String>,
+    pub earlier_unread_failure: Option<String>,
     /// The number of effects that the current test intends, if it has said so.
     pub expect: Option<NonZeroU32>,
     /// Detects tests that use the lab at the same time.

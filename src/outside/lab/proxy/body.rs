@@ -43,7 +43,10 @@ pub(super) async fn inspect(
         let frame = match frame.transpose() {
             Ok(frame) => frame,
             Err(error) => {
-                return Ok((evidence::Response::broken(), broken::pass_on(head, buffered.into(), error.into())));
+                return Ok((
+                    evidence::Response::broken(),
+                    broken::reproduce_break(head, buffered.into(), error.into()),
+                ));
             }
         };
 

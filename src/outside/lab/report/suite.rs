@@ -34,9 +34,9 @@ impl SuiteResult {
             Some(OVERLAP.to_owned())
         } else if suite.command_succeeded == Some(false) {
             Some("the test command failed or did not finish".to_owned())
-        } else if suite.unread_failure.is_some() {
+        } else if suite.earlier_unread_failure.is_some() {
             // An earlier run was unread, and failed.
-            suite.unread_failure
+            suite.earlier_unread_failure
         } else if is_unread(engine) {
             unread_failure(engine, current)
         } else if !suite.has_tested {

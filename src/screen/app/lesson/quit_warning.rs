@@ -16,7 +16,7 @@ impl App {
         if let Some(warning) = self.warning_about_workshop_results() {
             return Some(warning);
         }
-        let was_ever_saved = self.lesson_or_quiz.is_saved();
+        let was_ever_saved = self.lesson_or_quiz.was_ever_saved();
         if was_ever_saved { self.warning_with_results_file() } else { self.warning_without_results_file() }
     }
 
@@ -26,7 +26,7 @@ impl App {
             return Some("The quiz is not saved. Ctrl-S saves it, and q quits.");
         }
         let mut quizzes = WorkshopQuiz::BOTH.into_iter().filter_map(|which| self.workshop_quiz(which));
-        quizzes.any(LessonState::is_saved).then_some(QUIT_AFTER_SAVE)
+        quizzes.any(LessonState::was_ever_saved).then_some(QUIT_AFTER_SAVE)
     }
 
     fn warning_with_results_file(&self) -> Option<&'static str> {

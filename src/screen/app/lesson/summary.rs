@@ -84,7 +84,7 @@ impl App {
             Action::Move(_) | Action::Nth(_) => return self.offer_to_layer(Layer::Place(View::Summary), action),
             Action::Open => self.open_selected_run(),
             // This key leads to the main lesson's final summary. From an advanced chapter's summary, it still does.
-            Action::Summary if self.lesson_or_quiz.is_on_final_summary() => {
+            Action::Summary if self.lesson_or_quiz.is_on_main_summary() => {
                 self.show_hint("This is the summary. Enter opens the selected run.");
             }
             // These change the runs, so the page's text would be wrong. They open a separate summary over the page.

@@ -14,7 +14,7 @@ impl App {
     /// Opens the selected challenge at its start. Then restores any unfinished edit (the *draft*) or game.
     pub(in crate::app) fn open_challenge(&mut self) {
         let challenges = &mut *self.analysis.challenges;
-        let start = challenges.chosen_spec().start();
+        let start = challenges.selected_level().initial_run();
         let editable_part = challenges.selected_challenge().open_part();
         let draft = challenges.take_draft();
 
@@ -29,7 +29,7 @@ impl App {
         }
         // A restored game already has moves, so bring its grade up to date.
         if self.challenges().game().is_some() {
-            self.analysis.challenges.grade_game();
+            self.analysis.challenges.record_game_grade();
         }
     }
 

@@ -56,7 +56,7 @@ impl App {
                 return Some(depth);
             }
         }
-        if self.lesson_or_quiz.is_on_final_summary() { self.depth_of(View::Page) } else { None }
+        if self.lesson_or_quiz.is_on_main_summary() { self.depth_of(View::Page) } else { None }
     }
 
     /// Makes the summary of these strategies and faults the first screen.

@@ -14,7 +14,7 @@ impl App {
         } else if self.has_reached_planned_stop() {
             StopProgress::Passed
         } else {
-            StopProgress::Ahead
+            StopProgress::NotReached
         }
     }
 

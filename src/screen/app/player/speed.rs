@@ -14,14 +14,14 @@ const NORMAL_SPEED: u32 = 4;
 
 impl App {
     pub(in crate::app) fn advance_playback(&mut self, elapsed: Duration) {
-        if self.player.playing && !self.has_overlay_or_modal() {
+        if self.player.playing && !self.has_popup() {
             self.play_for(elapsed.saturating_mul(self.speed()) / NORMAL_SPEED);
         }
     }
 
     /// The wall time until the next frame of playback is due.
     pub(in crate::app) fn time_to_next_frame(&self) -> Option<Duration> {
-        if !self.player.playing || self.has_overlay_or_modal() {
+        if !self.player.playing || self.has_popup() {
             return None;
         }
 

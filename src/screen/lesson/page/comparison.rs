@@ -103,7 +103,7 @@ impl<'a> Comparison<'a> {
         if !self.is_first_quiz_finished {
             text.add(
                 Priority::Required,
-                wrapped(appearance, StyleRole::Late, "The first quiz is unfinished.", columns),
+                wrapped(appearance, StyleRole::WARNING, "The first quiz is unfinished.", columns),
             );
         }
         if self.scores.iter().flatten().any(|score| score.of == 0) {

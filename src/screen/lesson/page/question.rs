@@ -79,7 +79,7 @@ fn add_question_and_options(text: &mut TextBlock, input: &PageInput<'_>, questio
         let is_selected = selected == Some(index);
         let row = LineBuilder::list_row(appearance, is_selected);
         let row = if is_selected && !lesson.room {
-            row.styled_text(format!(" {} {} ", index + 1, option.text), appearance.filled(StyleRole::Key))
+            row.styled_text(format!(" {} {} ", index + 1, option.text), appearance.filled(StyleRole::HIGHLIGHT))
         } else {
             row.text(StyleRole::Key, format!(" {} ", index + 1)).text(StyleRole::Text, option.text.to_string())
         };

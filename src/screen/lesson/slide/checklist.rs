@@ -30,7 +30,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, ro
     for (name, lines) in entries {
         let [name_area, text_area] = split_at_column(rest, NAME_COLUMNS);
         let checkbox = LineBuilder::new(appearance).text(StyleRole::Title, format!(" {} ", appearance.checkbox()));
-        let label = checkbox.styled_text(format!(" {name:<7} "), appearance.filled(StyleRole::Key));
+        let label = checkbox.styled_text(format!(" {name:<7} "), appearance.filled(StyleRole::HIGHLIGHT));
         write(frame, name_area, &label.line());
         write_all(frame, text_area, &lines);
         rest = skip_rows(rest, lines.len() + gap);

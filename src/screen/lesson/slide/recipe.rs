@@ -92,7 +92,7 @@ fn step_lines(appearance: Appearance, steps: &[Step], columns: usize) -> Vec<Vec
     let mut lines_by_step = Vec::new();
     for (index, step) in steps.iter().enumerate() {
         let verb = step.verb.as_deref().unwrap_or_default().to_uppercase();
-        let role = if step.verb.is_some() { VERB_ROLES[index % VERB_ROLES.len()] } else { StyleRole::Key };
+        let role = if step.verb.is_some() { VERB_ROLES[index % VERB_ROLES.len()] } else { StyleRole::HIGHLIGHT };
         let padding = " ".repeat(verb_columns.saturating_sub(width(&verb)));
 
         let mut lines = prose(appearance, StyleRole::Title, &step.text, columns.saturating_sub(indent));
@@ -183,7 +183,7 @@ const fn result_style(result: NextStep) -> (StyleRole, Glyph) {
         NextStep::Completed => (completed.role, completed.glyph),
         NextStep::Failed => (failed.role, failed.glyph),
         NextStep::Unknown => (StyleRole::Unknown, Glyph::Honest),
-        NextStep::Resend => (StyleRole::Key, Glyph::Resumed),
+        NextStep::Resend => (StyleRole::HIGHLIGHT, Glyph::Resumed),
     }
 }
 

@@ -155,7 +155,7 @@ fn split_for_qr_code(area: Rect, qr_code: &[Line<'_>]) -> [Rect; 2] {
 
 /// People copy a link, so a long one continues on the next line instead of being cut.
 pub(crate) fn link_lines(appearance: Appearance, link: &str, columns: usize) -> Vec<Line<'static>> {
-    let style = appearance.style(StyleRole::Key).add_modifier(Modifier::UNDERLINED);
+    let style = appearance.style(StyleRole::HIGHLIGHT).add_modifier(Modifier::UNDERLINED);
     let mut lines = Vec::new();
     let mut remaining = link;
     loop {

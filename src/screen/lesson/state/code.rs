@@ -45,7 +45,7 @@ impl LessonState {
     /// run. A quiz never waits.
     pub(crate) fn has_introduced_keys(&self) -> bool {
         let first_with_key = self.lesson.beats.iter().position(|beat| beat.scenario.strategy.key != KeyPolicy::None);
-        self.is_quiz_or_review() || first_with_key.is_none_or(|beat| beat <= self.page().beat)
+        self.is_quiz_in_any_phase() || first_with_key.is_none_or(|beat| beat <= self.page().beat)
     }
 
     /// Whether a page that does not ask for code shows the harness as a diff from the previous policy.

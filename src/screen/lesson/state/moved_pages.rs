@@ -65,7 +65,7 @@ impl LessonCheckpoint {
 
     /// Whether `questions` has as many entries as the talk had asked. A list from [`QuestionBeats::of_rounds`] is too
     /// short if nobody voted on some question, and would then give the wrong landmarks.
-    pub(crate) fn has_reached_exactly(&self, questions: &QuestionBeats) -> bool {
+    pub(crate) fn matches_asked_questions(&self, questions: &QuestionBeats) -> bool {
         let QuestionBeats(beats) = questions;
         let revealed = self.revealed_questions();
         // The page index of a question is its beat, plus one for each answer page before it.

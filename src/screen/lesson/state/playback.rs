@@ -52,7 +52,7 @@ impl LessonState {
     pub(crate) fn page_start(&self) -> Time {
         let (previous_run, previous_end) = if self.page().kind == PageKind::Answer {
             // An answer continues from its question, which in a quiz is not the previous page.
-            (self.beat_run(), self.beat().at)
+            (self.current_beat_run(), self.beat().at)
         } else if self.is_first_page() {
             return Time::ZERO;
         } else {

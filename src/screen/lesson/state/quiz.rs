@@ -71,7 +71,7 @@ impl LessonState {
     }
 
     /// Whether this is a quiz, in either phase.
-    pub(crate) fn is_quiz_or_review(&self) -> bool {
+    pub(crate) fn is_quiz_in_any_phase(&self) -> bool {
         self.hides_quiz_answers() || self.is_reviewing_quiz()
     }
 

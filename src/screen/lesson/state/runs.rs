@@ -37,7 +37,7 @@ impl LessonState {
     }
 
     /// The run of the current beat.
-    pub(crate) fn beat_run(&self) -> RunSpec {
+    pub(crate) fn current_beat_run(&self) -> RunSpec {
         self.run_of_beat(self.page().beat)
     }
 

@@ -20,13 +20,13 @@ impl LessonState {
 
     /// Notes that a file now holds the results. It does nothing unless this is a quiz with answers.
     pub(crate) fn mark_saved(&mut self) {
-        if self.is_quiz_or_review() && self.has_answers() {
+        if self.is_quiz_in_any_phase() && self.has_answers() {
             self.saved_results = Some(self.results_to_save());
         }
     }
 
     /// Whether any results have been saved. There may be newer ones.
-    pub(crate) const fn is_saved(&self) -> bool {
+    pub(crate) const fn was_ever_saved(&self) -> bool {
         self.saved_results.is_some()
     }
 

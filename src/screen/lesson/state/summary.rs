@@ -41,7 +41,7 @@ impl LessonState {
     }
 
     /// Whether this is the last summary of the main lesson. In a lesson without a summary, this is never true.
-    pub(crate) fn is_on_final_summary(&self) -> bool {
+    pub(crate) fn is_on_main_summary(&self) -> bool {
         self.is_on_selectable_summary() && !self.is_advanced()
     }
 

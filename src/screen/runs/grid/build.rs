@@ -102,7 +102,7 @@ impl Grid {
         GridBuilder::new(spec).build(spec)
     }
 
-    pub(crate) fn with_shared_circumstances(spec: &RunSpec) -> Self {
+    pub(crate) fn around_spec_sharing_settings(spec: &RunSpec) -> Self {
         GridBuilder::new(spec).share_timeout(spec).share_crash_and_rewording(spec).build(spec)
     }
 
@@ -156,7 +156,7 @@ impl Grid {
     }
 
     /// Rebuilds this grid to share the selected strategy's crash and rewording. `None` if the grid stays as it is.
-    pub(crate) fn with_stated_circumstances(&self) -> Option<Self> {
+    pub(crate) fn rebuilt_sharing_settings(&self) -> Option<Self> {
         let selected = self.spec_without_circumstances(self.chosen);
         let has_recorded_run = self.seen.is_some();
         let is_already_shared = !self.circumstances.from_strategy.is_empty();

@@ -60,7 +60,7 @@ fn draw_when_ready(
         return draw_page(frame, area, input, state, &advice);
     }
     let status = search_status(input.appearance, state, columns_in(area));
-    input.announce_lines(Topic::Prompt, &status);
+    input.announce_lines_to_screen_reader(Topic::Prompt, &status);
     write_paragraph(frame, skip_rows(area, 1), &status);
 }
 
@@ -69,7 +69,7 @@ fn wrap_sentence(appearance: Appearance, sentence: &FixLine, columns: usize) -> 
     match sentence {
         FixLine::Heading(heading) => lines::wrapped(appearance, StyleRole::Text, &format!("{heading}:"), columns),
         FixLine::Step(step) => lines::wrap_beside_heading(
-            LineBuilder::new(appearance).text(StyleRole::Key, BULLET),
+            LineBuilder::new(appearance).text(StyleRole::HIGHLIGHT, BULLET),
             BULLET.len(),
             StyleRole::Title,
             step,
@@ -83,7 +83,7 @@ fn wrap_sentence(appearance: Appearance, sentence: &FixLine, columns: usize) -> 
 fn draw_prompt(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, text: &str) -> Rect {
     let height = area.height.saturating_sub(1);
     let last_row = skip_rows(area, height.into());
-    write_paragraph(frame, last_row, &lines::wrapped(appearance, StyleRole::Key, text, columns_in(area)));
+    write_paragraph(frame, last_row, &lines::wrapped(appearance, StyleRole::HIGHLIGHT, text, columns_in(area)));
     Rect { height, ..area }
 }
 
@@ -93,7 +93,7 @@ fn search_status(appearance: Appearance, state: &AdviceState, columns: usize) ->
     // A search that would take too long ends without a result.
     let has_ended = !search.is_running() && !search.is_due();
     if has_ended {
-        return lines::wrapped(appearance, StyleRole::Late, &format!("Not checked: {TOO_LONG}."), columns);
+        return lines::wrapped(appearance, StyleRole::WARNING, &format!("Not checked: {TOO_LONG}."), columns);
     }
     let pending_save = if state.is_save_requested() { ", then saving" } else { "" };
     let progress = match state.simulated_runs() {

@@ -72,7 +72,7 @@ pub(crate) fn context(challenges: &Challenges, edit: Option<&Edit>) -> Context {
 /// The reason if an action is unavailable in the game on screen.
 pub(crate) fn refusal(challenges: &Challenges, action: Action) -> Option<&'static str> {
     let state = challenges.game()?;
-    let level = challenges.chosen_spec();
+    let level = challenges.selected_level();
     match action {
         // In the field editor, the player could inject faults that are not among the listed tricks.
         Action::Tab(_) if level.rules().lists_tricks() => Some("This level is played with its buttons."),
@@ -85,13 +85,13 @@ pub(crate) fn refusal(challenges: &Challenges, action: Action) -> Option<&'stati
 fn act_in_game(challenges: &mut Challenges, action: Action) -> Reply {
     let Some(state) = challenges.game_mut() else { return Reply::Ignored };
     match game::act(state, action) {
-        Reply::Edited => grade_game(challenges),
+        Reply::Edited => record_game_grade(challenges),
         reply => reply,
     }
 }
 
-fn grade_game(challenges: &mut Challenges) -> Reply {
-    let needs_saving = challenges.grade_game();
+fn record_game_grade(challenges: &mut Challenges) -> Reply {
+    let needs_saving = challenges.record_game_grade();
     if needs_saving { Reply::Save(SaveRequest::Progress) } else { Reply::Handled }
 }
 
@@ -99,12 +99,12 @@ fn grade_game(challenges: &mut Challenges) -> Reply {
 fn switch_view(challenges: &mut Challenges, edit: &mut Edit) -> Reply {
     // Read the game first: `game()` is `None` while the field editor is open.
     let game_with_tricks = challenges.game().filter(|state| state.game().trick_count() > 0);
-    let played_run = game_with_tricks.map(|state| state.game().scenario());
+    let played_run = game_with_tricks.map(|state| state.game().to_spec());
     challenges.toggle_field_editor();
 
     let is_back_in_game = challenges.game().is_some();
     if is_back_in_game {
-        return grade_game(challenges);
+        return record_game_grade(challenges);
     }
     // Both views of a fix show the same run, so there is nothing to carry over.
     if challenges.selected_challenge().kind == Kind::Mend {

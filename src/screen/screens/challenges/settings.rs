@@ -102,7 +102,7 @@ impl Setting {
             Self::Attempts => [1, 2, 3].map(Attempts::new).map(Value::Attempts).to_vec(),
             Self::Exhausted => [OnExhausted::Failed, OnExhausted::Escalate].map(Value::Exhausted).to_vec(),
         };
-        let initial_run = challenge.start();
+        let initial_run = challenge.initial_run();
         for value in [self.value_in(challenge, &initial_run), self.value_in(challenge, current)] {
             if !values.contains(&value) {
                 values.push(value);

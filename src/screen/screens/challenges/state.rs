@@ -192,10 +192,10 @@ impl Challenges {
     }
 
     pub(crate) fn selected_challenge(&self) -> &Challenge {
-        self.chosen_spec().challenge()
+        self.selected_level().challenge()
     }
 
-    pub(crate) fn chosen_spec(&self) -> &ChallengeSpec {
+    pub(crate) fn selected_level(&self) -> &ChallengeSpec {
         &self.all[self.choice.min(self.all.len() - 1)]
     }
 
@@ -232,7 +232,7 @@ impl Challenges {
         self.fix_it_row = 0;
         self.failure = None;
         self.dismissed_hint = None;
-        self.grading = Grading::start(self.chosen_spec(), &self.grade_cache, spawner);
+        self.grading = Grading::start(self.selected_level(), &self.grade_cache, spawner);
         self.shows_field_editor = false;
 
         let needs_new_game = self.selected_challenge().kind != Kind::Mend && !self.games.contains_key(&self.choice);
@@ -258,12 +258,12 @@ impl Challenges {
         if !game.is_over() {
             return None;
         }
-        let grade = self.chosen_spec().judge_game(game, self.grading.par)?;
+        let grade = self.selected_level().judge_game(game, self.grading.par)?;
         Some(Grade { at_par: grade.at_par && !self.grading.awaits_par(), ..grade })
     }
 
     /// Grades the game after a move. Returns whether progress needs saving.
-    pub(crate) fn grade_game(&mut self) -> bool {
+    pub(crate) fn record_game_grade(&mut self) -> bool {
         self.clear_feedback();
         self.record_grade(self.current_game_grade())
     }
@@ -271,7 +271,7 @@ impl Challenges {
     /// Starts grading a fix, or the claim that nothing breaks the strategy.
     pub(super) fn submit(&mut self, run: RunSpec, spawner: &Spawner) {
         self.clear_feedback();
-        let challenge = self.chosen_spec().clone();
+        let challenge = self.selected_level().clone();
         self.grading.submit(&challenge, run, &self.grade_cache, spawner);
     }
 
@@ -285,7 +285,7 @@ impl Challenges {
     }
 
     pub(crate) fn fix_it_setting(&self) -> Setting {
-        Setting::offered_by(self.chosen_spec())[self.fix_it_row]
+        Setting::offered_by(self.selected_level())[self.fix_it_row]
     }
 
     /// Switches between the challenge's own view and the field editor.
@@ -299,7 +299,7 @@ impl Challenges {
         self.failure = None;
         self.update_deprecated_fault_picker(trace);
 
-        let challenge = self.chosen_spec();
+        let challenge = self.selected_level();
         let grade = match self.grading.par {
             Some(par) => challenge.judge_run_against(trace, || Some(par)),
             // The background search has given no par, so `judge_run` searches for it if necessary.

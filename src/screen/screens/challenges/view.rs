@@ -87,8 +87,11 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, challenges: &Challenges, i
 
     let [left, right] = chrome::list_and_description(frame, body, appearance);
     draw_list(frame, left, input, challenges);
-    input.announce(Topic::Goal, &format!("{headline} {solved} of {total} solved."));
-    input.announce(Topic::Prompt, &format!("{}. {}", messages::title(challenges), challenges.selected_challenge().ask));
+    input.announce_to_screen_reader(Topic::Goal, &format!("{headline} {solved} of {total} solved."));
+    input.announce_to_screen_reader(
+        Topic::Prompt,
+        &format!("{}. {}", messages::title(challenges), challenges.selected_challenge().ask),
+    );
 
     // The ending replaces the description, unless the player can still improve on the selected challenge.
     let selected_mark = marks(challenges).nth(challenges.choice);
@@ -97,12 +100,12 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, challenges: &Challenges, i
         return;
     }
 
-    let mut text = description(appearance, challenges.chosen_spec(), columns_in(right), right.height.into());
+    let mut text = description(appearance, challenges.selected_level(), columns_in(right), right.height.into());
     if selected_mark == Some(Mark::Solved) {
         let legend = format!("{} Solved, but there is a better solution.", appearance.glyph(SOLVED_BUT_NOT_OPTIMAL));
         text.extend(lines::wrapped(appearance, StyleRole::Good, &legend, columns_in(right)));
     }
-    let starting_run = challenges.chosen_spec().start().simulate().ok();
+    let starting_run = challenges.selected_level().initial_run().simulate().ok();
     preview::draw_text_and_run(frame, right, appearance, &text, starting_run.as_ref());
 }
 
@@ -142,11 +145,11 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, challenge
     if has_hidden_rows && let Some((last_row, last_index)) = drawn.last() {
         // The line below the list counts the hidden rows. A click on it turns the page.
         let direction = if last_index + 1 < rows.len() { Direction::Right } else { Direction::Left };
-        input.add_target(Rect { y: last_row.bottom(), ..*last_row }.intersection(area), Action::Move(direction));
+        input.add_click_target(Rect { y: last_row.bottom(), ..*last_row }.intersection(area), Action::Move(direction));
     }
     for (row_area, row_index) in drawn {
         if let Row::Challenge { index, .. } = rows[row_index] {
-            input.add_target(row_area, if row_index == selected { Action::Open } else { Action::Nth(index) });
+            input.add_click_target(row_area, if row_index == selected { Action::Open } else { Action::Nth(index) });
         }
     }
 }

@@ -41,7 +41,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, content: &DetailsInput<'_>
     let mut paragraphs = Vec::new();
     for (topic, text) in visible {
         let heading = LineBuilder::new(appearance).text(StyleRole::Title, topic.heading());
-        let role = if *topic == Topic::Warning { StyleRole::Late } else { StyleRole::Text };
+        let role = if *topic == Topic::Warning { StyleRole::WARNING } else { StyleRole::Text };
         paragraphs.push(wrap_beside_heading(heading, HEADING_COLUMNS, role, text, columns));
     }
     let text_rows: usize = paragraphs.iter().map(Vec::len).sum();
@@ -62,7 +62,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, content: &DetailsInput<'_>
     if excess_lines > 0 {
         // The count takes the last row, and so hides one more line.
         lines.truncate(usize::from(body.height) - 1);
-        lines.push(Line::styled(format!("{} more lines", excess_lines + 1), appearance.style(StyleRole::Key)));
+        lines.push(Line::styled(format!("{} more lines", excess_lines + 1), appearance.style(StyleRole::HIGHLIGHT)));
     }
     let shows_stage = excess_lines == 0 && content.shows_outcome;
     preview::draw_text_and_run(frame, body, appearance, &lines, shows_stage.then_some(trace));

@@ -146,7 +146,7 @@ fn field_line(
     let Some(original) = edit.original_value(row) else { return line };
     let original = if original.is_null() { "none".to_owned() } else { shown(&original) };
     let remark = format!("  was {}", Text::new(&labels::replace_field_names(&original)));
-    line.truncated_text(StyleRole::Late, &remark, columns.saturating_sub(2))
+    line.truncated_text(StyleRole::WARNING, &remark, columns.saturating_sub(2))
 }
 
 /// The indented label, padded to the column of the values. It takes at most three fifths of `columns`.

@@ -18,7 +18,7 @@ use retryscope_core::model::text::{fit, width};
 
 use super::state::{FindingEntry, ListState, Severity};
 use crate::frame::chrome;
-use crate::frame::window::{SIZE_MIN, draw_too_small_notice, replace_non_ascii};
+use crate::frame::window::{SIZE_MIN, draw_too_small_notice, replace_non_ascii_if_needed};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{
     LineBuilder, columns_in, first_fitting, last_chars, wrap_beside_heading, write, write_paragraph,
@@ -71,7 +71,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, state: &ListState) {
 
     let can_scroll = state.first_detail > 0 || details.len() > usize::from(details_area.height);
     write(frame, footer, &key_bar(appearance, can_scroll));
-    replace_non_ascii(frame, appearance);
+    replace_non_ascii_if_needed(frame, appearance);
 }
 
 /// The layout of the list. Each row has a symbol, a kind, a headline and a location.
@@ -106,7 +106,7 @@ fn row(appearance: Appearance, entry: &FindingEntry, columns: Columns, row_width
     // `Late` is used only for its colour, and `FalseSuccess` only for its symbol (`○`).
     let (role, glyph) = match entry.severity {
         Severity::Duplicate => (StyleRole::Bad, Glyph::Failed),
-        Severity::Possible => (StyleRole::Late, Glyph::Unsure),
+        Severity::Possible => (StyleRole::WARNING, Glyph::Unsure),
         Severity::Other => (StyleRole::Unknown, Glyph::FalseSuccess),
     };
     let line = LineBuilder::new(appearance)

@@ -141,7 +141,7 @@ pub(super) fn trick_label(game: &Game, trick: Trick) -> String {
         Trick::Copy => "copy",
         Trick::Crash => "crash",
         // The new agent gets the next number on the stage: "start agent 2" if the challenge begins with one.
-        Trick::SecondWorker => return format!("start agent {}", game.challenge().start().agents().count() + 1),
+        Trick::SecondWorker => return format!("start agent {}", game.challenge().initial_run().agents().count() + 1),
         Trick::Reword => "new words",
         Trick::SecondOperation => "second operation",
     }

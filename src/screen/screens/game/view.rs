@@ -73,7 +73,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     let game = state.game();
     let body = content_area(chrome::draw_title_and_footer(frame, area, view, &input.title, &score(input, area)));
     let level = game.challenge();
-    view.announce(Topic::Goal, &format!("{}. Goal: {}", input.title, level.challenge().ask));
+    view.announce_to_screen_reader(Topic::Goal, &format!("{}. Goal: {}", input.title, level.challenge().ask));
 
     let held: Vec<MessageId> = game.held().map(|message| message.id).collect();
     let scene = scene(input, &held);
@@ -103,7 +103,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
 
     // A screen reader hears the prompt too.
     let is_result = input.notice.is_none() && (input.grade.is_some() || state.phase() == Phase::Lost);
-    view.announce_lines(if is_result { Topic::Result } else { Topic::Prompt }, &prompt);
+    view.announce_lines_to_screen_reader(if is_result { Topic::Result } else { Topic::Prompt }, &prompt);
     let blank_rows = PROMPT_ROWS.saturating_sub(prompt.len());
     write_paragraph(frame, skip_rows(prompt_area, blank_rows), &prompt);
 }
@@ -147,10 +147,10 @@ fn prompt(input: &GameInput<'_>, columns: usize) -> Vec<Line<'static>> {
         return wrap(*role, notice).collect();
     }
     if let Some(grade) = input.grade {
-        return wrap(StyleRole::Late, &grade.told).collect();
+        return wrap(StyleRole::WARNING, &grade.told).collect();
     }
     if input.state.phase() == Phase::Lost {
-        return wrap(StyleRole::Late, &defeat_message(game)).collect();
+        return wrap(StyleRole::WARNING, &defeat_message(game)).collect();
     }
 
     let mut lines: Vec<Line<'static>> = wrap(StyleRole::Title, &words::question(game)).collect();
@@ -160,7 +160,7 @@ fn prompt(input: &GameInput<'_>, columns: usize) -> Vec<Line<'static>> {
         _ => None,
     });
     if let Some(introduction) = introduction {
-        lines.extend(wrap(StyleRole::Honest, introduction));
+        lines.extend(wrap(StyleRole::HINT, introduction));
     }
     lines
 }

@@ -61,7 +61,7 @@ fn instructions(appearance: Appearance, input: JoinInput<'_>, columns: u16) -> V
     let JoinInput { phones, workshop, prompt } = input;
     let margins = 2;
     let columns = usize::from(columns.saturating_sub(margins));
-    let mut lines = vec![Line::styled(phones.address.clone(), appearance.style(StyleRole::Key))];
+    let mut lines = vec![Line::styled(phones.address.clone(), appearance.style(StyleRole::HIGHLIGHT))];
     let who_can_connect = phones.reach;
     lines.extend(wrapped(appearance, StyleRole::Text, who_can_connect, columns));
     if let Some(next) = phones.address_choice.as_ref().and_then(AddressChoice::next) {
@@ -73,7 +73,7 @@ fn instructions(appearance: Appearance, input: JoinInput<'_>, columns: u16) -> V
         && !notice.sentences.is_empty()
     {
         lines.push(Line::default());
-        lines.extend(wrapped(appearance, StyleRole::Late, &notice.sentences.join(" "), columns));
+        lines.extend(wrapped(appearance, StyleRole::WARNING, &notice.sentences.join(" "), columns));
     }
 
     let (role, keys) = match (prompt, workshop) {

@@ -5,24 +5,24 @@ use crate::keys::{Action, Direction};
 use crate::screens::reply::{Reply, Target};
 
 pub(crate) fn act(selected: &mut usize, action: Action, contents: &Contents<'_>) -> Reply {
-    let screen_count = contents.screen_count();
+    let entry_count = contents.entry_count();
     match action {
         // The screens are listed on the left, and the chapters on the right.
         Action::Move(Direction::Left) => *selected = 0,
         Action::Move(Direction::Right) => {
             if let Some(lesson) = contents.lesson {
                 let current_chapter = lesson.beat().chapter;
-                *selected = screen_count + current_chapter;
+                *selected = entry_count + current_chapter;
             }
         }
-        Action::Open if *selected >= screen_count => return Reply::Go(Target::Chapter(*selected - screen_count)),
+        Action::Open if *selected >= entry_count => return Reply::Go(Target::Chapter(*selected - entry_count)),
         Action::Open => return Reply::Go(Target::Screen(contents.entries[*selected].action)),
         Action::Close | Action::Menu => return Reply::Close,
         // The app handles these while the menu stays open.
         Action::Help | Action::Theme | Action::Blank => return Reply::Ignored,
         _ => {
             let chapter_count = contents.lesson.map_or(0, |lesson| lesson.lesson.chapters.len());
-            let is_movement = action.move_selection(selected, screen_count + chapter_count);
+            let is_movement = action.move_selection(selected, entry_count + chapter_count);
             if !is_movement {
                 // Any other key is a shortcut, such as `s` for the summary.
                 return Reply::Go(Target::Screen(action));

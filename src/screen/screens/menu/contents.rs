@@ -37,7 +37,7 @@ impl<'a> Contents<'a> {
     }
 
     /// The number of entries before the chapters.
-    pub(crate) const fn screen_count(&self) -> usize {
+    pub(crate) const fn entry_count(&self) -> usize {
         self.entries.len()
     }
 }

@@ -56,17 +56,17 @@ enum Row {
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, selected: usize, input: &MenuInput<'_>) {
     let body = chrome::draw_title_and_footer(frame, area, input.view, "Menu", "");
     let appearance = input.view.appearance;
-    let screen_count = input.contents.screen_count();
+    let entry_count = input.contents.entry_count();
     let Some(lesson) = input.contents.lesson else {
-        let body = chrome::headline(frame, body, appearance, input.contents.headline, screen_count);
+        let body = chrome::headline(frame, body, appearance, input.contents.headline, entry_count);
         return draw_screens(frame, body, input, selected, &[]);
     };
 
-    let selected_chapter = selected.checked_sub(screen_count);
+    let selected_chapter = selected.checked_sub(entry_count);
     let headline =
         if selected_chapter.is_some() { "Jump to a chapter of the lesson." } else { input.contents.headline };
     // One more row is kept for `Row::ChaptersHint`.
-    let body = chrome::headline(frame, body, appearance, headline, screen_count + 1);
+    let body = chrome::headline(frame, body, appearance, headline, entry_count + 1);
 
     let both_lists_fit = body.width >= SCREEN_LIST_COLUMNS + CHAPTER_LIST_COLUMNS;
     if both_lists_fit {
@@ -109,7 +109,7 @@ fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, select
             Row::Blank => continue,
             Row::ChaptersHint => ("Chapters", chapters_hint(appearance)),
             Row::Entry(index) => {
-                input.view.add_target(row_area, entries[index].action);
+                input.view.add_click_target(row_area, entries[index].action);
                 let group = if starts_group(index) { entries[index].group } else { "" };
                 (group, entry_row(input, entries[index], index == selected, columns))
             }
@@ -118,7 +118,7 @@ fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, select
         write(frame, indented(group_area), &LineBuilder::new(appearance).text(StyleRole::Dim, group).line());
         write(frame, row_area, &line.line());
         if *row == Row::Entry(selected) {
-            frame.buffer_mut().set_style(indented(row_area), appearance.filled(StyleRole::Key));
+            frame.buffer_mut().set_style(indented(row_area), appearance.filled(StyleRole::HIGHLIGHT));
         }
     }
 }

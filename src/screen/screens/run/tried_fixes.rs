@@ -49,7 +49,7 @@ impl TriedFixes {
 
     /// Lists these fixes and the current page's fix. The oldest are dropped until the line fits in `columns`.
     pub(crate) fn line(&self, page: &PageInput<'_>, columns: usize) -> Option<LineBuilder> {
-        let current_fix = tried_fix(page.open_lesson()?.staging())?;
+        let current_fix = tried_fix(page.lesson_on_screen()?.staging())?;
         let mut all = self.clone();
         all.add(current_fix, revealed_agreement(page));
 

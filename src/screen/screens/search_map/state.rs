@@ -56,16 +56,16 @@ impl Evidence {
         if self.tab != Tab::Map {
             // Another crate may have set `tab` to a deprecated tab. Search is shown in its place.
             self.turn_to(Tab::Search);
-            return self.search.open_spec(&without_fault(spec), spawner);
+            return self.search.start_unless_cached(&without_fault(spec), spawner);
         }
 
-        // Compute the map again if the run has changed. `open_spec` notices only a change to the `Scenario` inside the
-        // spec, so it would miss a change to a pinned key.
+        // Compute the map again if the run has changed. `start_unless_cached` notices only a change to the `Scenario`
+        // inside the spec, so it would miss a change to a pinned key.
         if last_mapped_run.as_ref() != Some(spec) {
             *last_mapped_run = Some(spec.clone());
             self.heat.task.mark_for_restart();
         }
-        self.heat.open_spec(spec, self.size.unwrap_or(USUAL_SIZE), appearance, spawner);
+        self.heat.start_unless_cached(spec, self.size.unwrap_or(USUAL_SIZE), appearance, spawner);
     }
 
     pub(crate) fn turn_to(&mut self, tab: Tab) {

@@ -61,7 +61,7 @@ fn draw_tabs(frame: &mut Frame<'_>, row: Rect, input: &ViewInput<'_>, open: Tab)
     for (tab, n) in Tab::SHOWN.into_iter().zip(1..) {
         let name = format!(" {} ", tab.into_str());
         words = if tab == open {
-            words.styled_text(format!(" {n}{name}"), appearance.filled(StyleRole::Key))
+            words.styled_text(format!(" {n}{name}"), appearance.filled(StyleRole::HIGHLIGHT))
         } else {
             words.text(StyleRole::Key, format!(" {n}")).text(StyleRole::Text, name)
         };

@@ -7,7 +7,7 @@
 
 use retryscope_core::advise::prevent::Prevention;
 use retryscope_core::internal::judgement::Judgement;
-use retryscope_core::internal::recipe::fix::fails_over_key;
+use retryscope_core::internal::recipe::fix::fails_because_of_key;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Time;
 use retryscope_core::trace::cause::LinkKind;
@@ -112,7 +112,7 @@ impl Why {
     fn find_fix(&self, trace: &Trace) -> Option<fix::Fix> {
         let snapshot = Snapshot::at(trace, self.opened_at);
         // A truthful "failed" is not wrong. It still has a fix if the service refused a missing or unwanted key.
-        let needs_fix = self.wrong.is_some() || (snapshot.ended && fails_over_key(trace));
+        let needs_fix = self.wrong.is_some() || (snapshot.ended && fails_because_of_key(trace));
         if !needs_fix {
             return None;
         }

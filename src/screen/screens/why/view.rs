@@ -63,7 +63,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
     // If the model rewords its call, the stage needs one more row to quote it.
     let picture_rows = if input.grid.has_rewording() { PICTURE_ROWS + 1 } else { PICTURE_ROWS };
     text.fit(body.height.saturating_sub(picture_rows));
-    input.announce_lines(Topic::Result, text.lines());
+    input.announce_lines_to_screen_reader(Topic::Result, text.lines());
     write_paragraph(frame, body, &text.lines().cloned().collect::<Vec<_>>());
 
     let picture = skip_rows(body, text.rows().into());
@@ -126,7 +126,7 @@ fn add_causes(
         let number =
             LineBuilder::new(appearance).styled_text(format!(" {} ", index + 1), appearance.filled(StyleRole::Late));
         let (label, role) = if index == selected {
-            (number.glyph(StyleRole::Key, Glyph::Chosen), StyleRole::Title)
+            (number.glyph(StyleRole::HIGHLIGHT, Glyph::Chosen), StyleRole::Title)
         } else {
             (number, StyleRole::Text)
         };

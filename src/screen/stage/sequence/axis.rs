@@ -83,7 +83,7 @@ impl Stage<'_> {
         let title = if usize::from(gutter.width) > "Timeline".len() { "Timeline" } else { "Time" };
         // `Pane::Ladder` is this axis.
         let style = if self.scene.is_focused(Pane::Ladder) {
-            appearance.filled(StyleRole::Key)
+            appearance.filled(StyleRole::HIGHLIGHT)
         } else {
             appearance.style(StyleRole::Title)
         };

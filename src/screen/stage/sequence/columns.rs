@@ -188,7 +188,7 @@ impl Columns {
         }
         if scene.is_focused(Pane::Wire) && self.in_flight.width >= TITLE_WIDTH {
             let title = format!(" {} In flight ", appearance.glyph(Glyph::Chosen));
-            write_centered(frame, self.in_flight, &title, appearance.filled(StyleRole::Key));
+            write_centered(frame, self.in_flight, &title, appearance.filled(StyleRole::HIGHLIGHT));
         } else {
             write_centered(frame, self.in_flight, "In flight", appearance.style(StyleRole::Title));
         }

@@ -164,7 +164,7 @@ fn draw_frame(frame: &mut Frame<'_>, area: Rect, run: &Run<'_>) -> Rect {
     let inside = Border::new(appearance, &title).draw(frame, Rect { height: area.height - 1, ..area });
     if run.is_selected {
         let tab = format!("[{title}]");
-        put(frame, (inside.x, area.y), &tab, inside.width.into(), appearance.style(StyleRole::Key));
+        put(frame, (inside.x, area.y), &tab, inside.width.into(), appearance.style(StyleRole::HIGHLIGHT));
     }
 
     let text = inside.inner(Margin::new(rows::padding(inside), 0));

@@ -158,10 +158,7 @@ impl App {
     pub fn update(&mut self, action: Option<Action>) -> ControlFlow {
         // Callers expect `None` to skip a page's animation, and `PageForward` to turn the page even while it plays. So
         // finish the animation first, unless an overlay hides the page.
-        if self.is_page_unfinished()
-            && !self.has_overlay_or_modal()
-            && matches!(action, None | Some(Action::PageForward))
-        {
+        if self.is_page_unfinished() && !self.has_popup() && matches!(action, None | Some(Action::PageForward)) {
             self.finish_playback();
         }
         let Some(action) = action else { return self.apply(None) };
@@ -183,7 +180,7 @@ impl App {
 
         // Callers expect `WhatIf` to show the faults of one message. The screen opens on its list of questions, so go
         // on to the next tab.
-        if action == Action::WhatIf && !self.has_overlay_or_modal() && self.screen == Screen::WhatIf {
+        if action == Action::WhatIf && !self.has_popup() && self.screen == Screen::WhatIf {
             self.apply(Some(keys::Action::Tab(StepDirection::Forward)));
         }
         if action == Action::Odds {

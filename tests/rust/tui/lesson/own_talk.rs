@@ -113,7 +113,7 @@ fn a_retold_challenge_has_the_same_solution_and_no_payment() {
     }
 
     for retold in &retellings {
-        assert_eq!(retold.start().base_scenario().task, task);
+        assert_eq!(retold.initial_run().base_scenario().task, task);
         let texts = retold.challenge();
         let words = format!("{:?}", (&texts.name, &texts.ask, &texts.hints, retold.notes(), retold.moral()));
         assert!(["acme", "charg", "pay", "paid", "purchase"].iter().all(|word| !words.contains(word)), "{words}");

@@ -47,7 +47,9 @@ fn reworded_arguments(parts: &Parts) -> Vec<String> {
 pub(super) fn keep_arguments(parts: &mut Parts) {
     let tasks: Vec<Task> = parts.base_scenario.tasks().into_iter().cloned().collect();
     let is_material_change = |name: &str, value: &Value| {
-        tasks.iter().any(|task| task.is_material(name) && task.args.map().get(name).is_some_and(|first| first != value))
+        tasks.iter().any(|task| {
+            task.identifies_operation(name) && task.args.map().get(name).is_some_and(|first| first != value)
+        })
     };
     for strategy in parts.base_scenario.strategies_mut() {
         let Some(drift) = &mut strategy.drift else { continue };

@@ -49,7 +49,7 @@ impl Builder<'_> {
             }
 
             let has_untried_callers = candidates.len() > CALLERS_MAX;
-            if has_untried_callers && matches!(request.access, Access::MayWrite | Access::Create) {
+            if has_untried_callers && request.access.may_write() {
                 self.calls.limits.push(span.reached_limit(Limit::Callers));
             }
             let caller = self.add_call_without_client(index, span, request);

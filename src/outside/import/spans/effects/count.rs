@@ -33,7 +33,7 @@ pub(super) fn add_effects(tree: &SpanTree, writes: &[Write], delivery: &mut Deli
         let is_committed = write.durability == Durability::Committed;
         match write.span {
             WriteSpan::Effect => {
-                delivery.has_user_named_effects = true;
+                delivery.has_explicit_effects = true;
                 if is_committed {
                     delivery.effect_times.push(write.at);
                 } else {

@@ -91,11 +91,11 @@ pub(super) fn as_arguments(
 impl SpanRecord {
     /// Normalises the Unicode of names and paths, so that `é` as one code point or as two is the same operation.
     /// Arguments stay as they are, because the report shows them.
-    pub(in crate::import) fn unify_spelling(&mut self, options: &TrackedOptions) {
-        spelling::unify_in_place(&mut self.name);
-        spelling::unify_in_place(&mut self.service);
+    pub(in crate::import) fn normalize_spelling(&mut self, options: &TrackedOptions) {
+        spelling::normalize_in_place(&mut self.name);
+        spelling::normalize_in_place(&mut self.service);
         for (name, value) in &mut self.attributes {
-            spelling::unify_in_place(name);
+            spelling::normalize_in_place(name);
             let Value::String(text) = value else { continue };
             // Normalising could break JSON, by turning a full-width quotation mark in a string into `"`.
             let is_json = text.starts_with(['{', '[']);
@@ -106,7 +106,7 @@ impl SpanRecord {
             // For example, `url.path` or `tool.name`.
             let says_what_was_called = is_technical(name) || name.ends_with("name");
             if says_what_was_called && !holds_key(name, options) {
-                spelling::unify_in_place(text);
+                spelling::normalize_in_place(text);
             }
         }
     }

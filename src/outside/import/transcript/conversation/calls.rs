@@ -50,7 +50,7 @@ impl Conversation {
         self.latest_call_id.clone_from(&id);
         self.tool_names.insert(name_hash);
 
-        spelling::unify_in_place(&mut name);
+        spelling::normalize_in_place(&mut name);
         if name.is_empty() {
             self.nameless_calls += 1;
         }
@@ -119,7 +119,7 @@ impl Selection {
         let arguments = Value::Object(input.clone());
         let names = [tool, access::base_name(tool)];
         let is_matched =
-            options.any_match_pattern(|pattern| names.iter().any(|name| pattern.matches_tool(name, &arguments)));
+            options.note_matching_patterns(|pattern| names.iter().any(|name| pattern.matches_tool(name, &arguments)));
         if is_matched { Self::Matched } else { Self::Excluded }
     }
 }

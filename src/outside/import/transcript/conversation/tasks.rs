@@ -84,7 +84,7 @@ impl Conversation {
         }
 
         task.calls = writes.into_iter().map(|write| write.call).collect();
-        count::count_effects_unless_read(&mut task, Coverage::default());
+        count::count_effects_unless_read_only(&mut task, Coverage::default());
         task
     }
 }

@@ -78,7 +78,7 @@ fn should_have_same_result(first: &Write, repeat: &Write) -> bool {
         first.receipt == Receipt::Empty || command_line(first) == command_line(repeat)
     } else {
         // `send_email` should answer alike each time, whereas `browser_click` describes whichever page it leads to.
-        access::is_named_write(&first.operation)
+        access::tool_name_writes(&first.operation)
     }
 }
 

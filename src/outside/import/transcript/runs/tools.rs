@@ -25,7 +25,7 @@ impl RunKind {
         }
         // `--match` makes any other run a tool.
         if let Some(name) = record["name"].as_str()
-            && options.any_match_pattern(|pattern| pattern.matches_tool(name, &Value::Null))
+            && options.note_matching_patterns(|pattern| pattern.matches_tool(name, &Value::Null))
         {
             return Self::MarkedTool;
         }

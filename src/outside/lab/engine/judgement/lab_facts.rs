@@ -73,8 +73,8 @@ impl State {
             is_fully_acknowledged: ledger.is_fully_acknowledged,
 
             // Recorded by the lab during the run, and passed on for the report's advice.
-            baseline: self.baseline_for_later_runs(),
-            lacks_fault_free_run: self.has_client_failed() && run.earlier_baseline.is_none(),
+            baseline_for_later_runs: self.baseline_for_later_runs(),
+            needs_completion_check: self.has_client_failed() && run.earlier_baseline.is_none(),
             has_unmatched_request: self.has_unmatched_request(),
             has_skipped_write: self.has_skipped_write(),
             has_repeated_put_with_query: self.has_repeated_put_with_query(),

@@ -71,7 +71,7 @@ impl Overlap {
     }
 
     /// A test that adds another fault to its run may read the result again.
-    pub(in crate::lab) const fn note_arm(&mut self) {
+    pub(in crate::lab) const fn note_fault_added(&mut self) {
         self.was_result_read = false;
     }
 

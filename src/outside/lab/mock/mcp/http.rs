@@ -156,7 +156,7 @@ fn choose_format(engine: &Engine, headers: &HeaderMap) -> ResponseFormat {
     }
     // Some runs test a JSON body, as with the fault `broken-response`. A client that does not accept JSON still gets a
     // stream.
-    let run_prefers_json = !engine.begin_stream();
+    let run_prefers_json = !engine.try_begin_stream();
     if run_prefers_json && accepts(headers, "application/json") {
         ResponseFormat::Json
     } else {

@@ -45,7 +45,7 @@ impl Problem {
 
     /// Explains a duplicate by the keys of the two requests that took effect.
     fn of_repeated_effect(effects: &RepeatedEffect, judgement: &Judgement, live: &Live, options: &Options) -> Self {
-        let RepeatedEffect { first, second, names: task_names, has_same_caller } = effects;
+        let RepeatedEffect { first, second, task_names, has_same_caller } = effects;
         let have_same_key = first.key.is_some() && first.key == second.key;
         // The client sent one request, and the network delivered it twice.
         let are_copies = first.call == second.call;
@@ -103,9 +103,9 @@ impl Problem {
     /// Explains a duplicate if the events do not show which task took effect twice. A cause then has to hold for every
     /// request that had an effect.
     fn of_unattributed_duplicate(judgement: &Judgement, live: &Live) -> Self {
-        // With `has_only_names`, the keys in `live` are really task names. They prove nothing about how the service
-        // treats idempotency keys.
-        if !judgement.may_have_retry || judgement.assessment.has_only_names {
+        // With `has_task_names_but_no_keys`, the keys in `live` are really task names. They prove nothing about how the
+        // service treats idempotency keys.
+        if !judgement.may_have_retry || judgement.assessment.has_task_names_but_no_keys {
             return Self::ExtraEffects;
         }
         if is_keyless_mock(live) {

@@ -32,11 +32,11 @@ impl RunSummary {
 
             let context = Context::of(engine, &judgement);
             summary.add_advice(engine, &judgement, &context);
-            if judgement.lacks_fault_free_run {
+            if judgement.needs_completion_check {
                 // The client did not report "completed", and has never been run without a fault.
                 summary.note_unchecked_completion(engine, &context);
             }
-            summary.baseline = judgement.baseline;
+            summary.baseline = judgement.baseline_for_later_runs;
         }
         summary.suite = SuiteResult::of(engine, &summary);
         summary

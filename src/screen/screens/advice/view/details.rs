@@ -42,7 +42,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
 
     let text: Vec<Line<'_>> =
         shown.flat_map(|index| sentence_rows(input.appearance, &sentences, index, area)).collect();
-    input.announce_lines(Topic::Result, &text);
+    input.announce_lines_to_screen_reader(Topic::Result, &text);
     let above_prompt = draw_prompt(frame, area, input.appearance, &prompt);
     write_paragraph(frame, above_prompt, &text);
 }

@@ -52,9 +52,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     if input.is_seat() {
         add_answer_targets(below_question, input, state);
         let answer = answer_text_in(state.question(), state.spec());
-        input.announce(Topic::Goal, &question_text);
-        input.announce(Topic::Prompt, &format!("Your answer: {answer}."));
-        input.announce_lines(Topic::Result, &verdict);
+        input.announce_to_screen_reader(Topic::Goal, &question_text);
+        input.announce_to_screen_reader(Topic::Prompt, &format!("Your answer: {answer}."));
+        input.announce_lines_to_screen_reader(Topic::Result, &verdict);
     }
 
     // If possible, reserve the rows of the tallest choices, so that the list stays in place from question to question.
@@ -98,7 +98,7 @@ fn draw_answers(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state:
             .truncated_text(StyleRole::Text, &answer_text_in(question, state.spec()), columns)
     });
     for (row, index) in rows {
-        input.add_target(row, Action::Nth(index));
+        input.add_click_target(row, Action::Nth(index));
     }
 }
 
@@ -115,7 +115,7 @@ fn add_answer_targets(area: Rect, input: &ViewInput<'_>, state: &AdviceState) {
     let start = lines::indented(area);
     for (index, place) in places.into_iter().take(question.answers.len()).enumerate() {
         let place = Rect { x: start.x + place.x, y: start.y + place.y, ..place }.intersection(area);
-        input.add_target(place, Action::Value { row: state.cursor, index });
+        input.add_click_target(place, Action::Value { row: state.cursor, index });
     }
 }
 
@@ -126,8 +126,9 @@ fn choice_lines(input: &ViewInput<'_>, question: &Question, state: &AdviceState,
 /// One radio button for each answer to a question.
 fn choices(input: &ViewInput<'_>, question: &Question, state: &AdviceState, columns: usize) -> Vec<LineBuilder> {
     let current = answer_text_in(question, state.spec());
-    let checked =
-        |text: &str| LineBuilder::new(input.appearance).truncated_text(StyleRole::Key, &format!("(x) {text}"), columns);
+    let checked = |text: &str| {
+        LineBuilder::new(input.appearance).truncated_text(StyleRole::HIGHLIGHT, &format!("(x) {text}"), columns)
+    };
     let unchecked = |text: &str| {
         LineBuilder::new(input.appearance).truncated_text(StyleRole::Text, &format!("( ) {text}"), columns)
     };
@@ -159,12 +160,12 @@ fn verdict(input: &ViewInput<'_>, state: &AdviceState, columns: usize) -> Vec<Li
     let appearance = input.appearance;
     let wrapped = |role, text: &str| lines::wrapped(appearance, role, text, columns);
     if let Some(problem) = &state.refused {
-        return wrapped(StyleRole::Late, problem);
+        return wrapped(StyleRole::WARNING, problem);
     }
     if state.asks_for_retention() {
         let control = input.control_name("Enter", "next question");
         return wrapped(
-            StyleRole::Late,
+            StyleRole::WARNING,
             &format!("A key only protects you until it expires. Choose an answer, then press {control}."),
         );
     }

@@ -76,8 +76,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     }
     write_paragraph(frame, steps_area, &steps);
 
-    input.announce(Topic::Goal, &headline);
-    input.announce_lines(Topic::Result, reasons.iter().chain(&steps));
+    input.announce_to_screen_reader(Topic::Goal, &headline);
+    input.announce_lines_to_screen_reader(Topic::Result, reasons.iter().chain(&steps));
 }
 
 fn picture_and_steps_areas(area: Rect, step_rows: usize) -> [Rect; 2] {

@@ -28,14 +28,14 @@ pub(super) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, 
 }
 
 fn act_on_settings(challenges: &mut Challenges, edit: &mut Edit, action: Action) -> Reply {
-    let rows = Setting::offered_by(challenges.chosen_spec()).len();
+    let rows = Setting::offered_by(challenges.selected_level()).len();
     // A click on a value also selects its row.
     if let Action::Value { row, .. } | Action::NextValue(row) = action {
         challenges.fix_it_row = row.min(rows - 1);
     }
 
     let setting = challenges.fix_it_setting();
-    let challenge = challenges.chosen_spec();
+    let challenge = challenges.selected_level();
     let changed = match action {
         Action::Move(direction @ (Direction::Left | Direction::Right)) => {
             setting.step(challenge, edit.spec(), direction.way())

@@ -53,7 +53,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
     let title = messages::title(input.challenges);
     let status = if area.width < PHONE_BELOW { String::new() } else { titles::status(view, area.width) };
     let body = content_area(chrome::draw_title_and_footer(frame, area, view, &title, &status));
-    view.announce(Topic::Goal, &format!("{title}. {}", challenge.ask));
+    view.announce_to_screen_reader(Topic::Goal, &format!("{title}. {}", challenge.ask));
 
     let scene = scene(view);
     // A grade has a score only if the challenge is solved.
@@ -123,7 +123,7 @@ fn draw_code(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
 /// Draws the settings and the message below them. Returns the remaining area.
 fn draw_form(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, open: &OpenChallenge) -> Rect {
     let appearance = input.view.appearance;
-    let setting_count = capped_u16(Setting::offered_by(input.challenges.chosen_spec()).len());
+    let setting_count = capped_u16(Setting::offered_by(input.challenges.selected_level()).len());
     let run_rows_min = if input.view.is_seat() { SEAT_RUN_ROWS_MIN } else { RUN_ROWS_MIN };
     let form_rows_max = area.height.saturating_sub(run_rows_min);
 
@@ -163,7 +163,7 @@ fn notice(input: &ChallengeInput<'_>, open: &OpenChallenge) -> Option<(StyleRole
 /// The meaning of the selected value.
 fn explanation(input: &ChallengeInput<'_>) -> String {
     let run = input.edit.spec();
-    let value = input.challenges.fix_it_setting().value_in(input.challenges.chosen_spec(), run);
+    let value = input.challenges.fix_it_setting().value_in(input.challenges.selected_level(), run);
     run.base_scenario().task.effect().substitute_nouns(value.explanation())
 }
 
@@ -185,7 +185,7 @@ fn describe_run(input: &ChallengeInput<'_>) -> String {
         return failure.describe();
     }
     let scenario = input.view.trace().scenario();
-    let level_rules = input.challenges.chosen_spec().rules();
+    let level_rules = input.challenges.selected_level().rules();
     let added_by_grader = level_rules.chosen_in(input.view.spec());
     let mut clauses: Vec<String> = added_by_grader.map(|circumstance| circumstance.describe(&scenario.task)).collect();
     // An empty list of faults is mentioned only if there is nothing else to say.

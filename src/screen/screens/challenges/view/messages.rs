@@ -43,9 +43,9 @@ pub(super) fn status_line(
     let line = if open.is_solved() {
         line.glyph(StyleRole::Good, Glyph::Done).text(StyleRole::Good, " Solved!")
     } else if open.judged.is_none() && is_fix {
-        line.text(StyleRole::Late, "Not submitted yet.")
+        line.text(StyleRole::WARNING, "Not submitted yet.")
     } else {
-        line.text(StyleRole::Late, "Not solved yet.")
+        line.text(StyleRole::WARNING, "Not solved yet.")
     };
 
     line.truncated_text(StyleRole::Text, &format!(" This run: {}.", effect_count_text(view.trace())), columns).line()
@@ -53,7 +53,7 @@ pub(super) fn status_line(
 
 /// Passes the status on to a screen reader.
 pub(super) fn announce_status(view: &ViewInput<'_>, open: &OpenChallenge, status: &str) {
-    view.announce(if open.judged.is_some() { Topic::Result } else { Topic::Prompt }, status);
+    view.announce_to_screen_reader(if open.judged.is_some() { Topic::Result } else { Topic::Prompt }, status);
 }
 
 /// The progress of a submission that is being graded.
@@ -61,7 +61,7 @@ pub(super) fn grading_progress(view: &ViewInput<'_>, challenges: &Challenges) ->
     let runs = thousands(challenges.grading.submission_run_count()?);
     // A *seat* is a participant's browser, which has buttons instead of keys.
     let stop = if view.is_seat() { "" } else { " Esc stops." };
-    Some((StyleRole::Late, format!("Trying every combination: {runs} simulations so far.{stop}")))
+    Some((StyleRole::WARNING, format!("Trying every combination: {runs} simulations so far.{stop}")))
 }
 
 /// The hint that the player has asked for, if any.
@@ -69,7 +69,7 @@ pub(super) fn hint(challenge: &Challenge, open: &OpenChallenge) -> Option<(Style
     // The number counts from 1, and is 0 while no hint is shown.
     let hint_number = open.hints;
     let hint = challenge.hints.get(hint_number.checked_sub(1)?)?;
-    Some((StyleRole::Honest, format!("Hint {hint_number} of {}: {hint}", challenge.hints.len())))
+    Some((StyleRole::HINT, format!("Hint {hint_number} of {}: {hint}", challenge.hints.len())))
 }
 
 /// The feedback on the latest solution, or else the current hint, or else the keys that help.
@@ -78,7 +78,7 @@ pub(super) fn guidance(view: &ViewInput<'_>, challenge: &Challenge, open: &OpenC
         return hint(challenge, open).unwrap_or_else(|| (StyleRole::Text, key_instructions(view, challenge)));
     };
     if !open.is_solved() {
-        return (StyleRole::Late, grade.told.clone());
+        return (StyleRole::WARNING, grade.told.clone());
     }
 
     // A `Read` challenge shows its target in place of the status line, so nothing else would say "Solved!".

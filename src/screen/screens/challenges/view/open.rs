@@ -50,7 +50,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
             title: messages::title(challenges),
             par: challenges.grading.par,
             grade: open.judged.as_ref(),
-            result_to_reproduce: messages::target(challenges.chosen_spec()),
+            result_to_reproduce: messages::target(challenges.selected_level()),
             notice: messages::grading_progress(view, challenges).or_else(|| messages::hint(challenge, open)),
         };
         return game::draw(frame, area, &input);
@@ -59,7 +59,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
         return fix_it::draw(frame, area, input);
     }
 
-    view.announce(Topic::Goal, &challenge.ask);
+    view.announce_to_screen_reader(Topic::Goal, &challenge.ask);
     let title_status = format!("{}{}", change_count(input), titles::playback(view));
     let body = chrome::draw_title_and_footer(frame, area, view, &messages::title(challenges), &title_status);
     let body = chrome::headline(frame, body, view.appearance, &challenge.ask, editor::ROWS_MIN - 1);
@@ -74,12 +74,12 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
 
 /// The moves that the player has used or, in a fix, the number of edits. Two spaces follow it.
 fn change_count(input: &ChallengeInput<'_>) -> String {
-    let challenge = input.challenges.chosen_spec();
+    let challenge = input.challenges.selected_level();
     if challenge.challenge().kind == Kind::Mend {
         return editor::edit_count(input.edit);
     }
     let rules = challenge.rules();
-    format!("{} of {}  ", rules.moves_in(input.edit.spec()), challenge.counted_moves(rules.move_limit as usize))
+    format!("{} of {}  ", rules.moves_in(input.edit.spec()), challenge.moves_text(rules.move_limit as usize))
 }
 
 /// Translates a value of a scenario file into the words that the player knows from the lesson, such as `escalate` into
@@ -121,7 +121,7 @@ fn draw_panel(
     let (role, guidance) = messages::grading_progress(input.view, input.challenges)
         .unwrap_or_else(|| messages::guidance(input.view, challenge, open));
     messages::announce_status(input.view, open, &guidance);
-    let lines = match messages::target(input.challenges.chosen_spec()) {
+    let lines = match messages::target(input.challenges.selected_level()) {
         Some(target) => {
             let rows = usize::from(area.height).saturating_sub(wrap(&guidance, columns).len());
             target_and_facts(input.view, &target, columns, rows)

@@ -23,7 +23,7 @@ const LABEL_PADDING: usize = 2;
 
 /// Draws as many settings around the selected one as fit.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>) {
-    let settings = Setting::offered_by(input.challenges.chosen_spec());
+    let settings = Setting::offered_by(input.challenges.selected_level());
     for (row, area) in list::visible_range(input.challenges.fix_it_row, settings.len(), area.height).zip(area.rows()) {
         draw_setting(frame, area, input, row, settings[row]);
     }
@@ -33,11 +33,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
 fn draw_setting(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, row: usize, setting: Setting) {
     let appearance = input.view.appearance;
     let is_selected = setting == input.challenges.fix_it_setting();
-    let challenge = input.challenges.chosen_spec();
+    let challenge = input.challenges.selected_level();
     let edited_run = input.edit.spec();
     let current = setting.value_in(challenge, edited_run);
     let values = setting.values(challenge, edited_run);
-    let current_style = if is_selected { appearance.filled(StyleRole::Key) } else { appearance.style(StyleRole::Key) };
+    let current_style =
+        if is_selected { appearance.filled(StyleRole::HIGHLIGHT) } else { appearance.style(StyleRole::HIGHLIGHT) };
 
     let mut line =
         LineBuilder::list_row(appearance, is_selected).text(StyleRole::Text, setting.name()).pad_to(VALUE_COLUMN);
@@ -45,7 +46,7 @@ fn draw_setting(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, r
         for (index, label) in labels.iter().enumerate() {
             let [_, free_area] = split_at_column(area, capped_u16(line.width()));
             let [label_area, _] = split_at_column(free_area, capped_u16(label.len() + LABEL_PADDING));
-            input.view.add_target(label_area, Action::Value { row, index });
+            input.view.add_click_target(label_area, Action::Value { row, index });
             line = if values[index] == current {
                 line.styled_text(format!("[{label}]"), current_style)
             } else {
@@ -53,7 +54,7 @@ fn draw_setting(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, r
             };
         }
     } else {
-        input.view.add_target(area, Action::NextValue(row));
+        input.view.add_click_target(area, Action::NextValue(row));
         if let Some(index) = values.iter().position(|value| *value == current) {
             let position = format!(" {} of {}", index + 1, values.len());
             line = line.styled_text(format!("[{}]", current.label()), current_style).text(StyleRole::Dim, position);
@@ -61,7 +62,7 @@ fn draw_setting(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, r
     }
 
     if is_selected {
-        input.view.announce(Topic::Prompt, &format!("{}: {}.", setting.name(), current.label()));
+        input.view.announce_to_screen_reader(Topic::Prompt, &format!("{}: {}.", setting.name(), current.label()));
     }
     write(frame, area, &line.line());
 }

@@ -46,7 +46,7 @@ impl ButtonRows {
     pub(super) fn draw(&self, frame: &mut Frame<'_>, area: Rect, view: &ViewInput<'_>) {
         for (place, button) in &self.0 {
             let place = Rect { x: area.x + place.x, y: area.y + place.y, ..*place }.intersection(area);
-            view.add_target(place, button.action);
+            view.add_click_target(place, button.action);
             write(frame, place, &line(button, view.appearance).line());
         }
     }

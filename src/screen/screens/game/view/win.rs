@@ -77,9 +77,9 @@ impl Win<'_> {
             Some(moral) => format!("{} {moral}", self.verdict),
             None => self.verdict.clone(),
         };
-        view.announce(Topic::Result, &headline);
+        view.announce_to_screen_reader(Topic::Result, &headline);
         for note in &self.notes {
-            view.announce(Topic::Result, &format!("{}: {}", note.heading, note.text));
+            view.announce_to_screen_reader(Topic::Result, &format!("{}: {}", note.heading, note.text));
         }
 
         let banner = self.banner(appearance, columns_in(area));
@@ -104,7 +104,7 @@ impl Win<'_> {
         ])
         .areas(area);
 
-        let style = appearance.filled(if self.is_flawed { StyleRole::Late } else { StyleRole::Good });
+        let style = appearance.filled(if self.is_flawed { StyleRole::WARNING } else { StyleRole::Good });
         pane::fill(frame, banner_area, " ", style);
         let inside_banner = banner_area.inner(Margin::new(1, padding / 2));
         write_all(frame, inside_banner, banner.into_iter().map(|line| Line::styled(line, style)));
@@ -138,7 +138,7 @@ fn fitting_notes(appearance: Appearance, notes: &[Note], area: Rect, stage_heigh
     let mut shown = vec![Vec::new(); notes.len()];
     let mut stage_rows = area.height;
     for (index, note) in by_priority {
-        let role = if note.priority == NotePriority::Shortfall { StyleRole::Late } else { StyleRole::Text };
+        let role = if note.priority == NotePriority::Shortfall { StyleRole::WARNING } else { StyleRole::Text };
         let heading = LineBuilder::new(appearance).text(StyleRole::Title, note.heading);
         let lines = wrap_beside_heading(heading, TEXT_COLUMN, role, &note.text, columns_in(area));
         stage_rows = stage_rows.saturating_sub(capped_u16(lines.len()));

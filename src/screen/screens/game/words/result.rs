@@ -76,11 +76,11 @@ pub(crate) fn remedy(run: &RunSpec, fix: &RunFix) -> String {
         sentences.push(recipe::STEPS[0].to_owned());
     }
     sentences.extend_from_slice(&fix.needed);
-    sentences.push(specific_condition(run, fix).unwrap_or_else(|| fix.condition.to_owned()));
+    sentences.push(specific_condition(run, fix).unwrap_or_else(|| fix.closing_remark.to_owned()));
     sentences.join(" ")
 }
 
-/// What the fix depends on, if this run allows a more specific sentence than `fix.condition`.
+/// What the fix depends on, if this run allows a more specific sentence than `fix.closing_remark`.
 fn specific_condition(run: &RunSpec, fix: &RunFix) -> Option<String> {
     if fix.changes_service {
         // Say what the agent can do until the service has changed.

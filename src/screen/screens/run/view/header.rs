@@ -35,7 +35,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, screen: Rect, bands: &Bands, input: &R
     let title = title(input, screen.width);
     let screen_reader_title =
         title.clone().unwrap_or_else(|| titles::run_name(input.view.appearance, input.view.trace()));
-    input.view.announce(Topic::Goal, &screen_reader_title);
+    input.view.announce_to_screen_reader(Topic::Goal, &screen_reader_title);
 
     if has_selectors(input) {
         let title_rows = usize::from(title.is_some());
@@ -53,7 +53,7 @@ fn has_selectors(input: &RunInput<'_>) -> bool {
 
 /// The text of the title bar, or `None` if the screen has no title bar.
 fn title(input: &RunInput<'_>, columns: u16) -> Option<String> {
-    if let Some(lesson) = input.page.open_lesson() {
+    if let Some(lesson) = input.page.lesson_on_screen() {
         return Some(lesson.title());
     }
 

@@ -70,7 +70,7 @@ impl TextBand {
         let block = narration::text(input, scene, narration::Space { columns, rows, screen });
 
         let voting_line =
-            if input.page.open_lesson().is_some() { page::voting_line(input.page, columns) } else { None };
+            if input.page.lesson_on_screen().is_some() { page::voting_line(input.page, columns) } else { None };
         let has_audience = input.page.lesson.room;
         let is_voting_line_required = voting_line.is_some() && has_audience;
         Self { block, text_columns: columns, listing, voting_line, is_voting_line_required }
@@ -111,7 +111,7 @@ impl TextBand {
         let text_area = text_area.inner(Margin::new(TEXT_MARGIN, 0));
         write_all(frame, text_area, self.block.lines());
         input.view.add_buttons(text_area, &self.block);
-        input.view.announce_lines(Topic::Prompt, self.block.lines().chain(&self.voting_line));
+        input.view.announce_lines_to_screen_reader(Topic::Prompt, self.block.lines().chain(&self.voting_line));
         write_paragraph(frame, bands.area(Band::AboveText), self.voting_line.as_slice());
 
         if let Some(Listing { code, size, placement }) = &self.listing {
@@ -150,7 +150,7 @@ fn code_to_show(screen: Rect, input: &RunInput<'_>, scene: &Scene<'_>) -> Option
         return None;
     }
 
-    let mut code = input.state.code(input.page.open_lesson(), input.view.grid, &scene.snapshot)?;
+    let mut code = input.state.code(input.page.lesson_on_screen(), input.view.grid, &scene.snapshot)?;
     if input.view.is_lesson_page() && code.lines.len() <= FOLDED_LINES_MAX {
         let columns = columns_in(content_area(screen)).saturating_sub(code::MARKER_COLUMNS);
         code.lines = code.lines.iter().flat_map(|line| code::break_wide_line(line, columns)).collect();

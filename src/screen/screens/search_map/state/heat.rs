@@ -62,7 +62,13 @@ impl HeatMap {
     }
 
     /// Computes a map that fills the screen.
-    pub(crate) fn open_spec(&mut self, spec: &RunSpec, screen: Size, appearance: Appearance, spawner: &Spawner) {
+    pub(crate) fn start_unless_cached(
+        &mut self,
+        spec: &RunSpec,
+        screen: Size,
+        appearance: Appearance,
+        spawner: &Spawner,
+    ) {
         // A circumstance such as a longer timeout would override the axis of that setting. `flattened` writes such
         // settings into the base scenario, where an axis can vary them.
         let spec = spec.flattened();

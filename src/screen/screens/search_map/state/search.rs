@@ -104,7 +104,7 @@ impl Search {
     }
 
     /// Starts a search, unless its result is cached.
-    pub(crate) fn open_spec(&mut self, spec: &RunSpec, spawner: &Spawner) {
+    pub(crate) fn start_unless_cached(&mut self, spec: &RunSpec, spawner: &Spawner) {
         let inputs = Inputs { spec: spec.clone(), bounds: self.bounds.clone(), forbidden: self.forbidden };
         // The same search starts again if, for example, the user left the tab before it was finished.
         let needs_restart = self.task.is_due();

@@ -77,7 +77,8 @@ fn setting_row(appearance: Appearance, search: &Search, setting: Setting, forbid
         Setting::Forbidden => ("Look for", forbidden_label.to_owned()),
     };
     let is_selected = setting == search.selected;
-    let style = if is_selected { appearance.filled(StyleRole::Key) } else { appearance.style(StyleRole::Key) };
+    let style =
+        if is_selected { appearance.filled(StyleRole::HIGHLIGHT) } else { appearance.style(StyleRole::HIGHLIGHT) };
     let name = LineBuilder::list_row(appearance, is_selected).text(StyleRole::Text, name);
     name.pad_to(VALUE_COLUMN).styled_text(format!("[{value}]"), style).line()
 }
@@ -131,7 +132,7 @@ fn status(appearance: Appearance, search: &Search, forbidden_label: &str, column
     if search.is_too_large() {
         let headline = format!("This search may need more than {} runs.", thousands(Bounds::PLANS_MAX));
         let advice = "Use fewer faults or calls, or run retryscope explore --force.";
-        return SearchStatus { headline, details: wrapped(appearance, StyleRole::Late, advice, columns) };
+        return SearchStatus { headline, details: wrapped(appearance, StyleRole::WARNING, advice, columns) };
     }
 
     if search.task.is_running() {
@@ -147,7 +148,7 @@ fn status(appearance: Appearance, search: &Search, forbidden_label: &str, column
             (headline, "The search is incomplete. Space searches again.")
         }
     };
-    SearchStatus { headline, details: wrapped(appearance, StyleRole::Late, advice, columns) }
+    SearchStatus { headline, details: wrapped(appearance, StyleRole::WARNING, advice, columns) }
 }
 
 /// For example, "80 fault combinations". The core calls a combination a *plan*.

@@ -31,7 +31,7 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
     let mut text = TextBlock::default();
     text.add(Priority::Low, [Line::default()]);
 
-    match input.open_lesson() {
+    match input.lesson_on_screen() {
         None => add_conclusions(&mut text, input, columns, screen_rows),
         Some(lesson) => {
             if lesson.staging().headline.is_none() {
@@ -67,7 +67,7 @@ fn add_conclusions(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, 
     text.add(Priority::High, other_outcomes(input, columns));
 
     let audience_score = page::score_lines(input.view.appearance, input.lesson, columns);
-    let score_priority = if input.open_lesson().is_some() { Priority::Required } else { Priority::Low };
+    let score_priority = if input.lesson_on_screen().is_some() { Priority::Required } else { Priority::Low };
     text.add(score_priority, audience_score);
 
     advice::add(text, input, columns, screen_rows);

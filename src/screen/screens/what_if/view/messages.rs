@@ -115,7 +115,8 @@ fn draw_options(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, what_i
     let selected_index = what_if.alternative;
     for index in list::visible_range(selected_index, options.len(), visible_options) {
         let is_selected = index == selected_index;
-        let style = if is_selected { appearance.filled(StyleRole::Key) } else { appearance.style(StyleRole::Text) };
+        let style =
+            if is_selected { appearance.filled(StyleRole::HIGHLIGHT) } else { appearance.style(StyleRole::Text) };
 
         // An option that delays the message also has a short form, such as "takes 90 s".
         let delay = what_if.selected_message().and_then(|message| delay_in(input.trace(), message, &options[index]));
@@ -127,7 +128,7 @@ fn draw_options(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, what_i
             lines.push(Line::default());
         }
         let rows = Rect { height: 2, ..skip_rows(area, lines.len()) }.intersection(area);
-        input.add_target(rows, if is_selected { Action::Open } else { Action::Nth(index) });
+        input.add_click_target(rows, if is_selected { Action::Open } else { Action::Nth(index) });
         lines.push(LineBuilder::list_row(appearance, is_selected).styled_text(format!(" {words} "), style).line());
         lines.push(outcome_line(appearance, input.trace(), &options[index], columns));
     }

@@ -93,8 +93,8 @@ fn draw_answer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, questio
     let headline = fitting_headline(input, questions, columns, headline_rows);
     let mut headline_lines = headline::lines(input.appearance, &headline, columns);
     headline_lines.resize(headline_rows, Line::default());
-    input.announce(Topic::Goal, &headline);
-    input.announce(Topic::Result, &questions.reason);
+    input.announce_to_screen_reader(Topic::Goal, &headline);
+    input.announce_to_screen_reader(Topic::Result, &questions.reason);
 
     let mut text = TextBlock::default();
     text.add_space();
@@ -167,7 +167,7 @@ fn draw_list(frame: &mut Frame<'_>, mut area: Rect, input: &ViewInput<'_>, quest
 
     for (index, row) in visible.zip(from_first_question.rows().step_by(rows_per_question.into())) {
         write(frame, row, &question_line(input, questions, index, columns));
-        input.add_target(row, if index == questions.selected { Action::Open } else { Action::Nth(index) });
+        input.add_click_target(row, if index == questions.selected { Action::Open } else { Action::Nth(index) });
     }
 }
 
@@ -182,7 +182,7 @@ fn draw_next_page_link(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>,
     let row = skip_rows(area, page_size);
     let indent = LineBuilder::new(input.appearance).pad_to(NUMBER_COLUMNS);
     write(frame, row, &indent.text(StyleRole::Dim, list::hidden_items_label(start, count - end)).line());
-    input.add_target(row, Action::Nth(next_page_start));
+    input.add_click_target(row, Action::Nth(next_page_start));
     start..end
 }
 
@@ -197,7 +197,7 @@ fn question_line(input: &ViewInput<'_>, questions: &QuestionList, index: usize, 
     let line = LineBuilder::list_row(appearance, is_selected);
     let line = if is_selected {
         let padding = " ".repeat(text_columns.saturating_sub(width(&question)));
-        line.styled_text(format!("{shortcut}{question}{padding}"), appearance.filled(StyleRole::Key))
+        line.styled_text(format!("{shortcut}{question}{padding}"), appearance.filled(StyleRole::HIGHLIGHT))
     } else {
         line.text(StyleRole::Key, shortcut).text(StyleRole::Text, question)
     };

@@ -111,7 +111,9 @@ impl HeldCall {
     async fn end_stream(&self, result: Interception<FinalResponse>, events: &EventSender) {
         let last = match result {
             // The server's own stream broke off, so the client gets the same part of it, and then a reset.
-            Interception::Response(response) if response.whole_reply.as_ref().is_ok_and(broken::is_passed_on) => {
+            Interception::Response(response)
+                if response.whole_reply.as_ref().is_ok_and(broken::is_reproduced_break) =>
+            {
                 _ = events.send(Ok(response.stream_tail)).await;
                 Err(reset())
             }

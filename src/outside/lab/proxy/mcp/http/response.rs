@@ -147,7 +147,7 @@ pub(super) async fn read_stream(
 
 /// A response that failed with `error`. `unsent` is the part that the client has not got yet.
 fn broken_off(head: response::Parts, unsent: Bytes, error: BoxError) -> Exchange<FinalResponse> {
-    let whole_reply = Ok(broken::pass_on(head, unsent.clone(), error));
+    let whole_reply = Ok(broken::reproduce_break(head, unsent.clone(), error));
     Exchange {
         evidence: evidence::Response::broken(),
         response: Some(FinalResponse { whole_reply, stream_tail: unsent }),

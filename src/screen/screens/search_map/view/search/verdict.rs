@@ -43,7 +43,7 @@ pub(super) fn status(
         details.extend(wrapped(appearance, StyleRole::Text, &sentence, columns));
     }
     if !warnings.is_empty() {
-        details.extend(wrapped(appearance, StyleRole::Late, &warnings.join(" "), columns));
+        details.extend(wrapped(appearance, StyleRole::WARNING, &warnings.join(" "), columns));
     }
     SearchStatus { headline, details }
 }

@@ -139,7 +139,7 @@ impl Count {
             (StyleRole::Title, noun.to_string(), neutral_labels)
         } else if Pending::in_run(run, snapshot).is_some() {
             // The count can still grow, for example because a request is in flight.
-            (StyleRole::Late, "so far".to_owned(), [format!("{number} so far"), number.clone()])
+            (StyleRole::WARNING, "so far".to_owned(), [format!("{number} so far"), number.clone()])
         } else {
             let right = outcome_style(OutcomeKind::Right);
             (right.role, format!("{noun} {}", appearance.glyph(right.glyph)), labels_for_outcome(OutcomeKind::Right))

@@ -30,7 +30,7 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, s
     let appearance = input.view.appearance;
     if !is_key_enough(input.view.grid) {
         let warning = "With this service, a key alone does not prevent every duplicate.";
-        text.add(Priority::High, wrapped(appearance, StyleRole::Late, warning, columns));
+        text.add(Priority::High, wrapped(appearance, StyleRole::WARNING, warning, columns));
     } else if let Some(hashed_versus_pinned) = rewording::line(input, columns) {
         // The usual case, as in the example at the top of this file.
         text.add(Priority::Required, [hashed_versus_pinned]);
@@ -42,14 +42,14 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, s
         // Without that comparison, as in a table whose runs have a circumstance, state the recipe itself.
         let mut lines = wrapped(appearance, StyleRole::Good, recipe::SUMMARY, columns);
         lines.extend(prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns));
-        let priority = if input.open_lesson().is_some() { Priority::Required } else { Priority::High };
+        let priority = if input.lesson_on_screen().is_some() { Priority::Required } else { Priority::High };
         text.add(priority, lines);
     }
 }
 
 /// Names the command that writes the recipe's code.
 fn add_next_step(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, screen_rows: u16) {
-    let priority = match input.open_lesson() {
+    let priority = match input.lesson_on_screen() {
         // The lesson's recipe page has named the command already.
         Some(lesson) if lesson.has_recipe() => return,
         // A tall window keeps blank rows around the table. This line must not take them, so it has the lowest priority.

@@ -53,7 +53,7 @@ impl Table {
         if let Some(cell) = visible_cursor
             && !marked.contains(&cell)
         {
-            self.draw_outline(frame, appearance, &[cell], StyleRole::Key);
+            self.draw_outline(frame, appearance, &[cell], StyleRole::HIGHLIGHT);
         }
 
         for strategy in self.strategy_range.clone() {
@@ -119,7 +119,7 @@ impl Table {
             let style = if column.iter().all(|cell| marked.contains(cell)) {
                 appearance.filled(mark_role(input, &column))
             } else if cursor.is_some_and(|cell| cell.strategy == strategy) {
-                appearance.style(StyleRole::Key)
+                appearance.style(StyleRole::HIGHLIGHT)
             } else {
                 appearance.style(StyleRole::Title)
             };
@@ -143,7 +143,7 @@ impl Table {
 
             let name = truncate(appearance, &grid.faults[fault].name, row.width.into());
             let is_selected = cursor.is_some_and(|cell| cell.fault == fault);
-            let style = appearance.style(if is_selected { StyleRole::Key } else { StyleRole::Title });
+            let style = appearance.style(if is_selected { StyleRole::HIGHLIGHT } else { StyleRole::Title });
             write(frame, row, &LineBuilder::new(appearance).styled_text(name, style).line());
 
             if let Some(descriptions) = wording::summary_fault_descriptions(&grid.faults[fault]) {
@@ -177,7 +177,12 @@ impl Table {
         for area in cells.iter().map(|cell| self.area_of(*cell)).filter(|area| !area.is_empty()) {
             let row = area.y + (area.height - 1) / 2;
             for (x, side) in [(area.x - 1, RIGHT), (area.right(), LEFT)] {
-                fill(frame, Rect::new(x, row, 1, 1), appearance.arrowhead(side), appearance.style(StyleRole::Key));
+                fill(
+                    frame,
+                    Rect::new(x, row, 1, 1),
+                    appearance.arrowhead(side),
+                    appearance.style(StyleRole::HIGHLIGHT),
+                );
             }
         }
     }
@@ -186,12 +191,12 @@ impl Table {
 /// Marked cells get the colour of success if all their runs end correctly, and the usual highlight otherwise.
 fn mark_role(input: &PageInput<'_>, cells: &[Cell]) -> StyleRole {
     let is_right = |cell: &Cell| input.view.grid.outcome(*cell).is_some_and(|(_, kind)| kind == OutcomeKind::Right);
-    if cells.iter().all(is_right) { StyleRole::Good } else { StyleRole::Key }
+    if cells.iter().all(is_right) { StyleRole::Good } else { StyleRole::HIGHLIGHT }
 }
 
 /// Whether the lesson page points to this cell.
 fn is_marked_by_lesson(input: &PageInput<'_>, cell: Cell) -> bool {
-    let Some(lesson) = input.open_lesson() else { return false };
+    let Some(lesson) = input.lesson_on_screen() else { return false };
     let strategy = &input.view.grid.strategies[cell.strategy];
     let fault = &input.view.grid.faults[cell.fault];
     let marked_runs = &lesson.beat().mark;
