@@ -40,7 +40,7 @@ pub(crate) enum LabelKind {
     /// The subject of a task, such as `order.id`. Equal values suggest a retry, and different values rule one out.
     Object,
     /// The caller's own ID, such as `client_order_id`. Equal values suggest a retry, but a retry may have a new value.
-    MadeUp,
+    CallerGenerated,
     /// Something that many tasks share, such as `customer`. Different values rule out a retry.
     Detail,
     /// Any other ID. It may name the task or the attempt, so a call with a different value is only a possible retry.
@@ -125,7 +125,7 @@ impl Arguments {
     pub(crate) fn from_attributes(tool_or_route: &str, attributes: Map<String, Value>) -> Self {
         let labels = attributes.iter().filter_map(|(name, value)| {
             let kind = match LabelKind::from_attribute_name(name)? {
-                LabelKind::Object if caller_ids::is_named_as_made_up(name, tool_or_route) => LabelKind::MadeUp,
+                LabelKind::Object if caller_ids::is_named_as_made_up(name, tool_or_route) => LabelKind::CallerGenerated,
                 kind => kind,
             };
             Some(Label {
@@ -249,7 +249,7 @@ pub(super) fn names_run(name: &str) -> bool {
 }
 
 /// A UUID with or without hyphens, or a ULID, after any prefix such as `ord_`.
-pub(super) fn is_uuid(value: &Value) -> bool {
+pub(super) fn is_uuid_or_ulid(value: &Value) -> bool {
     const UUID_GROUP_LENGTHS: [usize; 5] = [8, 4, 4, 4, 12];
     const UUID_DIGITS: usize = 32;
     const ULID_CHARS: usize = 26;

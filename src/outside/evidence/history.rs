@@ -6,14 +6,16 @@
 //! For example, call 0 times out, call 1 has the same key and times out too, and call 2 is a rewording without the key.
 //! All three are one task. Only calls 0 and 1 certainly belong together, so the task has two *parts*.
 //!
-//! [`group`] looks for the strongest links first, in time that is linear in the number of calls.
+//! [`group`] looks for certain links before uncertain ones, except in its last resort. It takes linear time.
 
+mod across_scopes;
+mod comparison;
 mod order;
 mod union_find;
 
 use std::collections::HashMap;
 
-pub(crate) use self::order::ORDER_WINDOW_NS;
+pub(crate) use self::across_scopes::ORDER_WINDOW_NS;
 use self::order::Pass;
 use self::union_find::UnionFind;
 use super::arguments::{Arguments, LabelKind};
@@ -29,7 +31,7 @@ pub(crate) const PAYLOAD_WINDOW_NS: u64 = 3_600_000_000_000;
 pub(crate) struct LoggedCall<'a> {
     /// The method, path and query, or the tool.
     pub route: Fingerprint,
-    /// The route without the IDs that the caller made up, if its query has any.
+    /// The route without caller-generated IDs, such as `client_order_id`, if its query has any.
     pub route_without_ids: Option<Fingerprint>,
     pub host: Option<Fingerprint>,
     /// The calling service. `None` if only the server's side was logged.
@@ -55,7 +57,7 @@ pub(crate) struct LoggedCall<'a> {
     pub succeeded: bool,
 }
 
-/// What made a call. This decides whether its retry can be in another trace.
+/// What made a call. This decides whether its retry can be in another trace; see `across_scopes`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Origin {
     /// The call starts its own trace, so a retry does too.
@@ -71,9 +73,13 @@ pub(crate) enum Origin {
 /// Why a call belongs to the same task as an earlier one, from the strongest reason to the weakest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Link {
+    /// The same task name, such as an order number.
     Name,
+    /// The same idempotency key.
     Key,
+    /// The corresponding call in another run of one job.
     Rerun,
+    /// It followed a failure, with the same payload.
     Payload,
     /// The same payload, although the earlier call had not failed.
     Repeat,
@@ -117,7 +123,7 @@ pub(crate) fn group(calls: &[LoggedCall<'_>]) -> Vec<Membership> {
         parts: UnionFind::new(calls.len()),
         links: vec![None; calls.len()],
         is_retried: vec![false; calls.len()],
-        repeats_key: vec![false; calls.len()],
+        has_repeated_key: vec![false; calls.len()],
         is_search_incomplete: vec![false; calls.len()],
     };
 
@@ -139,7 +145,7 @@ pub(crate) fn group(calls: &[LoggedCall<'_>]) -> Vec<Membership> {
         task: history.tasks.root(call),
         part: history.parts.root(call),
         link: history.links[call],
-        may_have_unfound_retry: history.is_search_incomplete[call] && history.awaits_retry(call),
+        may_have_unfound_retry: history.is_search_incomplete[call] && history.is_unmatched_failure(call),
     };
     (0..calls.len()).map(membership).collect()
 }
@@ -155,8 +161,8 @@ struct History<'a> {
     links: Vec<Option<Link>>,
     /// Whether a later call is linked to each call.
     is_retried: Vec<bool>,
-    /// Whether another call has the same idempotency key.
-    repeats_key: Vec<bool>,
+    /// Whether another call has the same idempotency key. `comparison` uses this to judge a new key.
+    has_repeated_key: Vec<bool>,
     /// Whether a limit kept each call from being compared with one that may be its retry.
     is_search_incomplete: Vec<bool>,
 }
@@ -167,13 +173,14 @@ impl LoggedCall<'_> {
     }
 
     /// The payload without volatile fields and free text, such as `timestamp` and `note`. If no payload was logged, the
-    /// attributes (*labels*) stand in for it, provided that one of them names an object, as `order.id` does.
+    /// attributes (*labels*) stand in for it, provided that one of them is like `order.id` or `client_order_id`.
     fn content(&self) -> Option<Fingerprint> {
         if let Some(payload) = self.payload() {
             return Some(payload.essential);
         }
         let labels = &self.arguments?.labels;
-        let names_object = labels.iter().any(|label| matches!(label.kind, LabelKind::Object | LabelKind::MadeUp));
+        let names_object =
+            labels.iter().any(|label| matches!(label.kind, LabelKind::Object | LabelKind::CallerGenerated));
         names_object.then(|| Fingerprint::of(labels))
     }
 
@@ -202,14 +209,12 @@ impl History<'_> {
         self.links[later].get_or_insert(link);
     }
 
-    /// Whether a call failed and no retry of it has been found.
-    /// A call with a task name is left out here and in `may_be_retry`, because the name alone decides its task.
-    fn awaits_retry(&self, index: usize) -> bool {
+    /// A call with a task name is left out here and below, because the name alone decides its task.
+    fn is_unmatched_failure(&self, index: usize) -> bool {
         !self.calls[index].succeeded && !self.is_retried[index] && self.calls[index].name.is_none()
     }
 
-    /// Whether a call is, so far, the first of its task.
-    fn may_be_retry(&self, index: usize) -> bool {
+    fn lacks_earlier_attempt(&self, index: usize) -> bool {
         self.links[index].is_none() && self.calls[index].name.is_none()
     }
 
@@ -253,8 +258,8 @@ impl History<'_> {
                     && known_to_differ(self.calls[earlier].content(), call.content());
                 if !is_other_task {
                     self.link(earlier, index, Link::Key);
-                    self.repeats_key[earlier] = true;
-                    self.repeats_key[index] = true;
+                    self.has_repeated_key[earlier] = true;
+                    self.has_repeated_key[index] = true;
                 }
             }
         }
@@ -281,7 +286,7 @@ impl History<'_> {
             let Some(content) = call.content() else { continue };
             let lookup = Fingerprint::of((call.route, call.client, content));
             if let Some(&earlier) = failed.get(&lookup)
-                && self.may_be_retry(index)
+                && self.lacks_earlier_attempt(index)
                 && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
                 && gap <= PAYLOAD_WINDOW_NS
                 && self.calls[earlier].scope != call.scope
@@ -289,7 +294,7 @@ impl History<'_> {
                 failed.remove(&lookup);
                 self.link(earlier, index, Link::Payload);
             }
-            if self.awaits_retry(index) {
+            if self.is_unmatched_failure(index) {
                 failed.insert(lookup, index);
             }
         }
@@ -302,7 +307,7 @@ impl History<'_> {
             let Some(request) = call.request_without_ids() else { continue };
             let lookup = Fingerprint::of((call.client, request));
             if let Some(&earlier) = failed.get(&lookup)
-                && self.may_be_retry(index)
+                && self.lacks_earlier_attempt(index)
                 && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
                 // Within one scope, there is no time limit.
                 && (gap <= PAYLOAD_WINDOW_NS || self.calls[earlier].scope == call.scope)
@@ -310,7 +315,7 @@ impl History<'_> {
                 failed.remove(&lookup);
                 self.link(earlier, index, Link::NewId);
             }
-            if self.awaits_retry(index) {
+            if self.is_unmatched_failure(index) {
                 failed.insert(lookup, index);
             }
         }

@@ -21,6 +21,7 @@ mod effects;
 mod faults;
 mod interference;
 mod responses;
+mod returned_object;
 
 // Judging it.
 mod absence;

@@ -12,7 +12,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use chrono::{DateTime, NaiveDateTime};
 use serde_json::Value;
 
-use super::arguments::{is_uuid, names_run};
+use super::arguments::{is_uuid_or_ulid, names_run};
 use super::fields::{self, Role};
 use super::payload::Fingerprint;
 
@@ -110,7 +110,7 @@ impl Hashers {
         if self.now_unix_s.is_some_and(|now| is_clock_reading(scalar, now)) {
             return;
         }
-        if !is_uuid(scalar) {
+        if !is_uuid_or_ulid(scalar) {
             scalar.hash(&mut self.other_values);
         } else if names_run(name) {
             scalar.hash(&mut self.run_ids);

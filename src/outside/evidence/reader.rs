@@ -7,7 +7,7 @@
 //! - `http` and `rpc` read what the protocols define: statuses, error codes and the wording of the official SDKs.
 //! - `content` removes the `wrappers` around a body or a tool's result, and passes the inside to `json` or `text`.
 //! - `json` looks for members that report a failure.
-//! - `text` decides whether a message reports an error, and `error` decides which kind.
+//! - `text` decides whether a message reports an error, partly by its `opening`, and `error` decides which kind.
 //! - `explicit_failure` and `trailing_json` find a named failure or a quoted body in a message.
 //! - `page` reads the title and the first heading of an HTML page.
 //! - `lines` and `arguments` remove the words that say nothing about the outcome.
@@ -23,6 +23,7 @@ mod explicit_failure;
 mod http;
 mod json;
 mod lines;
+mod opening;
 mod page;
 mod phrases;
 mod rpc;
@@ -105,13 +106,12 @@ impl Reading {
         self.basis == Basis::Guess
     }
 
-    /// Marks an ambiguous error as a guess. A reading of another kind is unchanged.
-    fn into_guess(self) -> Self {
+    fn into_guess_if_ambiguous(self) -> Self {
         if self.kind == Kind::AmbiguousError { Self { basis: Basis::Guess, ..self } } else { self }
     }
 
     fn into_guess_unless(self, is_reported: bool) -> Self {
-        if is_reported { self } else { self.into_guess() }
+        if is_reported { self } else { self.into_guess_if_ambiguous() }
     }
 }
 

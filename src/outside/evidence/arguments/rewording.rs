@@ -14,7 +14,7 @@ use std::collections::{BTreeSet, HashSet};
 use retryscope_core::model::json::unquoted_text;
 use serde_json::{Map, Value};
 
-use super::{LabelKind, is_retry_setting, is_uuid};
+use super::{LabelKind, is_retry_setting, is_uuid_or_ulid};
 use crate::evidence::fields;
 
 /// A text with at least this many different words counts as long.
@@ -111,7 +111,7 @@ fn may_change_in_retry(name: &str, first: &Value, second: &Value) -> bool {
     // A client may generate an id for each attempt, unless the id refers to something that exists, as `order_id` does.
     let names_existing_object =
         || matches!(LabelKind::from_attribute_name(name), Some(LabelKind::Object | LabelKind::Detail));
-    let is_generated = first != second && [first, second].into_iter().all(is_uuid) && !names_existing_object();
+    let is_generated = first != second && [first, second].into_iter().all(is_uuid_or_ulid) && !names_existing_object();
     // The roles other than `Argument` are idempotency keys, volatile fields such as `timestamp`, and free text.
     is_generated || is_retry_setting(name) || fields::role(name) != fields::Role::Argument
 }

@@ -12,8 +12,8 @@
 //! task. Most rules therefore look for a similar task that did take effect, and a [`Link`] says how similar. Suppose
 //! that task A *fails* (its client receives no success), and its retry becomes task B:
 //!
-//! - If A took effect, B's lack of an effect is explained by `failed_task_took_effect(B, link)`.
-//! - If B took effect, A's lack of an effect is explained by `later_task_took_effect(A, link)`.
+//! - If A took effect, B's lack of an effect is explained by `matches_failed_task_with_effect(B, link)`.
+//! - If B took effect, A's lack of an effect is explained by `matches_later_task_with_effect(A, link)`.
 
 mod success;
 
@@ -47,10 +47,10 @@ impl Judge<'_> {
         }
 
         // If a failed task with the same key took effect, this task may be its retry, which the service deduplicated.
-        if self.links.failed_task_took_effect(task, Link::SameKeyAndPayload) {
+        if self.links.matches_failed_task_with_effect(task, Link::SameKeyAndPayload) {
             return self.explain_same_key_and_payload(task);
         }
-        if self.links.failed_task_took_effect(task, Link::SameCallerAndKey) {
+        if self.links.matches_failed_task_with_effect(task, Link::SameCallerAndKey) {
             return Absence::Unknown(Doubt::PossibleRetry);
         }
 
@@ -62,10 +62,10 @@ impl Judge<'_> {
         // A delayed request may arrive after its own retry took effect. The service then replays a success to it,
         // although its client saw it fail.
         if ledger.failed_for_client(task) {
-            if self.links.later_task_took_effect(task, Link::SameKeyAndPayload) {
+            if self.links.matches_later_task_with_effect(task, Link::SameKeyAndPayload) {
                 return self.explain_same_key_and_payload(task);
             }
-            if self.links.later_task_took_effect(task, Link::SameCallerAndKey) {
+            if self.links.matches_later_task_with_effect(task, Link::SameCallerAndKey) {
                 return Absence::Unknown(Doubt::PossibleRetry);
             }
         }
@@ -82,11 +82,13 @@ impl Judge<'_> {
     fn explain_task_without_success(&self, task: usize) -> Absence {
         if self.was_resent_with_credentials_or_input(task) {
             Absence::Retried
-        } else if self.links.later_task_took_effect(task, Link::SameKeyAndPayload) {
+        } else if self.links.matches_later_task_with_effect(task, Link::SameKeyAndPayload) {
             self.explain_same_key_and_payload(task)
         } else if self.has_uncounted_endpoint(task) {
             Absence::LikelyRead
-        } else if self.links.may_have_been_retried(task) || self.links.failed_task_took_effect(task, Link::SameName) {
+        } else if self.links.may_have_been_retried(task)
+            || self.links.matches_failed_task_with_effect(task, Link::SameName)
+        {
             Absence::Unknown(Doubt::PossibleRetry)
         } else if self.is_rerun_of_task_with_effect(task) {
             // A job may have run again, and sent a completed order with a new key or timestamp.
@@ -102,11 +104,11 @@ impl Judge<'_> {
         // was lost, the client had no reason to change its token, so another token means another user.
         let may_change_credentials = self.ledger.tasks.all[task].was_rejected();
         let link = if may_change_credentials { Link::SameRouteAndWording } else { Link::SameCallerAndPayload };
-        self.was_asked_for_credentials_or_input(task) && self.links.later_task_took_effect(task, link)
+        self.was_asked_for_credentials_or_input(task) && self.links.matches_later_task_with_effect(task, link)
     }
 
     /// The tasks without an effect, apart from certain retries and harmless requests such as a login.
-    pub(super) fn writes_without_effect(&self) -> impl Iterator<Item = usize> {
+    pub(super) fn write_tasks_without_effect(&self) -> impl Iterator<Item = usize> {
         let without_effect = self.ledger.task_indices().filter(|task| !self.ledger.has_effect(*task));
         without_effect.filter(|task| match self.explain_absence(*task) {
             Absence::Retried => false,

@@ -1,17 +1,16 @@
-//! Decides which *delivery*, or arrival of a request at the service, caused each rise in the service's total.
+//! With `retryscope lab --count "GET /orders"`, the lab learns how many orders the service has, but not who made them.
+//! This file decides which *delivery*, or arrival of a request at the service, caused each rise of that count.
 //!
-//! The lab counts the service's effects around the deliveries. A *batch* of deliveries ends when it counts with none in
-//! flight. The batch's effects are assigned in two steps:
+//! For example, a client has ordered a book. Its retry now runs beside a first order for a lamp. Both succeed, and the
+//! count rises by one. Such overlapping deliveries are a *batch*, which ends when the lab counts with none in flight.
 //!
-//! 1. When a delivery finishes, it gets an effect at once if it is the clear cause. Otherwise it becomes a candidate.
-//! 2. When the batch ends, each remaining effect goes to the candidate with the best [`Claim`].
+//! 1. A delivery that finishes gets an effect at once if it is the clear cause. Otherwise it becomes a *candidate*. It
+//!    stays one in later batches, because a service may write after it has responded.
+//! 2. When a batch ends, each remaining effect goes to the candidate with the best [`Claim`]. Roughly, a task without
+//!    an effect comes first, then a repeat, then a rejected request, and then one that seems to write nothing.
 //!
-//! For example, task A has an effect already. Its retry runs beside task B's first request, both succeed, and the total
-//! rises by one. B gets the effect, because a duplicate is reported only if no other explanation is left.
-//!
-//! That is marked as a guess, and a guess that could hide a duplicate later makes the verdict unknown. But if the user
-//! passes `--expect N`, a total of N effects can pass despite guesses. A wrong guess then does more harm, so
-//! `is_clear_cause` and `lone_bulk_write` each have a rule that applies only with that option.
+//! So the lamp gets the effect. It could also be a second book, so it is marked as a guess. `misattribution` later
+//! makes the verdict unknown if a guess could hide a duplicate.
 
 mod candidates;
 
@@ -37,7 +36,7 @@ pub(super) struct Attribution {
     pub batch_has_several_tasks: bool,
     /// Whether the service has been seen to write after responding.
     pub service_writes_late: bool,
-    /// The endpoints, such as `PUT /orders/ID`, with an effect that is no guess. Collected here for the verdict.
+    /// The endpoints, such as `PUT /orders/ID`, with an effect that is no guess. They are proven to write.
     pub endpoints_with_certain_effect: HashSet<Fingerprint>,
 }
 
@@ -82,6 +81,7 @@ impl Ledger {
 
     /// Step 1. `total` is `None` if the service was not counted after this delivery.
     pub(super) fn attribute_after_delivery(&mut self, id: DeliveryId, total: Option<u64>) {
+        // "202 Accepted" says that the write is still to come.
         self.attribution.service_writes_late |= self.deliveries[id].response.outcome == Outcome::Accepted;
         if let Some(total) = total {
             self.update_total(total);
@@ -106,13 +106,15 @@ impl Ledger {
 
         let is_alone = self.attribution.is_task_alone();
         if self.claim(id) == Claim::FirstSuccess {
-            // A login also succeeds while another task writes, so an overlapping request must be known to write.
+            // A login that runs beside an order also succeeds while the count rises. So unless the request ran alone,
+            // its endpoint must have written before.
             return is_alone || self.endpoint_has_effect(task);
         }
 
-        // Suppose that task A times out without an effect, and task B then takes effect twice. In step 2, A would get
-        // the second effect, and `--expect 2` would wrongly pass. So B's repeat gets it at once, unless its response or
-        // its key suggests that the service deduplicated it.
+        // The lamp timed out in an earlier batch without an effect, and now the book's retry raises the count to 2.
+        // Step 2 would give that effect to the lamp. Under `--expect 2`, a total of 2 can pass despite a guess, so the
+        // duplicate would go unnoticed. With that option, the retry therefore gets the effect at once, unless its
+        // response or its key suggests that the service deduplicated it.
         let may_be_deduplicated = match returned_object {
             ReturnedObject::New => false,
             ReturnedObject::Unknown => self.tasks.calls[call].has_first_calls_key,
@@ -139,7 +141,8 @@ impl Ledger {
             self.assign(last_with_effect.unwrap_or(self.deliveries.len() - 1));
         }
 
-        // The verdict needs these two facts to judge how plausible the guesses are.
+        // Once the run is over, `misattribution` asks which deliveries overlapped, and `hidden_loss` asks which tasks
+        // succeeded without raising the count.
         for delivery in &mut self.deliveries[self.attribution.batch_start..] {
             delivery.overlaps_other_task = self.attribution.batch_has_several_tasks;
             let account = &mut self.accounts[delivery.task];
@@ -149,45 +152,49 @@ impl Ledger {
         self.attribution.batch_has_several_tasks = false;
     }
 
-    /// Suppose that task A is lost, and task B's bulk request then runs alone and adds two rows. As a candidate, A
-    /// would get the second row, and `--expect 2` would wrongly pass. So B's delivery is chosen for both rows.
+    /// The lamp was lost in an earlier batch, and now one request for two books runs alone and adds two rows. The lamp
+    /// is still a candidate, so it would get the second row, and `--expect 2` would wrongly pass. With that option, the
+    /// lone request therefore gets both rows, if the run has already shown a request that seems to write several.
     fn lone_bulk_write(&self) -> Option<DeliveryId> {
         let batch_start = self.attribution.batch_start;
         let [only] = &self.deliveries[batch_start..] else { return None };
-        let may_be_bulk_write = only.effects > 0 && self.has_seen_bulk_item();
+        let may_be_bulk_write = only.effects > 0 && self.has_request_with_several_effects();
         (self.has_expect_option() && may_be_bulk_write && !self.attribution.service_writes_late).then_some(batch_start)
     }
 
-    /// Credits one counted effect to a delivery, and records whether that is a guess.
+    /// Credits one counted effect to a delivery, and records how sure that is.
     fn assign(&mut self, id: DeliveryId) {
-        let Delivery { task, response, .. } = self.deliveries[id];
-        let endpoint = self.endpoint(task);
-        let is_alone = self.attribution.is_task_alone();
-
-        // If the claim is weak, what looks like this task's first effect may be another task's second.
-        let may_be_other_tasks_duplicate = match self.claim(id) {
-            // A login is about to get the effect, although another endpoint is known to write.
-            Claim::LikelyRead => !self.endpoints_with_effect.is_empty(),
-            // A rejected or replayed request is about to get the effect, although another task may have written.
-            Claim::DeniedByResponse => !is_alone,
-            _ => false,
-        };
-        if may_be_other_tasks_duplicate && !self.has_effect(task) {
+        if self.is_implausible_first_effect(id) {
             self.doubts.insert(Doubt::Attribution);
         }
 
-        let is_in_current_batch = id >= self.attribution.batch_start;
-        if is_in_current_batch && is_alone {
+        let Delivery { task, response, .. } = self.deliveries[id];
+        let endpoint = self.endpoint(task);
+        let ran_while_count_rose = id >= self.attribution.batch_start;
+        if ran_while_count_rose && self.attribution.is_task_alone() {
             self.attribution.endpoints_with_certain_effect.insert(endpoint);
         } else {
             self.accounts[task].has_guessed_effect = true;
         }
-
-        // A guess is more credible if the delivery succeeded while the total rose.
-        self.accounts[task].success_confirms_effect |= is_in_current_batch && response.outcome == Outcome::Success;
+        // `misattribution` trusts the guess about the lamp more if the lamp got a 201 than if it got a 500.
+        self.accounts[task].success_confirms_effect |= ran_while_count_rose && response.outcome == Outcome::Success;
 
         self.attribution.unassigned_effects -= 1;
         self.credit_effect(id, Cause::ThisDelivery);
         self.rerank_candidates_of(endpoint);
+    }
+
+    /// Whether a task is about to get its first effect on so weak a claim that it may well be another task's second.
+    fn is_implausible_first_effect(&self, id: DeliveryId) -> bool {
+        if self.has_effect(self.deliveries[id].task) {
+            return false;
+        }
+        match self.claim(id) {
+            // It looks like a login, and another endpoint is known to write.
+            Claim::LikelyRead => !self.endpoints_with_effect.is_empty(),
+            // It was rejected or got a replay, and another task may have written.
+            Claim::DeniedByResponse => !self.attribution.is_task_alone(),
+            _ => false,
+        }
     }
 }

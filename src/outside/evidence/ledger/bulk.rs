@@ -51,7 +51,7 @@ impl Ledger {
     }
 
     fn client_may_send_bulk_requests(&self, task: usize) -> bool {
-        if self.has_list(task) || self.has_seen_bulk_item() {
+        if self.has_list(task) || self.has_request_with_several_effects() {
             return true;
         }
         // A service that writes after it responds may still be adding the items of an earlier request's list.
@@ -65,7 +65,10 @@ impl Ledger {
         let user_expects_more_rows =
             matches!(self.expectation, Some(Expectation::Stated(rows)) if self.total_effects < rows);
         let got_same_object = second.response.same_object(&first.response) == Some(true);
-        self.has_items_left(second.task) || user_expects_more_rows || got_same_object || self.has_seen_bulk_item()
+        self.has_items_left(second.task)
+            || user_expects_more_rows
+            || got_same_object
+            || self.has_request_with_several_effects()
     }
 
     fn has_list(&self, task: usize) -> bool {

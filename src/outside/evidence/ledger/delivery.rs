@@ -72,7 +72,6 @@ impl Ledger {
     /// newly credited effects, which may belong to other deliveries.
     pub fn finish_delivery(&mut self, id: DeliveryId, response: Response, total: Option<u64>) -> Vec<Effect> {
         self.in_flight -= 1;
-        // A 409 "key in use" counts as a rejection only if another request may hold the key.
         let response = self.reclassify_conflict(id, response);
         self.deliveries[id].response = response;
         self.deliveries[id].returned_object = self.register_response(id);
@@ -95,6 +94,24 @@ impl Ledger {
         let is_done = matches!(response.outcome, Outcome::Success | Outcome::Replay) && response.status != Some(202);
         account.success_confirms_effect |= is_done && account.effects > 0;
         std::mem::take(&mut self.new_effects)
+    }
+
+    /// A "key in use" response, such as 409, is a rejection only if another request may hold the key. Otherwise it
+    /// becomes ambiguous, because it may have come after this request's own effect.
+    fn reclassify_conflict(&self, id: DeliveryId, mut response: Response) -> Response {
+        let are_effects_known = self.counting == Counting::PerCall;
+        if !response.claims_key_in_use || are_effects_known {
+            return response;
+        }
+
+        let task = self.deliveries[id].task;
+        let mut others = self.accounts[task].deliveries.iter().filter(|other| **other != id);
+        let another_may_hold_key = self.tasks.shares_key(task)
+            || others.any(|other| self.deliveries[*other].response.outcome != Outcome::Rejected);
+        if !another_may_hold_key {
+            response.outcome = Outcome::Ambiguous;
+        }
+        response
     }
 
     /// Records the response that a client fetched for a call after its stream had broken.

@@ -90,7 +90,7 @@ impl Ledger {
     }
 
     /// Whether any effect in this run has been taken for a further item of a bulk request.
-    pub(super) fn has_seen_bulk_item(&self) -> bool {
+    pub(super) fn has_request_with_several_effects(&self) -> bool {
         self.doubts.contains(&Doubt::SeveralEffects)
     }
 }

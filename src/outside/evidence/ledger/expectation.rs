@@ -99,7 +99,7 @@ impl Judge<'_> {
             None => true,
             Some(Verdict::ExactlyOnce) => total != intended,
             // The user may intend several identical tasks.
-            Some(Verdict::Duplicate) => is_stated_by_user && intended > 1 && !self.has_certain_duplicate(),
+            Some(Verdict::Duplicate) => is_stated_by_user && intended > 1 && !self.one_operation_took_effect_twice(),
             // `ForeignReplay` means that a request got another task's response, so its own task seems lost. But if the
             // total is right, that request may only be a retry of the other task.
             Some(Verdict::Missing) => total == intended && assessment.remarks.contains(&Remark::ForeignReplay),

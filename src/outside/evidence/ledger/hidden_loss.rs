@@ -88,7 +88,7 @@ impl Judge<'_> {
             }
         }
 
-        self.writes_without_effect().filter(move |&task| {
+        self.write_tasks_without_effect().filter(move |&task| {
             let identity = &tasks[task].identity;
             // A key under which several tasks took effect identifies none of them.
             let has_known_key = identity.key.is_some_and(|key| tasks_with_effect_per_key.get(&key) == Some(&1));

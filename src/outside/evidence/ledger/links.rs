@@ -153,13 +153,13 @@ impl<'a> Links<'a> {
     }
 
     /// Whether a later task that is linked to this failed task took effect.
-    pub(super) fn later_task_took_effect(&self, failed_task: usize, link: Link) -> bool {
+    pub(super) fn matches_later_task_with_effect(&self, failed_task: usize, link: Link) -> bool {
         let Some(fingerprint) = self.fingerprint(failed_task, link) else { return false };
         self.last_task_with_effect.get(&fingerprint).is_some_and(|last| *last > failed_task)
     }
 
     /// Whether a linked task took effect without its client learning of it.
-    pub(super) fn failed_task_took_effect(&self, task: usize, link: Link) -> bool {
+    pub(super) fn matches_failed_task_with_effect(&self, task: usize, link: Link) -> bool {
         self.fingerprint(task, link).is_some_and(|fingerprint| self.failed_with_effect.contains(&fingerprint))
     }
 
@@ -171,7 +171,7 @@ impl<'a> Links<'a> {
     pub(super) fn may_have_been_retried(&self, task: usize) -> bool {
         // A retry can change its payload, its credentials and even its route. Only two different names rule it out.
         if self.ledger.identity(task).name.is_none() {
-            return self.later_task_took_effect(task, Link::AnyTask);
+            return self.matches_later_task_with_effect(task, Link::AnyTask);
         }
         let possible_retries = [
             Link::SameName,
@@ -181,6 +181,6 @@ impl<'a> Links<'a> {
             // ...or as a UUID in the payload.
             Link::SameExceptUuids,
         ];
-        possible_retries.into_iter().any(|link| self.later_task_took_effect(task, link))
+        possible_retries.into_iter().any(|link| self.matches_later_task_with_effect(task, link))
     }
 }

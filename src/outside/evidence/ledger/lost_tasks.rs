@@ -91,12 +91,12 @@ impl Judge<'_> {
         }
 
         let has_key_per_effect = self.has_key_per_effect();
-        self.writes_without_effect().any(|task| {
+        self.write_tasks_without_effect().any(|task| {
             let has_failed = self.ledger.failed_for_client(task);
             // If each order has a key of its own, the key identifies Ann's retry even after a new login.
-            let was_retried = self.links.later_task_took_effect(task, Link::SameCallerAndPayload)
-                || (has_key_per_effect && self.links.later_task_took_effect(task, Link::SameKeyAndPayload));
-            has_failed && !was_retried && self.links.later_task_took_effect(task, Link::SameRouteAndPayload)
+            let was_retried = self.links.matches_later_task_with_effect(task, Link::SameCallerAndPayload)
+                || (has_key_per_effect && self.links.matches_later_task_with_effect(task, Link::SameKeyAndPayload));
+            has_failed && !was_retried && self.links.matches_later_task_with_effect(task, Link::SameRouteAndPayload)
         })
     }
 }

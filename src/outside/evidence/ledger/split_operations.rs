@@ -40,8 +40,8 @@ impl Judge<'_> {
     fn may_have_other_attempt(&self, index: usize) -> bool {
         // The client probably saw a success, so only a closely related request is suspected of being a retry.
         if self.only_looked_like_error(index) {
-            return self.links.later_task_took_effect(index, Link::SameRouteAndPayload)
-                || self.links.later_task_took_effect(index, Link::SameCallerAndKey);
+            return self.links.matches_later_task_with_effect(index, Link::SameRouteAndPayload)
+                || self.links.matches_later_task_with_effect(index, Link::SameCallerAndKey);
         }
 
         // This task may itself be the retry. With a name, it would normally have joined the task of that name.

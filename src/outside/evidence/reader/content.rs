@@ -61,7 +61,7 @@ pub(super) fn read_tool_result(result: &Value, context: Context<'_>) -> Reading 
     context.descend(|inner| {
         let by_blocks = match &result["content"] {
             Value::Array(blocks) => read_blocks(blocks, inner),
-            _ => inner.read_error_flag_alone(),
+            _ => inner.read_empty_part(),
         };
         match &result["structuredContent"] {
             Value::Null => by_blocks,
@@ -73,15 +73,16 @@ pub(super) fn read_tool_result(result: &Value, context: Context<'_>) -> Reading 
 /// Reads only the first and the last text block. Those between them are taken for data.
 fn read_blocks(blocks: &[Value], context: Context<'_>) -> Reading {
     let mut texts = blocks.iter().filter_map(|block| block["text"].as_str());
-    let Some(first) = texts.next() else { return context.read_error_flag_alone() };
+    let Some(first) = texts.next() else { return context.read_empty_part() };
     context.descend(|inner| match texts.next_back() {
         Some(last) => read_two_blocks(first, last, inner),
         None => read_text(first, inner),
     })
 }
 
-/// A timeout in a block may be data that a successful call has returned. In that case `into_guess` marks the timeout
-/// as a *guess*, for which the guard only warns, and does not ask a person. It leaves a success or a plain error alone.
+/// A timeout in a block may be data that a successful call has returned. In that case `into_guess_if_ambiguous` marks
+/// the timeout as a *guess*, for which the guard only warns, and does not ask a person. It leaves a success or a plain
+/// error alone.
 fn read_two_blocks(first: &str, last: &str, context: Context<'_>) -> Reading {
     let by_first = read_text(first, context);
     let worst = by_first.max(read_text(last, context));
@@ -92,10 +93,10 @@ fn read_two_blocks(first: &str, last: &str, context: Context<'_>) -> Reading {
     // The Python SDK returns a list as one block for each row. So both blocks may be stored rows, such as
     // `{"id": 4, "error": "timed out"}`.
     if first.starts_with('{') && last.starts_with('{') {
-        return worst.into_guess();
+        return worst.into_guess_if_ambiguous();
     }
 
     // After "Payment failed", a last block "Error: timed out" gives the cause. After "Here is the log", it is data.
     let opens_with_error = by_first.kind.is_error() && !by_first.is_guess();
-    if opens_with_error { worst } else { worst.into_guess() }
+    if opens_with_error { worst } else { worst.into_guess_if_ambiguous() }
 }

@@ -55,7 +55,7 @@ impl<'a> Context<'a> {
     }
 
     /// The result for a part that says nothing itself, such as an empty list.
-    pub(super) fn read_error_flag_alone(self) -> Reading {
+    pub(super) fn read_empty_part(self) -> Reading {
         if self.is_inside_error { Rule::OtherError.into() } else { Rule::NoError.into() }
     }
 }

@@ -27,7 +27,7 @@ const REPORT_LEVEL_MAX: usize = 3;
 
 /// Reads a value whose protocol wrappers have been removed.
 pub(super) fn read(value: &Value, context: Context<'_>) -> Reading {
-    let reading = read_at_level(value, 0, context).max(context.read_error_flag_alone());
+    let reading = read_at_level(value, 0, context).max(context.read_empty_part());
     match reading.rule {
         // In `{"id": 7, "status": "pending"}`, the call has finished: it made an object that is pending.
         Rule::StillRunning if object_id(value).is_some() => Rule::UnfinishedObject.into(),
@@ -103,7 +103,7 @@ fn read_object(object: &Map<String, Value>, level: usize, context: Context<'_>) 
     let worst = readings.fold(stated.worst, Reading::max);
     match error_code_beside_message(&members) {
         Some(by_code) => worst.max(by_code.into()).into_guess_unless(is_about_this_call),
-        None => worst.into_guess(),
+        None => worst.into_guess_if_ambiguous(),
     }
 }
 

@@ -1,40 +1,31 @@
-//! Reads a response in free text. Its first and last lines decide whether it is a failure, so a timeout in the middle
-//! of a returned log does not count. Once they show a failure, [`error::read`] may use the whole text to classify it.
+//! A tool or a service has responded in free text. Did the call succeed, fail, or end *ambiguously*, so that it may
+//! have succeeded unseen? The words alone can mislead, because a successful call may return data about some other
+//! timeout.
 //!
-//! An error is *reported* if it is flagged (`is_inside_error`), or if the text opens like an error. In any other text,
-//! a timeout is only a *guess*, because the words may be stored data.
-//!
-//! | Text without an error flag | [`Opening`] | Reading |
+//! | Text | [`Opening`] | Result |
 //! |---|---|---|
-//! | "Error: timed out" | `Error` | A reported timeout |
-//! | "Payment API timed out" | `Neutral` | A guessed timeout |
+//! | "Error: timed out" | `Error` | A timeout, which is ambiguous |
+//! | "Payment API timed out" | `Neutral` | A timeout, but only as a *guess*: the words may be data |
 //! | "Created ticket: Login timed out" | `Confirmation` | A success |
 //!
-//! A [`Rule`] names what was recognised, such as a timeout. A [`Reading`] is a rule plus whether it was reported
-//! or guessed. Both are ordered from success to unknown outcome, so `max` picks the worse one.
+//! Only the first and the last line can show a failure, so a timeout in the middle of a returned log does not count.
+//!
+//! A [`Rule`] names what was recognised, such as `Timeout`, and a [`Reading`] adds whether that is a guess. Both sort
+//! from success to ambiguous, so `max` picks the worse. [`Matches`] finds the phrases of `assets/phrases.txt` in a
+//! text, and each [`List`] is a section of that file.
 
 use super::context::Context;
 use super::lines::{END_BYTES, Lines, Quotes, only_closes_brackets, without_quotes};
+use super::opening::{Opening, before_colon, opening};
 use super::phrases::{List, Matches};
 use super::{Reading, Rule, error, explicit_failure, page};
-use crate::evidence::words;
 
-/// How many words at the start of a text may label it as an error or a confirmation.
-const OPENING_WORDS: usize = 4;
 /// A longer sentence is taken for data that the tool returned, and not for the tool's status.
 const STATUS_WORDS_MAX: usize = 8;
 /// How many lines at each end of a result may give the state of a process.
 const STATE_LINES: usize = 3;
 /// How a heading, a comment, or a line of a list, a table or a diff starts.
 const MARKUP: [char; 7] = ['#', '/', '*', '-', '+', '|', '>'];
-
-/// What the first words of a line announce.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Opening {
-    Error,
-    Confirmation,
-    Neutral,
-}
 
 pub(super) fn read(text: &str, context: Context<'_>) -> Reading {
     if !page::is_html(text) {
@@ -50,19 +41,24 @@ pub(super) fn read(text: &str, context: Context<'_>) -> Reading {
 }
 
 fn read_message(text: &str, context: Context<'_>) -> Reading {
+    // Something around the text, such as `"isError": true`, has flagged it. It only remains to say which error it is.
     if context.is_inside_error {
         return error::read(text, context).into();
     }
-    // `Lines` removes echoes of the call's arguments, so that the caller's own words are not read as a failure.
-    let lines = Lines::new(text, context.arguments, END_BYTES);
+
+    let lines = cleaned_lines(text, context);
     if opening(&lines.first) == Opening::Error {
         let reading = Reading::from(error::read(text, context));
-        // A data row, such as the table heading `id,status,error`, may open like an error by chance. It is still read
-        // as an error, but an unknown outcome is then only a guess.
-        return if is_data_row(&lines.first) { reading.into_guess() } else { reading };
+        // A data row, such as the table heading `id,status,error`, may open like an error by chance.
+        return if is_data_row(&lines.first) { reading.into_guess_if_ambiguous() } else { reading };
     }
-    // `into_guess` marks only an unknown outcome, and leaves a success alone.
-    Reading::from(read_unreported(text, &lines, context)).into_guess()
+    Reading::from(read_unmarked(text, &lines, context)).into_guess_if_ambiguous()
+}
+
+/// The first and the last line, without the parts that could be mistaken for a failure: names such as `timeout.py`, and
+/// quotations of the call's own arguments. A very long line keeps only `END_BYTES` at each end.
+fn cleaned_lines(text: &str, context: Context<'_>) -> Lines {
+    Lines::new(text, context.arguments, END_BYTES)
 }
 
 /// Whether a text is flagged as an error, or starts like one.
@@ -70,7 +66,7 @@ pub(super) fn reports_error(text: &str, context: Context<'_>) -> bool {
     if context.is_inside_error {
         return true;
     }
-    let first = Lines::new(text, context.arguments, END_BYTES).first;
+    let first = cleaned_lines(text, context).first;
     opening(&first) == Opening::Error && !is_data_row(&first)
 }
 
@@ -85,18 +81,18 @@ fn is_data_row(line: &str) -> bool {
 }
 
 /// Whether a line starts with a year or a Unix time. It looks at four digits, so `503 Unavailable` does not count.
-/// A shorter line counts if it is empty or has only digits.
+/// As a side effect, an empty line or a bare number such as `42` is also taken for data.
 fn starts_with_timestamp(line: &str) -> bool {
     line.bytes().take(4).all(|byte| byte.is_ascii_digit())
 }
 
 /// Reads a text that nothing marks as an error.
-fn read_unreported(text: &str, lines: &Lines, context: Context<'_>) -> Rule {
+fn read_unmarked(text: &str, lines: &Lines, context: Context<'_>) -> Rule {
     let (first_sentence, after_first_sentence) = lines.first.split_once(". ").unwrap_or((&lines.first, ""));
     let last_line = if ends_with_data(text) { "" } else { &lines.last };
     if let Some(failure) = worst_stated_failure(first_sentence, after_first_sentence, last_line) {
-        // A timeout leaves the outcome unknown, whatever else the text says. After a milder failure, such as
-        // "HTTP 404", the whole text is read again as an error message, in which a mere hint at a timeout counts too.
+        // Nothing is worse than an ambiguous failure, so that is final. A milder one may hide it: "Connection refused.
+        // The bank is not responding" also hints at a timeout. `error::read` looks for such hints.
         return if failure.is_ambiguous() { failure } else { error::read(text, context) };
     }
 
@@ -134,7 +130,7 @@ fn has_running_process(text: &str, context: Context<'_>) -> bool {
     let outer_lines = start.into_iter().chain(lines.rev().take(STATE_LINES));
 
     outer_lines.filter(|line| !is_listing_or_log(line) && !line.starts_with(MARKUP)).any(|line| {
-        let line = Lines::new(line, context.arguments, END_BYTES).first;
+        let line = cleaned_lines(line, context).first;
         // "Created ticket: Backup job still running" describes the ticket.
         let describes_object = opening(&line) == Opening::Confirmation;
         let statement = if describes_object { before_colon(&line) } else { &line };
@@ -174,38 +170,4 @@ fn stated_failure(sentence: &str) -> Option<Rule> {
     // `Timeout` lists phrases such as "timed out". `BareTimeout` is the noun nearly alone, as in "Operation timeout".
     let bare_timeout = matches.has(List::BareTimeout).then_some(Rule::Timeout);
     [explicit, bare_timeout].into_iter().flatten().max()
-}
-
-/// Reads the *label* of a line: its first few words, up to a colon.
-fn opening(line: &str) -> Opening {
-    let line = without_quotes(line, Quotes::All);
-    // `Matches` gives positions in words, and splits `RuntimeException` into two. The label is measured in the same
-    // way, so that a phrase starts in the label if its position is below `label_word_count`.
-    let label = before_colon(&line).split_whitespace().take(OPENING_WORDS);
-    let label_word_count: usize = label.map(|word| words::split(word).len()).sum();
-
-    // The whole line is matched, because later words may deny the label, as in `error: null`.
-    let matches = Matches::new(&line);
-    let position_in_label =
-        |list| matches.ranges(list).next().map(|phrase| phrase.start).filter(|at| *at < label_word_count);
-    let error_at = position_in_label(List::ErrorOpening);
-    // A confirmation counts only if no negation comes before it: "Not created" confirms nothing.
-    let confirmation_at = position_in_label(List::Confirmation)
-        .filter(|at| position_in_label(List::Negation).is_none_or(|negation_at| negation_at > *at));
-
-    match (error_at, confirmation_at) {
-        (None, None) => Opening::Neutral,
-        (Some(_), None) => Opening::Error,
-        (None, Some(_)) => Opening::Confirmation,
-        // "Created error report" is a confirmation, but "Created, but failed" is an error.
-        (Some(error_at), Some(confirmation_at)) => {
-            let share_clause = matches.words[confirmation_at].clause == matches.words[error_at].clause;
-            if confirmation_at < error_at && share_clause { Opening::Confirmation } else { Opening::Error }
-        }
-    }
-}
-
-/// The text before the first `: `, or the whole line if it has none.
-fn before_colon(line: &str) -> &str {
-    line.split(": ").next().unwrap_or_default()
 }

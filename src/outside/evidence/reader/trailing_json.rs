@@ -28,7 +28,7 @@ pub(super) fn refine(by_wording: Reading, message: &str, context: Context<'_>) -
     // Returned data can be worded like an error too, as the log line `2026-01-01 ERROR db: {"status": 503}` is. The 503
     // need not be about this call then, so it is marked as a guess.
     let is_about_this_call = text::reports_error(message, context);
-    let by_body = if is_about_this_call { by_body } else { by_body.into_guess() };
+    let by_body = if is_about_this_call { by_body } else { by_body.into_guess_if_ambiguous() };
 
     // Keep the worse of the two.
     by_wording.max(by_body)

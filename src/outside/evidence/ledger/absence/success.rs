@@ -56,11 +56,11 @@ impl Judge<'_> {
 
         // Another task timed out, say, and this task may be its retry.
         let is_unnamed_after_failure = identity.name.is_none() && self.ledger.tasks.all[task].follows_failure;
-        if is_unnamed_after_failure || self.links.failed_task_took_effect(task, link) {
+        if is_unnamed_after_failure || self.links.matches_failed_task_with_effect(task, link) {
             return Absence::Unknown(Doubt::PossibleRetry);
         }
         // Or this task timed out, and a later task may be its retry.
-        if self.ledger.failed_for_client(task) && self.links.later_task_took_effect(task, link) {
+        if self.ledger.failed_for_client(task) && self.links.matches_later_task_with_effect(task, link) {
             return Absence::Unknown(Doubt::PossibleRetry);
         }
 

@@ -1,10 +1,19 @@
-//! Decides whether a run has a duplicate, given how many effects the client intended.
+//! A run of `retryscope lab` has ended, and the lab knows how many effects the client intended. The user has passed
+//! that number as `--expect`, or the lab has measured it in a run without a fault. Does this run have a duplicate?
 //!
-//! The lab can group two equal orders for a book into one task, which then looks duplicated. But if the user passed
-//! `--expect 2`, both books may be intended, so a duplicate needs further evidence.
+//! The lab can group two equal orders for a book into one task, which is then marked as duplicated. But with
+//! `--expect`, the user may really want two books, so it takes more evidence:
 //!
-//! Each task's effects are in its *account*. An effect is *guessed* if the service's count rose while another task
-//! could have written too. That is weaker evidence: the other task's request may have had two effects.
+//! | Option | Effects | Duplicate? |
+//! |---|---|---|
+//! | Any | Two books under one idempotency key | Yes: one key is one operation |
+//! | `--expect 1` | Two books | Yes: there are too many |
+//! | `--expect 2` | Two books, and an order for a lamp had none | Yes: a book has taken the lamp's place |
+//! | `--expect 2` | Two books, and nothing else was ordered | No |
+//! | `--expect 3` | Two books | No: the run is reported for the effect that it lacks |
+//!
+//! A task's effects are in its *account*. If the service's count rose while two tasks were running, the lab had to
+//! *guess* which of them owns the effect.
 
 use std::cmp::Ordering;
 use std::collections::HashSet;
@@ -14,25 +23,24 @@ use crate::evidence::{Counting, Ledger};
 
 impl Judge<'_> {
     pub(super) fn shows_duplicate(&self, intended: usize) -> bool {
-        let looks_duplicated = self.ledger.has_duplicated_task();
-        // The number is from a run without a fault, so nobody has said that equal orders are intended.
-        if looks_duplicated && !self.ledger.has_expect_option() {
+        let has_duplicated_task = self.ledger.has_duplicated_task();
+        // Without `--expect`, nobody has said that equal orders may be intended.
+        if has_duplicated_task && !self.ledger.has_expect_option() {
             return true;
         }
-        if self.has_certain_duplicate() {
+        if self.one_operation_took_effect_twice() {
             return true;
         }
         match self.ledger.total_effects.cmp(&intended) {
+            Ordering::Greater => has_duplicated_task || self.is_excess_proven(intended),
+            Ordering::Equal => self.duplicate_replaced_other_operation(),
             Ordering::Less => false,
-            // Two books fit `--expect 2`, but not if the client also tried to order a lamp.
-            Ordering::Equal => self.has_likely_duplicate() && self.has_operation_without_effect(),
-            Ordering::Greater => looks_duplicated || self.total_certainly_exceeds(intended),
         }
     }
 
-    /// Whether one request, one idempotency key or one *name* took effect twice. A name is the value that the user has
-    /// chosen to identify an operation, such as the order number under `--key order_id`.
-    pub(super) fn has_certain_duplicate(&self) -> bool {
+    /// Whether two effects, neither of them guessed, share one request, one idempotency key or one *name*. A name is
+    /// the value by which the user identifies an operation, such as the order number under `--key order_id`.
+    pub(super) fn one_operation_took_effect_twice(&self) -> bool {
         let Ledger { tasks, accounts, .. } = self.ledger;
         tasks.all.iter().zip(accounts).any(|(task, account)| {
             let is_one_operation = account.has_duplicate_under_one_call_or_key || task.identity.is_named_by_user();
@@ -40,15 +48,17 @@ impl Judge<'_> {
         })
     }
 
-    fn has_likely_duplicate(&self) -> bool {
-        // A guess is good enough here, until some request has been seen to have several effects.
-        let trusts_guesses = !self.ledger.has_seen_bulk_item();
+    fn duplicate_replaced_other_operation(&self) -> bool {
+        // If one request can write several rows, a row that was guessed to be the second book may belong to another
+        // task's request. So guesses count only if the run shows no such request.
+        let trusts_guesses = !self.ledger.has_request_with_several_effects();
         let mut duplicated = self.ledger.accounts.iter().filter(|account| account.is_duplicated);
-        duplicated.any(|account| trusts_guesses || !account.has_guessed_effect)
+        duplicated.any(|account| trusts_guesses || !account.has_guessed_effect) && self.has_operation_without_effect()
     }
 
     fn has_operation_without_effect(&self) -> bool {
-        self.ledger.lab_refused_write() || self.writes_without_effect().any(|task| !self.is_reworded_retry(task))
+        // A write that the lab itself refused, as for its size, never became a task.
+        self.ledger.lab_refused_write() || self.write_tasks_without_effect().any(|task| !self.is_reworded_retry(task))
     }
 
     /// Whether what the lab lists as a new task is only a retry in other words, under an earlier task's key.
@@ -63,14 +73,14 @@ impl Judge<'_> {
         is_retry_due && self.ledger.tasks.reuses_earlier_key(index)
     }
 
-    /// Whether a total above `intended` is certain. Without a count, the responses must show that many objects.
-    fn total_certainly_exceeds(&self, intended: usize) -> bool {
-        if self.ledger.counting != Counting::Responses {
+    fn is_excess_proven(&self, intended: usize) -> bool {
+        let is_total_inferred_from_responses = self.ledger.counting == Counting::Responses;
+        if !is_total_inferred_from_responses {
             return true;
         }
 
-        // If the executions of a tool are counted, each success is an effect. Other responses must name distinct
-        // objects.
+        // Two successes that both return order 1 may be one effect, so only distinct objects are proof. The exception
+        // is an MCP tool that returns no id, but only "sent", say. Each of its executions is taken for an effect.
         let writes = self.ledger.deliveries.iter().filter(|delivery| delivery.effects > 0);
         let executions = writes.clone().filter(|delivery| delivery.response.counts_every_success).count();
         let others = writes.filter(|delivery| !delivery.response.counts_every_success);

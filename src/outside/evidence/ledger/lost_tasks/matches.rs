@@ -16,7 +16,7 @@ impl Judge<'_> {
         let trusts_ids =
             self.ledger.deliveries.iter().all(|delivery| delivery.returned_object != ReturnedObject::OfOtherTask);
 
-        self.writes_without_effect().filter(|task| !self.has_match(*task, trusts_ids)).collect()
+        self.write_tasks_without_effect().filter(|task| !self.has_match(*task, trusts_ids)).collect()
     }
 
     fn has_match(&self, task: usize, trusts_ids: bool) -> bool {
@@ -36,21 +36,21 @@ impl Judge<'_> {
 
     fn its_retry_took_effect(&self, task: usize) -> bool {
         self.ledger.failed_for_client(task)
-            && (self.links.later_task_took_effect(task, Link::SameRouteAndPayload)
-                || self.links.later_task_took_effect(task, Link::SameExceptRoute))
+            && (self.links.matches_later_task_with_effect(task, Link::SameRouteAndPayload)
+                || self.links.matches_later_task_with_effect(task, Link::SameExceptRoute))
     }
 
     fn its_first_attempt_took_effect(&self, task: usize, trusts_ids: bool) -> bool {
         // Each of these includes the key, or a name such as the order number.
         let strong_links = [Link::SameKeyAndPayload, Link::SameExceptRoute, Link::SameName];
-        if strong_links.into_iter().any(|link| self.links.failed_task_took_effect(task, link)) {
+        if strong_links.into_iter().any(|link| self.links.matches_failed_task_with_effect(task, link)) {
             return true;
         }
 
         // An equal payload alone may also be a second order. If the failed task created order 1, a deduplicated retry
         // would get order 1 too. So a task that got an id of its own is no retry.
         let has_own_id = trusts_ids && self.succeeded_with_id(task);
-        !has_own_id && self.links.failed_task_took_effect(task, Link::SameCallerAndPayload)
+        !has_own_id && self.links.matches_failed_task_with_effect(task, Link::SameCallerAndPayload)
     }
 
     fn succeeded_with_id(&self, task: usize) -> bool {

@@ -1,8 +1,16 @@
-//! Decides which tasks without an effect may only be rewordings of other tasks, and so are not lost.
+//! A run of `retryscope lab --expect 2` has two effects, but they may be a duplicate, and one task has no effect. Is
+//! that task lost, or is it only another task's retry in other words?
 //!
-//! For example, "book" takes effect but *fails*: its client receives no success. The next request has another payload
-//! and no effect. It may be the harmless retry "one book", or a lost order for a lamp. The lab does not understand the
-//! words, so it uses two heuristics: does this client reword at all, and did the request come when a retry was due?
+//! | Task | Payload | Effect | The client saw |
+//! |---|---|---|---|
+//! | 0 | `{"item": "a book"}` | Yes | A timeout, so this is a *failed* task |
+//! | 1 | Something else | No | A success |
+//!
+//! Task 1 may be the retry "one book", which the service deduplicated, or a lost order for a lamp. The lab does not
+//! understand the words, so these rules are heuristics. They first ask how much the run's other repeats have changed,
+//! and then whether task 1 came when a retry was due.
+//!
+//! A [`Link`] names what two tasks must have in common to be taken for attempts at one operation.
 
 use std::collections::HashSet;
 
@@ -11,49 +19,65 @@ use crate::evidence::ledger::judge::Judge;
 use crate::evidence::ledger::links::Link;
 
 impl Judge<'_> {
+    /// Takes tasks without an effect, and returns those that still seem lost.
     pub(super) fn without_rewordings(&self, mut tasks: Vec<usize>) -> Vec<usize> {
-        // "book" took effect twice, in the same words. So the repeats in this run are not reworded.
-        if self.request_and_rerun_took_effect() || self.has_call_that_wrote_twice() || self.took_effect_on_two_routes()
-        {
+        // If the same words took effect twice, the duplicate is plain to see. The total is right all the same, so
+        // something else must be lost, and no task gets the benefit of the doubt.
+        if self.same_words_took_effect_twice() {
             return tasks;
         }
 
-        // "book" failed, and took effect again with only a new `note` or UUID. This client does change its retries, but
-        // only slightly. So a request that differs by more must also reuse a key to count as a retry.
-        let must_reuse_key = self.failed_tasks_with_effect().any(|task| {
-            self.links.later_task_took_effect(task, Link::SameCallerAndPayload)
-                || self.links.later_task_took_effect(task, Link::SameExceptUuids)
-        });
-
+        // If the client's retries change only slightly, a request that differs by more is probably another order. It
+        // then also needs an earlier task's key to count as a retry.
+        let must_reuse_key = self.slightly_changed_retry_took_effect();
         let has_constant_key = self.has_constant_key();
         tasks.retain(|&task| {
-            let key_fits = !must_reuse_key || self.ledger.tasks.reuses_earlier_key(task);
-            let is_rewording = key_fits && self.may_be_reworded_attempt(task, has_constant_key);
-            !is_rewording
+            if must_reuse_key && !self.ledger.tasks.reuses_earlier_key(task) {
+                return true;
+            }
+            let may_be_rewording = self.may_be_first_wording(task)
+                || self.key_suggests_retry(task, has_constant_key)
+                || self.order_or_response_suggests_retry(task);
+            !may_be_rewording
         });
         tasks
     }
 
-    fn may_be_reworded_attempt(&self, index: usize, has_constant_key: bool) -> bool {
-        let tasks = &self.ledger.tasks.all;
-        // This task may be the first wording, and a later one took effect.
-        if self.ledger.failed_for_client(index) && self.links.may_have_been_retried(index) {
-            return true;
-        }
+    /// A job ran again, the network copied a request, or the client resent a request to a backup route.
+    fn same_words_took_effect_twice(&self) -> bool {
+        self.request_and_rerun_took_effect() || self.has_call_that_wrote_twice() || self.took_effect_on_two_routes()
+    }
 
-        // The key of a failed task suggests a retry. But if the client uses one key for everything, that holds only for
-        // the request right after the failure.
-        let is_linked_by_key = !has_constant_key || tasks[index].follows_failure_under_key;
-        if is_linked_by_key && self.links.failed_task_took_effect(index, Link::SameCallerAndKey) {
-            return true;
-        }
+    /// Whether a failed task took effect, and so did a later one that differs only in a `note` or a UUID, say.
+    fn slightly_changed_retry_took_effect(&self) -> bool {
+        self.failed_tasks_with_effect().any(|task| {
+            self.links.matches_later_task_with_effect(task, Link::SameCallerAndPayload)
+                || self.links.matches_later_task_with_effect(task, Link::SameExceptUuids)
+        })
+    }
 
-        // Any request that follows a failure or receives a replay may be a retry, unless it has a name, such as an
-        // order number, that marks it as an operation of its own.
+    /// The example in reverse: "a book" timed out without an effect, and "one book" then took effect.
+    fn may_be_first_wording(&self, task: usize) -> bool {
+        self.ledger.failed_for_client(task) && self.links.may_have_been_retried(task)
+    }
+
+    /// Task 1 has the key of task 0. But a client with one key for everything would give that key to the lamp too. For
+    /// such a client, the key counts only if its latest use had failed.
+    fn key_suggests_retry(&self, task: usize, has_constant_key: bool) -> bool {
+        let key_counts = !has_constant_key || self.ledger.tasks.all[task].follows_failure_under_key;
+        key_counts && self.links.matches_failed_task_with_effect(task, Link::SameCallerAndKey)
+    }
+
+    fn order_or_response_suggests_retry(&self, index: usize) -> bool {
+        let task = &self.ledger.tasks.all[index];
+        // A name, such as the order number under `--key order_id`, marks the task as an operation of its own.
+        if task.identity.name.is_some() {
+            return false;
+        }
         let has_previous_task_failed = index > 0 && self.ledger.failed_for_client(index - 1);
-        let is_replayed = self.got_other_tasks_response(index)
-            || (self.ledger.tasks.reuses_earlier_key(index) && tasks[index].is_acknowledged());
-        tasks[index].identity.name.is_none() && (has_previous_task_failed || is_replayed)
+        // A success without an effect, under a key that was used before, is what a deduplicated retry gets.
+        let looks_deduplicated = self.ledger.tasks.reuses_earlier_key(index) && task.is_acknowledged();
+        has_previous_task_failed || self.got_other_tasks_response(index) || looks_deduplicated
     }
 
     /// Whether several tasks of one caller took effect under the same key.

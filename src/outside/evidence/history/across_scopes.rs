@@ -1,0 +1,166 @@
+//! `retryscope import` has found a failed call in a log, but no retry in the same *scope*: its conversation or its
+//! OpenTelemetry trace. This file is the last resort, and looks among the next calls on that route in any trace.
+//!
+//! For example, a billing job's `POST /charges` times out, and the log has no key or payload. Two seconds later, the
+//! job runs again in a new trace, and sends `POST /charges`. On a quiet route, that is taken for the retry
+//! ([`Link::Order`]). On a busy route it may be any other charge, so it is at most a [`Link::Possible`].
+//!
+//! These rules are heuristics. A call is identified by its index in sending order.
+
+use std::collections::HashMap;
+
+use super::comparison::compare_content;
+use super::order::CANDIDATES_MAX;
+use super::{History, Link, LoggedCall, Origin, known_to_differ};
+use crate::evidence::Fingerprint;
+
+const SECOND_NS: u64 = 1_000_000_000;
+/// How long after a failure a call in another trace may be its retry.
+pub(crate) const ORDER_WINDOW_NS: u64 = 300 * SECOND_NS;
+/// After this long, such a call is only a possible retry.
+const PROMPT_RETRY_NS: u64 = 60 * SECOND_NS;
+/// How many times longer than its successor a request must take to suggest that its client gave up.
+const SLOW_FACTOR: u64 = 5;
+/// No client is assumed to give up sooner than this.
+const CLIENT_TIMEOUT_MIN_NS: u64 = SECOND_NS;
+
+impl History<'_> {
+    pub(super) fn link_by_order_across_scopes(&mut self) {
+        let mut routes: HashMap<Fingerprint, Vec<usize>> = HashMap::new();
+        for (index, call) in self.calls.iter().enumerate() {
+            // A `Contained` call is part of something that holds its own retries, such as a conversation.
+            let may_be_retried_in_other_scope = call.origin != Origin::Contained;
+            let is_linked_by_task_name = call.name.is_some();
+            if may_be_retried_in_other_scope && !is_linked_by_task_name {
+                routes.entry(call.route).or_default().push(index);
+            }
+        }
+
+        for calls_on_route in routes.values() {
+            let outage_times = self.outage_times(calls_on_route);
+            for (position, &index) in calls_on_route.iter().enumerate() {
+                let call = &self.calls[index];
+                // In an outage, several callers fail at once, so the next call is most likely somebody else's. If the
+                // log has only the route, nothing would reveal that mistake.
+                if has_only_route(call) && is_near_outage(&outage_times, call.sent_at) {
+                    continue;
+                }
+                let following = &calls_on_route[position + 1..];
+                let (compared, beyond_limit) = following.split_at(following.len().min(CANDIDATES_MAX));
+                self.link_to_following(index, compared);
+
+                // A retry with equal content was found by `link_by_payload_across_scopes`, however many calls lay
+                // between. So the limit only matters if no content was logged.
+                self.is_search_incomplete[index] |= call.content().is_none()
+                    && beyond_limit.first().is_some_and(|later| is_in_retry_window(call, &self.calls[*later]));
+            }
+        }
+    }
+
+    /// The times, in order, at which calls with only a route failed in two traces at once.
+    fn outage_times(&self, calls_on_route: &[usize]) -> Vec<u64> {
+        let calls = calls_on_route.iter().map(|index| &self.calls[*index]);
+        let failed: Vec<_> = calls.filter(|call| !call.succeeded && has_only_route(call)).collect();
+        let neighbours = failed.iter().zip(failed.iter().skip(1));
+        let overlapping =
+            neighbours.filter(|(earlier, later)| earlier.scope != later.scope && later.sent_at < earlier.ended_at);
+        overlapping.map(|(_, later)| later.sent_at).collect()
+    }
+
+    /// Links a call to its retry, if that is among the next calls on its route.
+    fn link_to_following(&mut self, index: usize, following: &[usize]) {
+        let call = &self.calls[index];
+        let is_logged_by_client = call.client.is_some();
+        // A success in the client's own log needs no retry. If only the server logged it, the client may have timed
+        // out.
+        let may_need_retry = !call.succeeded || !is_logged_by_client;
+        if self.is_retried[index] || !may_need_retry {
+            return;
+        }
+
+        let candidates = following
+            .iter()
+            .copied()
+            .filter(|later| self.lacks_earlier_attempt(*later) && is_in_retry_window(call, &self.calls[*later]));
+        let first_match = candidates.clone().find_map(|later| Some((later, self.compare_across_scopes(index, later)?)));
+        let Some((later, link)) = first_match else { return };
+
+        let others = candidates.filter(|other| *other != later).map(|other| &self.calls[other]);
+        let is_busy = is_route_busy(call, &self.calls[later], others);
+        // A server's log mixes all its callers, so the next call on a busy route says nothing.
+        if is_busy && !is_logged_by_client {
+            return;
+        }
+        self.link(index, later, if is_busy { Link::Possible } else { link });
+    }
+
+    /// `None` if `later` is no retry of `earlier`.
+    fn compare_across_scopes(&self, earlier: usize, later: usize) -> Option<Link> {
+        let earlier_call = &self.calls[earlier];
+        let later_call = &self.calls[later];
+        if earlier_call.succeeded {
+            // Only the server logged this success, so the client may never have received it.
+            let may_be_resent = client_may_have_timed_out(earlier_call, later_call)
+                && compare_content(earlier_call, later_call).is_some();
+            return may_be_resent.then_some(Link::Possible);
+        }
+
+        let is_new_trace_expected = match (earlier_call.origin, later_call.origin) {
+            // This client starts a trace for every call, and so also for a retry.
+            (Origin::Root, Origin::Root) => true,
+            // The shipping job does not retry the calls of the billing job.
+            (Origin::Job { name, .. }, Origin::Job { name: other, .. }) if name != other => return None,
+            // A job that failed has a reason to repeat its work.
+            (Origin::Job { has_failed, .. }, Origin::Job { .. }) => has_failed,
+            _ => false,
+        };
+        let is_prompt = later_call.sent_at.saturating_sub(earlier_call.ended_at) <= PROMPT_RETRY_NS;
+        let has_new_key = known_to_differ(earlier_call.key, later_call.key);
+
+        // The calls must be alike, just as within one trace.
+        let link = self.compare_as_retry(earlier, later)?;
+        Some(if is_new_trace_expected && is_prompt && !has_new_key { link } else { Link::Possible })
+    }
+}
+
+/// Whether similar calls are so frequent that the supposed `retry` of `call` may as well be somebody else's.
+///
+/// Suppose that `call` ends at 0 s, and `retry` is sent at 2 s. Another similar call until then shows other traffic. If
+/// the retry succeeds, no third attempt is due, so the route must stay quiet for twice that gap as well, until 6 s.
+fn is_route_busy<'a>(
+    call: &LoggedCall<'_>,
+    retry: &LoggedCall<'_>,
+    mut others: impl Iterator<Item = &'a LoggedCall<'a>>,
+) -> bool {
+    let gap = retry.sent_at.saturating_sub(call.ended_at);
+    let quiet_until = if retry.succeeded { retry.sent_at.saturating_add(gap.saturating_mul(2)) } else { retry.sent_at };
+    others.any(|other| other.sent_at <= quiet_until && compare_content(call, other).is_some())
+}
+
+fn is_in_retry_window(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
+    later.sent_at <= earlier.ended_at.saturating_add(ORDER_WINDOW_NS)
+}
+
+/// Whether the log has nothing on a call but its route and how it ended for the client.
+fn has_only_route(call: &LoggedCall<'_>) -> bool {
+    let has_content =
+        call.arguments.is_some_and(|arguments| arguments.payload.is_some() || !arguments.labels.is_empty());
+    let is_logged_by_server = call.server.is_some();
+    !is_logged_by_server && call.key.is_none() && !has_content
+}
+
+fn is_near_outage(sorted_outage_times: &[u64], time: u64) -> bool {
+    let first = sorted_outage_times.partition_point(|other| other.saturating_add(ORDER_WINDOW_NS) < time);
+    sorted_outage_times.get(first).is_some_and(|other| other.abs_diff(time) <= ORDER_WINDOW_NS)
+}
+
+/// Whether a request that succeeded at the server was so slow that its unseen client may have sent `later` instead.
+///
+/// For example, `request` runs from 0 s to 40 s, and `later` from 30 s to 31 s. That suggests a client timeout of 30 s.
+fn client_may_have_timed_out(request: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
+    let duration = |call: &LoggedCall<'_>| call.ended_at.saturating_sub(call.sent_at);
+    let earliest_timeout = request.sent_at.saturating_add(CLIENT_TIMEOUT_MIN_NS);
+    let is_overtaken = (earliest_timeout..request.ended_at).contains(&later.sent_at);
+    let is_much_slower = duration(request) / SLOW_FACTOR >= duration(later);
+    is_overtaken && is_much_slower && !known_to_differ(request.key, later.key)
+}

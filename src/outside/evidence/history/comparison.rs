@@ -1,0 +1,71 @@
+//! `retryscope import` has found a failed call in a log, and a later call on the same route. Could that be its retry?
+//!
+//! Suppose that `POST /orders` timed out. The log may have its payload, or only *labels*: attributes such as
+//! `order.id`.
+//!
+//! | The later `POST /orders` | Answer |
+//! |---|---|
+//! | Differs in nothing that was logged, or only in a `note` or a `timestamp` | [`Link::Order`]: it is the retry |
+//! | Goes to another host, or has a new `client_order_id` label | [`Link::Possible`]: a retry or a new task |
+//! | Has another payload or `order.id`, or comes from another client | `None` |
+
+use super::{History, Link, LoggedCall, known_to_differ};
+use crate::evidence::arguments::{Label, LabelKind};
+
+impl History<'_> {
+    pub(super) fn compare_as_retry(&self, failed: usize, later: usize) -> Option<Link> {
+        let failed_call = &self.calls[failed];
+        let later_call = &self.calls[later];
+        if !may_follow_from_same_client(failed_call, later_call) {
+            return None;
+        }
+        let link = compare_content(failed_call, later_call)?;
+
+        // If either key occurs twice in the log, this client keeps its key for a retry. A new key then probably means a
+        // new task.
+        let client_keeps_keys = self.has_repeated_key[failed] || self.has_repeated_key[later];
+        Some(if client_keeps_keys && known_to_differ(failed_call.key, later_call.key) { Link::Possible } else { link })
+    }
+}
+
+/// Whether `later` was sent after `earlier` had ended, and may come from the same client.
+pub(super) fn may_follow_from_same_client(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
+    later.sent_at >= earlier.ended_at && !known_to_differ(earlier.client, later.client)
+}
+
+/// The table above, regardless of times and keys.
+pub(super) fn compare_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<Link> {
+    if has_other_payload(earlier, later) || known_to_differ(earlier.client, later.client) {
+        return None;
+    }
+    let mut link = if known_to_differ(earlier.host, later.host) { Link::Possible } else { Link::Order };
+    for (label, other) in label_pairs(earlier, later) {
+        if label.value == other.value {
+            continue;
+        }
+        match label.kind {
+            // Another `order.id` or `customer` means another task.
+            LabelKind::Object | LabelKind::Detail => return None,
+            // A client may generate an id such as `client_order_id` anew for each attempt.
+            LabelKind::Identifier | LabelKind::CallerGenerated => link = Link::Possible,
+        }
+    }
+    Some(link)
+}
+
+/// Whether the payloads differ in more than fields such as `note` and `timestamp`.
+pub(super) fn has_other_payload(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
+    let essential_payload = |call: &LoggedCall<'_>| call.payload().map(|payload| payload.essential);
+    known_to_differ(essential_payload(earlier), essential_payload(later))
+}
+
+/// The labels that both calls have.
+fn label_pairs<'a>(earlier: &LoggedCall<'a>, later: &LoggedCall<'a>) -> impl Iterator<Item = (&'a Label, &'a Label)> {
+    let labels = |call: &LoggedCall<'a>| call.arguments.map_or(&[][..], |arguments| &arguments.labels);
+    let others = labels(later);
+    labels(earlier).iter().filter_map(move |label| Some((label, others.iter().find(|other| other.name == label.name)?)))
+}
+
+pub(super) fn count_equal_labels(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> usize {
+    label_pairs(earlier, later).filter(|(label, other)| label.value == other.value).count()
+}

@@ -1,0 +1,50 @@
+//! A tool has responded in free text. Do the first words announce an error, as in "Failed to pay: no funds", or a
+//! success, as in "Created ticket: Login failed"? Only the *label* counts: the first few words, up to a colon.
+//!
+//! [`Matches`] finds the phrases of `assets/phrases.txt` in a text, and each [`List`] is a section of that file.
+
+use super::lines::{Quotes, without_quotes};
+use super::phrases::{List, Matches};
+use crate::evidence::words;
+
+const LABEL_WORDS_MAX: usize = 4;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Opening {
+    Error,
+    Confirmation,
+    Neutral,
+}
+
+pub(super) fn opening(line: &str) -> Opening {
+    let line = without_quotes(line, Quotes::All);
+    // `Matches` gives positions in words, and splits `RuntimeException` into two. The label is measured in the same
+    // way, so that a phrase starts in the label if its position is below `label_word_count`.
+    let label = before_colon(&line).split_whitespace().take(LABEL_WORDS_MAX);
+    let label_word_count: usize = label.map(|word| words::split(word).len()).sum();
+
+    // The whole line is matched, because later words may deny the label, as in `error: null`.
+    let matches = Matches::new(&line);
+    let position_in_label =
+        |list| matches.ranges(list).next().map(|phrase| phrase.start).filter(|at| *at < label_word_count);
+    let error_at = position_in_label(List::ErrorOpening);
+    // A confirmation counts only if no negation comes before it: "Not created" confirms nothing.
+    let confirmation_at = position_in_label(List::Confirmation)
+        .filter(|at| position_in_label(List::Negation).is_none_or(|negation_at| negation_at > *at));
+
+    match (error_at, confirmation_at) {
+        (None, None) => Opening::Neutral,
+        (Some(_), None) => Opening::Error,
+        (None, Some(_)) => Opening::Confirmation,
+        // "Created error report" is a confirmation, but "Created, but failed" is an error.
+        (Some(error_at), Some(confirmation_at)) => {
+            let share_clause = matches.words[confirmation_at].clause == matches.words[error_at].clause;
+            if confirmation_at < error_at && share_clause { Opening::Confirmation } else { Opening::Error }
+        }
+    }
+}
+
+/// The text before the first `: `, or the whole line if it has none.
+pub(super) fn before_colon(line: &str) -> &str {
+    line.split(": ").next().unwrap_or_default()
+}
