@@ -12,9 +12,12 @@
 //! | the join screen, over the menu | `Menu`    | `Menu`              | `Lesson`            |
 //! | a title page that shows a run  | `Lesson`  | `FirstPage`         | `FirstPage`         |
 
-use super::{App, Modal, Overlay, View};
+mod routes;
+
+use super::{App, Overlay, View};
 use crate::keys::Context;
 
+/// A copy of one layer, so that a single `match` can cover overlays, modals and places.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Layer {
     /// An empty screen, which any key closes.
@@ -29,6 +32,18 @@ pub(super) enum Layer {
     },
     Modal(Modal),
     Place(View),
+}
+
+/// A list that opens over the current place and takes its keys. An [`Overlay`] can cover it in turn.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Modal {
+    Menu {
+        selected: usize,
+    },
+    /// The list of the lesson's advanced chapters, which answer questions from the audience.
+    PreparedAnswers {
+        selected: usize,
+    },
 }
 
 impl App {
@@ -51,9 +66,21 @@ impl App {
         self.overlay.is_some() || self.modal.is_some()
     }
 
-    /// The context of the top layer. For `Help`, `Blank` and `Join`, `context_of` returns that of the layer below.
+    /// The context of the top layer.
     pub(crate) fn context(&self) -> Context {
         self.context_of(self.layer())
+    }
+
+    /// The context in which the key table looks up a layer's keys.
+    pub(super) fn context_of(&self, layer: Layer) -> Context {
+        match layer {
+            // The help is about the layer below it. The other two have no context of their own.
+            Layer::Help { .. } | Layer::Blank | Layer::Join => self.context_of(self.layer_below_overlay()),
+            Layer::Details { .. } => Context::Details,
+            Layer::Modal(Modal::Menu { .. }) => Context::Menu,
+            Layer::Modal(Modal::PreparedAnswers { .. }) => Context::PreparedAnswers,
+            Layer::Place(view) => self.context_of_view(view),
+        }
     }
 
     /// The context in which the next key is looked up.

@@ -168,7 +168,7 @@ impl App {
         }
         self.lesson_or_quiz.restart();
         self.forget_votes();
-        if !self.is_quiz_over_lesson() {
+        if !self.quiz_covers_lesson() {
             self.talk.elapsed = Duration::ZERO;
         }
         self.show_page_at_its_end();

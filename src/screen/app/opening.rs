@@ -7,6 +7,7 @@
 mod focus;
 mod levels;
 mod preparation;
+mod shortcuts;
 mod summary;
 
 use retryscope_core::internal::spec::RunSpec;

@@ -6,6 +6,7 @@
 use std::cell::LazyCell;
 use std::path::PathBuf;
 
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
 use retryscope_core::trace::{Snapshot, Trace};
 
@@ -39,6 +40,15 @@ pub struct Analysis {
     pub phones: Option<Phones>,
     pub challenges: LazyCell<Challenges>,
     pub advising: Option<AdviceState>,
+}
+
+/// Private state of the Advice and Map screens. Most screens keep their state in the public [`Analysis`].
+#[derive(Debug, Default)]
+pub(super) struct ScreenStates {
+    /// The run for which Advice was last opened.
+    pub(super) advice_run: Option<RunSpec>,
+    /// The run whose settings the map varies.
+    pub(super) map_run: Option<RunSpec>,
 }
 
 impl App {

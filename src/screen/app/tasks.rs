@@ -30,7 +30,12 @@ impl App {
 
         // Search and Map are two tabs of this view.
         if self.view() == View::Search {
-            self.evidence.show(self.place.grid.current_spec(), &mut self.screens.map_run, self.look, &self.spawner);
+            self.evidence.show(
+                self.place.grid.current_spec(),
+                &mut self.advice_and_map.map_run,
+                self.look,
+                &self.spawner,
+            );
         } else {
             self.evidence.suspend_task();
         }

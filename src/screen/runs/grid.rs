@@ -17,6 +17,7 @@ mod build;
 mod circumstances;
 mod column;
 mod column_list;
+mod same_runs;
 mod specs;
 mod summary;
 mod what_if;
@@ -118,6 +119,10 @@ impl Grid {
     /// A clearer name for the released field `choice`, which is easily confused with `chosen`.
     pub(crate) const fn cursor(&self) -> Cell {
         self.choice
+    }
+
+    pub(crate) const fn set_cursor(&mut self, cell: Cell) {
+        self.choice = cell;
     }
 
     /// Every cell, row by row.

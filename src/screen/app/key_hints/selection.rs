@@ -1,7 +1,11 @@
-//! Which keys the key bar offers. A key must be of use now, and a screen that an audience sees shows only a few.
+//! Chooses which keys appear in the key bar, the bottom line of the screen.
 //!
-//! A speaker can *lock* the keyboard, so that only the keys for presenting work. A *planned stop* is a point at which a
-//! lesson page pauses its run and waits for the speaker.
+//! A lesson page binds dozens of keys, which would distract an audience. So there are two filters:
+//!
+//! 1. [`is_useful_now`] tests each key. For example, once a page's run has ended, `r replay` replaces `space play`.
+//! 2. [`shorten_for_audience`] keeps the most important of the remaining keys: six on a lesson page.
+//!
+//! A `Context` names the screen or mode that has the keyboard. Leaving a key out of the bar does not disable it.
 
 use super::{Entry, has_entry};
 use crate::app::{App, View};
@@ -15,36 +19,60 @@ const KEYS_ON_RUN_MAX: usize = 9;
 const ANY_DIGIT: Action = Action::Nth(0);
 
 pub(super) fn is_useful_now(app: &App, context: Context, action: Action) -> bool {
-    match (action, context) {
-        // While typing, letters are text.
-        (_, Context::Typing) => matches!(action, Action::Open | Action::Close),
-        (Action::Summary | Action::Lesson | Action::Menu, Context::Menu | Context::PreparedAnswers)
-        | (Action::Why, Context::Question) => false,
-        (Action::Summary | Action::Lesson, _) if app.is_on_screen_of(action) => false,
-        // A lesson shows code on the pages that are about it.
-        (Action::Code, Context::Lesson | Context::Question) => app.is_on_recipe() && !app.is_locked(),
-        (Action::Lesson, Context::Run) => app.depth_of(View::Page).is_some(),
-        // A lesson offers `q` only on its title page and its last page.
-        (Action::Quit, Context::Lesson) if app.context_for_hints() != Context::FirstPage => {
-            app.lesson_if_on_page().is_some_and(LessonState::is_at_end) && !app.is_locked()
-        }
-        (Action::StepClock(_), Context::Lesson | Context::Question) if app.player.playing || !app.can_page_play() => {
-            false
-        }
-        (Action::StepClock(_), Context::Summary) if app.player.playing || !app.has_more_to_play() => false,
-        // A page offers "play" while its run has more to play, and "replay" otherwise.
-        (Action::Play, Context::Lesson | Context::Question | Context::Summary) => {
-            app.has_more_to_play() && !app.is_at_planned_stop()
-        }
-        (Action::Replay, _) if app.has_more_to_play() && !app.is_at_planned_stop() => false,
-        // The question is not on screen yet: a sentence about the run stands in its place.
-        (Action::Nth(_) | Action::HandsOrVotes | Action::Quit, Context::Question)
-            if app.interim_sentence().is_some() =>
-        {
-            false
-        }
-        _ => app.refusal(action).is_none() && (!app.is_locked() || action.works_while_locked()),
+    // Each special case here is a complete rule. Every other key takes the two general tests in the last arm.
+    match (context, action) {
+        // While the user types, letters are text. That leaves Enter and Esc.
+        (Context::Typing, _) => matches!(action, Action::Open | Action::Close),
+        // A lesson offers its code only on the page that teaches the recipe.
+        (Context::Lesson | Context::Question, Action::Code) => app.is_on_recipe() && !app.is_locked(),
+        (Context::Run, Action::Lesson) => has_lesson_page_to_return_to(app),
+        _ => is_worth_showing(app, context, action) && works_now(app, action),
     }
+}
+
+fn has_lesson_page_to_return_to(app: &App) -> bool {
+    app.depth_of(View::Page).is_some()
+}
+
+fn works_now(app: &App, action: Action) -> bool {
+    // A refusal is a message that appears instead of the action, such as "This is the last page."
+    let is_refused = app.refusal(action).is_some();
+    // A speaker can lock the keyboard, so that only the keys for presenting work.
+    let is_locked_out = app.is_locked() && !action.works_while_locked();
+    !is_refused && !is_locked_out
+}
+
+/// These rules are design choices that keep the bar short.
+fn is_worth_showing(app: &App, context: Context, action: Action) -> bool {
+    match (context, action) {
+        // In the menu or the list of advanced chapters, the user is already choosing where to go.
+        (Context::Menu | Context::PreparedAnswers, Action::Summary | Action::Lesson | Action::Menu)
+        // The Why screen would give away the answer to a question.
+        | (Context::Question, Action::Why) => false,
+        (_, Action::Summary | Action::Lesson) => !app.is_on_screen_of(action),
+
+        (Context::Lesson, Action::Quit) => {
+            let is_title_page = app.is_on_title_page_with_run();
+            let is_last_page = app.lesson_if_on_page().is_some_and(LessonState::is_at_end);
+            (is_title_page || is_last_page) && !app.is_locked()
+        }
+        // A question page may play a run first, under a sentence that stands in for the question. The keys for
+        // answering appear with the question. So does `q`, which would otherwise fill one of their slots until then.
+        (Context::Question, Action::Nth(_) | Action::HandsOrVotes | Action::Quit) => app.interim_sentence().is_none(),
+
+        // Stepping is for a run that is paused.
+        (Context::Lesson | Context::Question, Action::StepClock(_)) => !app.player.playing && app.can_page_play(),
+        (Context::Summary, Action::StepClock(_)) => !app.player.playing && app.has_more_to_play(),
+        // The bar offers "play" or "replay", but never both.
+        (Context::Lesson | Context::Question | Context::Summary, Action::Play) => offers_play(app),
+        (_, Action::Replay) => !offers_play(app),
+        _ => true,
+    }
+}
+
+/// At a planned stop, a page has paused its run for the speaker. The bar then offers `→ play on` instead of `space`.
+fn offers_play(app: &App) -> bool {
+    app.has_more_to_play() && !app.is_at_planned_stop()
 }
 
 /// On a screen that an audience sees, keeps only the first few entries of its shortlist.
@@ -66,6 +94,7 @@ fn shortlist(app: &App) -> Option<&'static [Action]> {
         Quit, Replay, StepClock, Summary, WhatIf, Why,
     };
 
+    // This is the usual context, except that the lesson's title page counts as `FirstPage`.
     let wanted: &[Action] = match app.context_for_hints() {
         Context::FirstPage => &[PageForward, ANY_DIGIT, Summary, Menu, Help, Quit],
         Context::Summary if app.is_page_unfinished() => &[Lock, PageForward, Play, Help],

@@ -67,11 +67,11 @@ impl App {
     /// Advice keeps its answers if it is reopened on the same run, or on the run that those answers produced.
     fn prepare_advice(&mut self) {
         let run = self.spec().clone();
-        let is_same_run = self.screens.advice_run.as_ref() == Some(&run);
+        let is_same_run = self.advice_and_map.advice_run.as_ref() == Some(&run);
         let keeps_answers = self.advice_state().is_some_and(|answers| is_same_run || answers.is_about_run(&run));
         if !keeps_answers {
             self.analysis.advising = Some(AdviceState::of(&run));
         }
-        self.screens.advice_run = Some(run);
+        self.advice_and_map.advice_run = Some(run);
     }
 }

@@ -1,7 +1,11 @@
-//! Opens the summary, which shows a *grid* of runs: every strategy under every fault.
+//! Opens the summary when the user presses `s`. The summary shows a *grid* of runs: every strategy under every fault.
 //!
-//! During a talk, the summary has the talk's own grid, whatever the speaker has explored since. Otherwise it has the
-//! grid of the current screen. If the stack of open screens (`places`) already has that summary, the app returns there.
+//! Each open screen, or *place*, has a grid of its own, so this file has to choose one. Usually the summary copies the
+//! grid of the screen on which `s` was pressed. But suppose that a speaker leaves the lesson, tries another service
+//! contract, and then presses `s`. The audience should see the talk's 16 runs, so the lesson supplies the grid.
+//!
+//! Places form a stack, in which an index is a *depth*. If the stack already has the wanted summary, the app goes back
+//! to that place instead of opening a second one.
 
 use retryscope_core::internal::spec::RunSpec;
 
@@ -9,54 +13,67 @@ use crate::app::{App, Origin, Place, View};
 use crate::runs::grid::{Cell, Grid, Sets};
 
 impl App {
-    /// Opens the summary, with its cursor on the current run.
+    /// Opens the summary, with its cursor on the run that the user was looking at.
     pub(in crate::app) fn open_summary(&mut self, origin: Origin) {
-        let is_talk = self.started_with_lesson() || self.is_on_page();
-        // The grid of the talk's summary is built around this run.
-        let talk_run = if is_talk { self.main_lesson().summary_run() } else { None };
-        // A game keeps its run outside its screen's grid.
-        let current = if self.view() == View::Game {
-            self.place_for_focused_run(View::Summary).grid
-        } else {
-            self.grid().clone()
-        };
+        let previous_grid = self.grid_with_current_run();
+        let talk_spec = self.spec_of_talk_summary();
 
-        if let Some(depth) = self.depth_of_summary(talk_run.as_ref(), &current)
+        // Going back closes every place above the summary, which would discard any edits in those places.
+        if let Some(depth) = self.depth_of_open_summary(talk_spec.as_ref(), &previous_grid)
             && !self.has_edits_above(depth)
         {
             self.unwind_to(depth);
         } else {
-            let grid = match &talk_run {
-                Some(run) => Grid::around_spec(run),
-                None => current.clone(),
+            let grid = match &talk_spec {
+                Some(spec) => Grid::around_spec(spec),
+                None => previous_grid.clone(),
             };
             self.push(Place::new(View::Summary, grid, self.clock_time()).opened_by(origin));
             self.clamp_clock_to_run();
         }
-        self.move_summary_cursor_to(current.chosen_cell_in(self.grid()));
+
+        let summary_grid = self.grid();
+        self.move_summary_cursor_to(previous_grid.chosen_cell_in(summary_grid));
     }
 
-    /// The current run stays the same until the user opens the cell.
-    pub(in crate::app) const fn move_summary_cursor_to(&mut self, cell: Cell) {
-        self.place.grid.choice = cell;
+    fn grid_with_current_run(&self) -> Grid {
+        if self.view() == View::Game {
+            // A game's run comes from the player's moves, and is not in the game screen's grid. Take the grid that any
+            // other screen gets when it is opened from the game.
+            return self.place_for_focused_run(View::Summary).grid;
+        }
+        self.grid().clone()
     }
 
-    /// The depth of a summary that is open already, with the talk's runs or, outside a talk, with the current run.
-    /// The lesson's last summary counts if there is no other.
-    fn depth_of_summary(&self, talk_run: Option<&RunSpec>, current: &Grid) -> Option<usize> {
+    /// The spec of the lesson's summary page. `Grid::around_spec` varies its strategy and fault to get the talk's runs.
+    /// `None` outside a talk, or if the lesson has no such page.
+    fn spec_of_talk_summary(&self) -> Option<RunSpec> {
+        let is_talk = self.started_with_lesson() || self.is_on_page();
+        if is_talk { self.main_lesson().summary_run() } else { None }
+    }
+
+    /// Finds the topmost summary that has the talk's runs or, without a `talk_spec`, the user's current run.
+    fn depth_of_open_summary(&self, talk_spec: Option<&RunSpec>, previous_grid: &Grid) -> Option<usize> {
         for (depth, place) in self.places().enumerate().rev() {
             if place.view() != View::Summary {
                 continue;
             }
-            let has_wanted_runs = match talk_run {
-                Some(run) => place.grid.has_runs_around(run),
-                None => place.grid.cell_of(current.current_spec()).is_some(),
+            let has_wanted_runs = match talk_spec {
+                Some(spec) => place.grid.matches_grid_around(spec),
+                None => place.grid.cell_of(previous_grid.current_spec()).is_some(),
             };
             if has_wanted_runs {
                 return Some(depth);
             }
         }
+
+        // The lesson's place is always a `View::Page`. If the lesson is on its own summary page, that place will do.
         if self.lesson_or_quiz.is_on_main_summary() { self.depth_of(View::Page) } else { None }
+    }
+
+    /// Highlights a cell of the summary on screen, without opening its run.
+    pub(in crate::app) const fn move_summary_cursor_to(&mut self, cell: Cell) {
+        self.place.grid.set_cursor(cell);
     }
 
     /// Makes the summary of these strategies and faults the first screen.

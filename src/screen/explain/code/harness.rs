@@ -119,7 +119,7 @@ pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<LineId>> {
         lines.push((LineId::Verify, format!("if lookup({query}): return \"completed\"")));
     }
     match run.key().pin() {
-        Some(pin) => lines.extend(record::exits(run, pin)),
+        Some(pin) => lines.extend(record::lines(run, pin)),
         None => lines.extend(exits(strategy)),
     }
 

@@ -243,6 +243,10 @@ impl Poll {
         both.map(|(hands, votes)| [FIRST_ROUND, SECOND_ROUND].map(|round| hands[round].saturating_add(votes[round])))
     }
 
+    pub(crate) const fn option_count(&self) -> usize {
+        self.hands.len()
+    }
+
     /// The number of hands and phone votes in the current round.
     pub(crate) fn turnout_this_round(&self) -> u32 {
         self.turnout(self.count)

@@ -1,14 +1,23 @@
-//! Builds a grid of strategies and faults around the user's scenario.
+//! Builds the grid of runs that the summary shows, with a column for each strategy and a row for each fault.
 //!
-//! The grid compares the user's strategy with the preset strategies. If only the user's strategy had a short timeout,
-//! crashed or reworded its retries, the presets would face an easier test. So a grid can *share* those settings with
-//! the presets. The constructors differ in how much they share.
+//! Suppose that the user opens a scenario whose strategy, "mine", times out after 10 s. The grid *around* that scenario
+//! has five columns: the four preset strategies, and "mine". All use the scenario's task, contract and network.
+//!
+//! The presets wait 30 s, so they might look safer than "mine" for that reason alone. The same goes if only "mine"
+//! crashes, or rewords its retry. For a fair comparison, a grid can *share* these settings with the presets:
+//!
+//! | Constructor | Used for | Shares the timeout | Shares a crash or rewording |
+//! |---|---|---|---|
+//! | `around_spec` | A lesson's summary or comparison | no | no |
+//! | `around` | An export, or the run on which the app starts | yes | no, until `rebuilt_sharing_settings` |
+//! | `around_spec_sharing_settings` | A run that is opened later | yes | yes |
+//! | `around_edited_spec` | The run after an edit | yes | yes |
 
 use std::sync::{Arc, OnceLock};
 
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec, circumstances_stated_in};
 use retryscope_core::model::by_name::Preset as _;
-use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Time, number};
+use retryscope_core::model::{Contract, Fault, SimDuration, Time, number};
 use retryscope_core::sim::Simulator;
 use retryscope_core::trace::Trace;
 
@@ -24,6 +33,7 @@ pub(super) struct GridBuilder {
     /// The user's scenario, as opened and as last edited. Each version can add a column and a row.
     pub(super) own: OwnSpecs,
     pub(super) circumstances: Circumstances,
+    /// The shared timeout. With `None`, each preset keeps its own.
     preset_timeout: Option<SimDuration>,
 }
 
@@ -67,8 +77,8 @@ impl GridBuilder {
             find_or_push(&mut faults, fault);
         }
 
-        // The selected strategy has a column already, so only the fault can be pushed.
-        let chosen = Cell {
+        // `list_columns` has included the selected strategy, but the selected fault may still need a row.
+        let selected_cell = Cell {
             strategy: find_or_push(&mut strategies, &selected.base_scenario().strategy),
             fault: find_or_push(&mut faults, &selected.base_scenario().fault),
         };
@@ -76,20 +86,29 @@ impl GridBuilder {
         let mut grid = Grid {
             base: selected.base_scenario().clone(),
             sets,
-            own: own_scenarios,
             strategies,
             faults,
-            details: SpecDetails::new(selected, own, column_keys),
-            chosen,
-            choice: chosen,
-            seen: None,
-            shows_seen: false,
             circumstances,
             preset_timeout,
+
+            // The released field `own` holds `Scenario`s, which cannot say that a key is pinned. `details` therefore
+            // keeps the full specs too.
+            own: own_scenarios,
+            details: SpecDetails::new(selected, own, column_keys),
+
+            // The current run (`chosen`) and the summary's cursor (`choice`) start on the same cell.
+            chosen: selected_cell,
+            choice: selected_cell,
+            // The requested and the actual time at the last change of cell. There has been no change yet.
+            clock: [Time::ZERO; 2],
+            // `seen` is a run that was recorded from a real client. A new grid has only simulated runs.
+            seen: None,
+            shows_seen: false,
+
+            // The outcomes are computed below, and the other two on first use.
             outcomes: Vec::new(),
             traces: vec![OnceLock::new(); cell_count],
             hashed_and_pinned_outcomes: OnceLock::new(),
-            clock: [Time::ZERO; 2],
         };
         let mut simulator = Simulator::default();
         grid.outcomes = grid.cells().map(|cell| grid.spec(cell).outcome_with(&mut simulator).ok()).collect();
@@ -98,10 +117,12 @@ impl GridBuilder {
 }
 
 impl Grid {
+    /// A grid in which the presets keep their own settings.
     pub(crate) fn around_spec(spec: &RunSpec) -> Self {
         GridBuilder::new(spec).build(spec)
     }
 
+    /// A grid in which the presets take the timeout, crash and rewording of `spec`.
     pub(crate) fn around_spec_sharing_settings(spec: &RunSpec) -> Self {
         GridBuilder::new(spec).share_timeout(spec).share_crash_and_rewording(spec).build(spec)
     }
@@ -115,6 +136,7 @@ impl Grid {
             grid.seen = Some(Arc::new(run));
             grid.shows_seen = true;
         } else {
+            // Cache the trace, so that its cell need not be simulated again.
             let index = grid.index(grid.chosen);
             grid.traces[index] = Some(Arc::new(run)).into();
         }
@@ -165,39 +187,6 @@ impl Grid {
             return None;
         }
         Some(self.to_builder().share_crash_and_rewording(&selected).build(&selected))
-    }
-
-    /// Whether `Self::around_spec(spec)` would have the same runs as this grid. This compares only the inputs, because
-    /// building that grid would simulate every cell.
-    pub(crate) fn has_runs_around(&self, spec: &RunSpec) -> bool {
-        let has_recorded_run = self.seen.is_some();
-        if has_recorded_run || self.circumstances() != spec.circumstances() || self.sets != Sets::default() {
-            return false;
-        }
-
-        // Even with the standard sets, the columns may differ: after an edit, the presets take the edited timeout.
-        let preset_timeout = None;
-        let expected_columns =
-            list_columns(&self.sets, &[], &Column::of_spec(spec), self.has_rewording(), preset_timeout);
-        let has_same_keys = expected_columns.iter().map(|column| &column.key).eq(&self.details.column_keys);
-        let expected_timeouts = expected_columns.iter().map(|column| column.strategy.timeout);
-        let has_same_timeouts =
-            expected_timeouts.zip(&self.strategies).all(|(timeout, shown)| timeout == shown.timeout);
-        if !has_same_keys || !has_same_timeouts {
-            return false;
-        }
-
-        // `spec` must be one of the cells, and any custom column or row must come from `spec`.
-        let Scenario { strategy, fault, .. } = spec.base_scenario();
-        let has_same_shared_settings =
-            *spec.base_scenario() == Scenario { strategy: strategy.clone(), fault: fault.clone(), ..self.base.clone() };
-        let has_cell_for_spec = self.strategies.contains(strategy) && self.faults.contains(fault);
-        let has_extra_cells = self.own.iter().any(|own| {
-            let adds_column = own.strategy != *strategy && !self.sets.strategies.contains(&own.strategy);
-            let adds_row = own.fault != *fault && !self.sets.faults.contains(&own.fault);
-            adds_column || adds_row
-        });
-        has_same_shared_settings && has_cell_for_spec && !has_extra_cells
     }
 }
 

@@ -1,7 +1,9 @@
-//! The lines that a pinned key's record adds to the harness's code.
+//! Writes the pseudocode that the user sees after pressing `C`, as far as it concerns a pinned key's record, `op`.
 //!
-//! Before an attempt, the record may answer or stop the call. Afterwards, it allows "failed" only if no attempt can
-//! have taken effect. For an agent that can restart, this file generates the lines with a `+`:
+//! The record changes the harness in two ways. Before an attempt, it may answer or stop the call. After an attempt, it
+//! allows the report "failed" only if no attempt can have taken effect, and otherwise makes that report "unknown".
+//!
+//! A check appears only if the run can need it. For an agent that can restart, this file writes the lines with a `+`:
 //!
 //! ```text
 //!   for attempt in 1 to 3:
@@ -16,10 +18,12 @@
 //! + return "unknown: escalate"
 //! ```
 //!
-//! Each line comes with a [`LineId`], which names its role. The caller sorts the lines by those IDs.
+//! Each line comes with a [`LineId`], which names its role. The caller sorts the lines by those IDs. A [`Reaction`] is
+//! what the strategy would do about a result if it had no record: retry, or report a status. A [`Pin`] holds the
+//! settings of the pinned key.
 
 use retryscope_core::internal::circumstance::{CircumstanceKind, Rewording};
-use retryscope_core::internal::names::{RATE_LIMITED, REFUSED, RESET};
+use retryscope_core::internal::names::{Names, RATE_LIMITED, REFUSED, RESET};
 use retryscope_core::internal::spec::{Pin, RunSpec};
 use retryscope_core::internal::steps::patience;
 use retryscope_core::model::strategy::Reaction;
@@ -35,14 +39,14 @@ const NAME_COLUMNS: usize = 16;
 /// The condition under which a record allows "failed".
 const NO_EFFECT: &str = "nothing can have run";
 
-/// All the lines with a `+` in the example above.
-pub(super) fn exits(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
+pub(super) fn lines(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
     [before_attempt(run, pin), after_attempt(run, pin), after_loop(run)].concat()
 }
 
 fn before_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
     let stop = if stops_with_break(run) { "break" } else { code_for(Reaction::Escalate) };
     let changed = material_name(run, pin).map(|name| format!("{name} changed"));
+    // A harness sends only once if it knows that the service takes no keys.
     let cannot_resend = if pin.sends_once() { "already sent" } else { "key too old" };
 
     let mut lines = Vec::new();
@@ -51,12 +55,13 @@ fn before_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
         // An unchanged call gets that success even if its key is too old to resend.
         lines.extend(changed.map(|changed| (LineId::ArgsChanged, format!("if {changed}: {stop}"))));
         if has_circumstance(run, CircumstanceKind::SecondWorker) {
-            let longest = patience(run.settings().strategy.timeout);
-            lines.push((LineId::InFlight, format!("if op in flight: wait(up to {longest})")));
+            let longest_wait = patience(run.settings().strategy.timeout);
+            lines.push((LineId::InFlight, format!("if op in flight: wait(up to {longest_wait})")));
         }
         lines.push((LineId::RecordCompleted, format!("if op has succeeded: {}", code_for(Reaction::Completed))));
         lines.push((LineId::KeyTooOld, format!("if {cannot_resend}: {stop}")));
     } else {
+        // Nothing comes between the two checks, so they share a line.
         let either = match changed {
             Some(changed) => format!("{changed} or {cannot_resend}"),
             None => cannot_resend.to_owned(),
@@ -64,7 +69,9 @@ fn before_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
         lines.push((LineId::KeyTooOld, format!("if {either}: {stop}")));
     }
 
-    if line_of_stored_failure(run) == LineId::RecordFailed {
+    // Once the service has refused every attempt, the record answers "failed". A strategy that fails on a refusal
+    // already has a line for that after `send`. Any other strategy needs one here.
+    if !fails_on_refusal(run) {
         lines.push((LineId::RecordFailed, format!("if op was always refused: {}", code_for(Reaction::Fail))));
     }
     lines
@@ -75,12 +82,9 @@ fn after_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
     let failed = code_for(Reaction::Fail);
     let mut lines = Vec::new();
 
-    // Of the results that the strategy calls a failure, keep those that can prove that their attempt had no effect.
-    // A timeout cannot. `RESET` can, because it also covers a refused connection. A 429 may answer an SDK's hidden
-    // retry of a request that has charged, so only a harness that could otherwise never resend trusts it.
+    // The strategy reports "failed" after these results, but the record allows that only with proof.
     let mut provable_failures = results_leading_to(strategy, &[Reaction::Fail]);
-    provable_failures
-        .retain(|result| [REFUSED, RESET].contains(result) || (*result == RATE_LIMITED && pin.sends_once()));
+    provable_failures.retain(|result| may_prove_no_effect(result, pin));
     if provable_failures == [REFUSED] {
         lines.push((LineId::Fail, format!("if all attempts {}: {failed}", REFUSED.long)));
     } else if !provable_failures.is_empty() {
@@ -101,6 +105,19 @@ fn after_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
         lines.push((LineId::LookupFailed, exit_line(&[LOOKUP_FAILED], failure_as_unknown(reaction))));
     }
     lines
+}
+
+/// Whether the record can take this result as proof that one attempt had no effect. A timeout, for example, never is.
+/// This only picks the results that the line names. The line's own condition, "nothing can have run", is the full test.
+fn may_prove_no_effect(result: &Names, pin: &Pin) -> bool {
+    // The service answered, and rejected the request.
+    let is_rejection = *result == REFUSED;
+    // The pseudocode says "reset" for any connection error. If the connection never opened, nothing was sent.
+    let may_be_unsent = *result == RESET;
+    // A 429 is no real proof: the request may have charged, and the 429 may answer an SDK's hidden retry. A harness
+    // that sends only once accepts that risk, because it could otherwise never try again after a rate limit.
+    let is_trusted_rate_limit = *result == RATE_LIMITED && pin.sends_once();
+    is_rejection || may_be_unsent || is_trusted_rate_limit
 }
 
 fn after_loop(run: &RunSpec) -> Vec<(LineId, String)> {
@@ -158,10 +175,13 @@ pub(super) fn line_of_stopped_call(run: &RunSpec, check: LineId) -> LineId {
     }
 }
 
-/// The line that returns "failed" once the record shows that every attempt was refused. A strategy that gives up on a
-/// refusal already has such a line after `send`. Any other strategy needs one before `send`.
+/// The line to highlight if the record has answered "failed", because every attempt was refused.
 pub(super) fn line_of_stored_failure(run: &RunSpec) -> LineId {
-    if run.settings().strategy.on_refused == Reaction::Fail { LineId::Fail } else { LineId::RecordFailed }
+    if fails_on_refusal(run) { LineId::Fail } else { LineId::RecordFailed }
+}
+
+fn fails_on_refusal(run: &RunSpec) -> bool {
+    run.settings().strategy.on_refused == Reaction::Fail
 }
 
 /// Whether a check can stop the call with `break`. It cannot if the line after the loop returns "completed".

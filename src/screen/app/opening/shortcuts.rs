@@ -1,0 +1,76 @@
+//! Opens the screen that a key or a menu entry names.
+//!
+//! Most such keys toggle: `w` sends `Action::Why`, which opens the screen `View::Why`, and a second `w` closes it.
+//! Some open a popup over the current screen instead. A `Modal` is a list to choose from, such as the menu, and an
+//! `Overlay` is a page that covers everything, such as the help.
+
+use crate::app::{App, Modal, Origin, Overlay, View};
+use crate::keys::Action;
+use crate::lesson::workshop::WorkshopQuiz;
+
+impl App {
+    /// Does nothing if the action names no screen.
+    pub(in crate::app) fn open_screen(&mut self, action: Action) {
+        const FROM_START: usize = 0;
+        match action {
+            Action::Menu => self.open_modal(Modal::Menu { selected: self.initial_menu_row() }),
+            // This lists the lesson's advanced chapters, which answer questions from the audience.
+            Action::PreparedAnswers => self.open_modal(Modal::PreparedAnswers { selected: 0 }),
+            Action::Help => self.open_overlay(Overlay::Help(FROM_START)),
+            Action::Details => self.open_overlay(Overlay::Details(FROM_START)),
+            Action::Blank => self.open_overlay(Overlay::Blank),
+            Action::ShowJoinAddress if self.has_phone_voting() => self.show_join_screen(),
+            Action::ShowJoinAddress => self.show_news("No room is open: retryscope --room opens one."),
+
+            Action::Lesson => self.return_to_lesson(),
+            Action::Quiz => self.open_quiz(),
+            // A workshop has one quiz before its talk, and one after it.
+            Action::QuizBefore => self.open_workshop_quiz(WorkshopQuiz::Before),
+            Action::QuizAfter => self.open_workshop_quiz(WorkshopQuiz::After),
+            Action::SearchAndMapTab(tab) => {
+                self.open_view(View::Search);
+                let search_screen = &mut self.evidence;
+                search_screen.turn_to(tab);
+            }
+
+            _ => match view_opened_by(action) {
+                // The summary has rules of its own for choosing its runs.
+                Some(View::Summary) if self.view() != View::Summary => self.open_summary(Origin::Ordinary),
+                // From a lesson page, the user explores whatever that page shows.
+                Some(View::Run) if self.view() == View::Page => self.explore_page(),
+                Some(View::Levels) if self.lesson_or_quiz.workshop_quiz.is_some() => {
+                    self.close_quiz();
+                    self.open_view(View::Levels);
+                }
+                Some(view) => self.toggle_view(view),
+                None => {}
+            },
+        }
+    }
+
+    /// Whether the screen that `action` opens is already open.
+    pub(crate) fn is_on_screen_of(&self, action: Action) -> bool {
+        match (self.view(), action) {
+            // A page can be the lesson's own summary, or belong to a quiz instead of the lesson.
+            (View::Page, Action::Summary) => self.lesson_or_quiz.is_on_main_summary(),
+            (View::Page, Action::Lesson) => !self.quiz_covers_lesson(),
+            (view, _) => view_opened_by(action) == Some(view),
+        }
+    }
+}
+
+const fn view_opened_by(action: Action) -> Option<View> {
+    Some(match action {
+        Action::PickRun => View::Run,
+        Action::Summary => View::Summary,
+        Action::Incidents => View::Incidents,
+        Action::Why => View::Why,
+        Action::WhatIf => View::WhatIf,
+        Action::Compare => View::Compare,
+        Action::SearchAndMap => View::Search,
+        Action::Edit => View::Editor,
+        Action::Challenges => View::Levels,
+        Action::Advise => View::Advice,
+        _ => return None,
+    })
+}
