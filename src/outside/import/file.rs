@@ -1,11 +1,15 @@
-//! Passes the records of one file to their readers, and keeps what they return.
+//! Reads one file for `retryscope import`. If that fails, decides whether the file was meant to be a log.
 //!
-//! A *record* is one JSON object of a log: a span, a HAR entry, an event, a message, or a run from a tracing tool such
-//! as Langfuse. A *container* is an object around records, which may name their service or session. [`walk`] finds
-//! both, and hands them to a [`FileSink`].
+//! Suppose that the user imports a directory with these files:
 //!
-//! A directory may also hold files such as `package.json`. Those may be skipped, but an unreadable log must be
-//! reported, so a [`ReadError`] says whether the file looked like a log.
+//! | File | Result |
+//! |---|---|
+//! | `trace.json`, a list of spans | Its [`FileContents`] |
+//! | `package.json` | A [`ReadError`] without `is_log`, so the caller skips the file |
+//! | `bad.json`, in which a span is invalid | A [`ReadError`] with `is_log`, because skipping it could hide a duplicate |
+//!
+//! [`walk`] goes through the JSON and finds each *record*: a span, a HAR entry, an event, a chat message, or a step
+//! ("run") from a tracing tool such as Langfuse. [`FileSink`] passes the record to the reader for its format.
 
 use std::collections::BTreeSet;
 use std::io::Read;
@@ -21,7 +25,7 @@ use super::input::kind::RecordKind;
 use super::input::time::LATEST_NS;
 use super::input::unsupported::{self, UnsupportedFormat};
 use super::input::walk::{FormatProblems, Place, Sink, walk};
-use super::memory::Usage;
+use super::memory::MemoryUsage;
 use super::options::TrackedOptions;
 use super::readers::events::EventLog;
 use super::readers::{har, jaeger, otlp, zipkin};
@@ -52,122 +56,131 @@ pub(super) struct ReadError {
     pub is_log: bool,
 }
 
-impl FileContents {
-    fn has_records(&self) -> bool {
-        self.span_count > 0 || self.events.len() > 0 || self.transcripts.is_recognised
+impl From<DecodeError> for ReadError {
+    /// The file could not be opened as JSON text. A picture is no log, but a ZIP archive may hold one.
+    fn from(error: DecodeError) -> Self {
+        let is_log = match &error {
+            DecodeError::Io(_) => true,
+            DecodeError::Unsupported(format) => format.is_packed_or_mentions_calls(),
+        };
+        Self { error: error.into(), is_log }
     }
 }
 
-/// Reads the file with index `file`. `usage` is only updated if that succeeds.
+/// `memory` is what the import's earlier files take of its memory limit. This file is added only if it can be read.
 pub(super) fn read(
     reader: impl Read,
-    file: usize,
+    file_index: usize,
     options: &TrackedOptions,
-    usage: &mut Usage,
+    memory: &mut MemoryUsage,
 ) -> Result<FileContents, ReadError> {
-    let mut sink = FileSink {
-        contents: FileContents::default(),
-        file,
-        options,
-        strings: Interner::default(),
-        usage: *usage,
-        has_typed_object: false,
-        looks_like_log: false,
-    };
-
+    let mut text = open_text(reader)?;
     // The start of the text is kept, so that it can be searched for signs of a log after an error.
     let mut head = Vec::new();
-    let text = open_text(reader);
-    // A format that cannot be opened, such as an archive, may still contain a log.
-    let may_contain_log =
-        matches!(&text, Err(DecodeError::Unsupported(format)) if format.is_packed_or_mentions_calls());
-    let result = text.map_err(ImportError::from).and_then(|mut text| {
-        text.by_ref().take(unsupported::SEARCHED_BYTES).read_to_end(&mut head)?;
-        let format_problems = walk(with_line_feeds(&head, text), &mut sink)?;
-        sink.refuse_if_unread(format_problems)
-    });
+    text.by_ref().take(unsupported::SEARCHED_BYTES).read_to_end(&mut head).map_err(DecodeError::Io)?;
 
-    let Err(mut error) = result else {
-        *usage = sink.usage;
-        return Ok(sink.contents);
+    let mut sink = FileSink {
+        contents: FileContents::default(),
+        file_index,
+        options,
+        strings: Interner::default(),
+        memory: *memory,
+        saw_message_or_run: false,
+        saw_log_structure: false,
     };
-
-    if let ImportError::Invalid(error) = &mut error
-        && !options.given.show_secrets
-    {
-        error.message = secrets::mask_text(&error.message);
+    let problems = walk(with_line_feeds(&head, text), &mut sink).map_err(|error| sink.read_error(error, &head))?;
+    // A Datadog trace, for example, is a log although no reader supports it.
+    if problems.unsupported_format.is_some_and(UnsupportedFormat::can_hold_calls) {
+        sink.note_log_structure();
     }
+    sink.require_understood(problems).map_err(|error| sink.read_error(error, &head))?;
 
-    let mentions_calls = unsupported::mentions_calls(&head) || sink.unread_calls() > 0;
-    Err(match error {
-        // The file only seemed empty, because no reader understands its format.
-        ImportError::Empty if mentions_calls => {
-            ReadError { error: UnsupportedFormat::UNREAD_CALLS.into(), is_log: true }
-        }
-        ImportError::Empty => ReadError { error, is_log: false },
-        // A file such as `package.json` causes these errors too, so look for any sign of a log.
-        ImportError::Invalid(_) | ImportError::Unsupported { .. } => {
-            let is_log = mentions_calls || sink.looks_like_log || sink.contents.has_records() || may_contain_log;
-            ReadError { error, is_log }
-        }
-        _ => ReadError { error, is_log: true },
-    })
+    *memory = sink.memory;
+    Ok(sink.contents)
 }
 
 struct FileSink<'a> {
     contents: FileContents,
-    file: usize,
+    file_index: usize,
     options: &'a TrackedOptions,
     strings: Interner,
-    usage: Usage,
-    /// Whether any object looked like a message or a run, even if no reader understood it.
-    has_typed_object: bool,
-    /// Whether the file has the outline of a log, even if no record was read.
-    looks_like_log: bool,
+    memory: MemoryUsage,
+    /// Whether any object had the keys of a message or a run, such as `type`, even if no reader understood it.
+    saw_message_or_run: bool,
+    /// Whether the JSON has a part that only logs have, such as `resourceSpans` or a span, even an invalid one.
+    saw_log_structure: bool,
 }
 
 impl FileSink<'_> {
-    /// How many tool calls no reader understood, judging by the calls themselves or by their results.
-    fn unread_calls(&self) -> usize {
-        let transcripts = &self.contents.transcripts;
-        transcripts.unread_calls().max(transcripts.calls_with_only_results())
-    }
-
-    /// Refuses a file whose calls were not read.
-    ///
-    /// `unrecognised` is the error for the first top-level object without a record.
-    fn refuse_if_unread(
-        &mut self,
-        FormatProblems { unrecognised, unsupported_format }: FormatProblems,
-    ) -> Result<(), ImportError> {
+    /// Refuses a file that was read to its end, if too little of it was understood.
+    fn require_understood(&self, problems: FormatProblems) -> Result<(), ImportError> {
+        // If all tool calls have an unknown shape, the import would pass without having checked any.
         let transcripts = &self.contents.transcripts;
         let unread_calls = self.unread_calls();
         if unread_calls > 0 && !transcripts.has_calls() {
             return Err(ImportError::UnreadToolCalls(unread_calls));
         }
-
-        if !self.contents.has_records() {
-            self.looks_like_log |= unsupported_format.is_some_and(UnsupportedFormat::can_hold_calls);
-            if let Some(format) = unsupported_format {
-                return Err(format.into());
-            }
-            if let Some(error) = unrecognised {
-                return Err(error);
-            }
-            if self.has_typed_object {
-                return Err(ImportError::Unsupported {
-                    found: "JSON objects with a `type` in no known format",
-                    advice: "retryscope import --help lists the formats",
-                });
-            }
-            return Err(ImportError::Empty);
+        if !self.understood_any_record() {
+            return Err(self.why_nothing_was_understood(problems));
         }
 
-        // Transcripts have many lines that are not messages. Anywhere else, a skipped line could hide an effect.
-        match unrecognised {
-            Some(error) if !transcripts.is_recognised => Err(error),
-            _ => Ok(()),
+        // A transcript has many lines that are not messages. In any other log, an unknown line could hide an effect.
+        if transcripts.understood_any_record {
+            return Ok(());
         }
+        problems.unknown_object_error.map_or(Ok(()), Err)
+    }
+
+    /// The most specific explanation.
+    fn why_nothing_was_understood(&self, problems: FormatProblems) -> ImportError {
+        if let Some(format) = problems.unsupported_format {
+            format.into()
+        } else if let Some(error) = problems.unknown_object_error {
+            error
+        } else if self.saw_message_or_run {
+            ImportError::Unsupported {
+                found: "JSON objects with a `type` in no known format",
+                advice: "retryscope import --help lists the formats",
+            }
+        } else {
+            ImportError::Empty
+        }
+    }
+
+    /// Prepares an error for the user, and decides whether the file is a log. There are three signs of a log: it
+    /// mentions tool calls, it has a log's structure, or one of its records was understood.
+    fn read_error(&self, mut error: ImportError, head: &[u8]) -> ReadError {
+        if let ImportError::Invalid(error) = &mut error
+            && !self.options.given.show_secrets
+        {
+            error.message = secrets::mask_text(&error.message);
+        }
+
+        let mentions_calls = unsupported::mentions_calls(head) || self.unread_calls() > 0;
+        match error {
+            // The file only seemed empty, because no reader understands its format.
+            ImportError::Empty if mentions_calls => {
+                ReadError { error: UnsupportedFormat::UNREAD_CALLS.into(), is_log: true }
+            }
+            ImportError::Empty => ReadError { error, is_log: false },
+            // Both `package.json` and a broken log cause these errors, so the signs decide.
+            ImportError::Invalid(_) | ImportError::Unsupported { .. } => {
+                ReadError { error, is_log: mentions_calls || self.saw_log_structure || self.understood_any_record() }
+            }
+            // Any other error, such as reaching the memory limit, is always reported.
+            _ => ReadError { error, is_log: true },
+        }
+    }
+
+    fn understood_any_record(&self) -> bool {
+        let FileContents { span_count, events, transcripts, .. } = &self.contents;
+        *span_count > 0 || events.len() > 0 || transcripts.understood_any_record
+    }
+
+    /// How many tool calls no reader understood, judging by the calls themselves or by their results.
+    fn unread_calls(&self) -> usize {
+        let transcripts = &self.contents.transcripts;
+        transcripts.unread_calls().max(transcripts.calls_with_only_results())
     }
 
     fn add_span(&mut self, mut record: SpanRecord, format: Format, line: usize) -> Result<(), ImportError> {
@@ -185,14 +198,15 @@ impl FileSink<'_> {
         }
 
         record.normalize_spelling(self.options);
-        let span = Span::new(&record, SpanSource { format, file: self.file, line }, self.options, &mut self.strings);
-        self.usage.add(span.usage())?;
+        let span =
+            Span::new(&record, SpanSource { format, file: self.file_index, line }, self.options, &mut self.strings);
+        self.memory.add(span.usage())?;
         self.contents.spans.push(span);
         Ok(())
     }
 
-    /// Fills in the service of the spans from `first_span` on. Until their container ends, they have a placeholder:
-    /// an empty name in OTLP, or a process id such as `p1` in Jaeger. `name_of` maps that to the service's name.
+    /// Fills in the service of the spans from `first_span` on. A file may name the service after its spans, so they
+    /// start with a placeholder: "" in OTLP, or a process id such as `p1` in Jaeger. `name_of` maps that to the name.
     fn name_services<'n>(&mut self, first_span: usize, name_of: impl Fn(&str) -> Option<&'n str>) {
         for span in &mut self.contents.spans[first_span..] {
             if let Some(name) = name_of(&span.service) {
@@ -205,7 +219,7 @@ impl FileSink<'_> {
 impl Sink for FileSink<'_> {
     fn record(&mut self, kind: RecordKind, record: Map<String, Value>, place: Place<'_>) -> Result<(), ImportError> {
         let line = place.line;
-        self.looks_like_log |= match kind {
+        self.saw_log_structure |= match kind {
             // Any JSON file may have an `event` or a `type`, so those alone do not show a log.
             RecordKind::Event => record.contains_key("call"),
             RecordKind::Message | RecordKind::Run => false,
@@ -224,22 +238,23 @@ impl Sink for FileSink<'_> {
             }
             RecordKind::Event => {
                 let text_bytes = self.contents.events.add(record, line, self.options)?;
-                self.usage.add(Usage { records: 1, text_bytes })
+                self.memory.add(MemoryUsage { weight: 1, text_bytes })
             }
             RecordKind::Message => {
                 let usage = self.contents.transcripts.add_message(record, place, self.options);
-                self.has_typed_object = true;
-                self.usage.add(usage)
+                self.saw_message_or_run = true;
+                self.memory.add(usage)
             }
             RecordKind::Run => {
                 let usage = self.contents.transcripts.add_run(record, line, self.options);
-                self.has_typed_object = true;
-                self.usage.add(usage)
+                self.saw_message_or_run = true;
+                self.memory.add(usage)
             }
         }
     }
 
-    fn skipped(&mut self, member: &Value) {
+    /// A JSON member that no reader takes may still hold tool calls. They are counted, so that the user is warned.
+    fn skipped_member(&mut self, member: &Value) {
         self.contents.transcripts.add_skipped(member);
     }
 
@@ -247,6 +262,7 @@ impl Sink for FileSink<'_> {
         self.contents.spans.len()
     }
 
+    /// A *container* is a JSON object around records. Its `metadata` may name their service or session.
     fn end_container(
         &mut self,
         container: usize,
@@ -287,11 +303,12 @@ impl Sink for FileSink<'_> {
         }
     }
 
-    fn mark_as_log(&mut self) {
-        self.looks_like_log = true;
+    fn note_log_structure(&mut self) {
+        self.saw_log_structure = true;
     }
 }
 
+/// These test what a file counts towards the memory limit. An ordinary span weighs 1, and the limit is 1,200,000.
 #[cfg(test)]
 mod tests {
     use serde_json::json;
@@ -308,13 +325,13 @@ mod tests {
             "request": {"method": "GET", "url": "http://shop.test/"},
             "response": {"status": 200},
         });
-        for (log, records) in [(span(json!({})), 1), (span(tool), 2), (json!({"log": {"entries": [entry]}}), 2)] {
-            assert_eq!(usage_of(&log).records, records, "{log}");
+        for (log, weight) in [(span(json!({})), 1), (span(tool), 2), (json!({"log": {"entries": [entry]}}), 2)] {
+            assert_eq!(usage_of(&log).weight, weight, "{log}");
         }
     }
 
-    fn usage_of(log: &Value) -> Usage {
-        let mut usage = Usage::default();
+    fn usage_of(log: &Value) -> MemoryUsage {
+        let mut usage = MemoryUsage::default();
         read(log.to_string().as_bytes(), 0, &TrackedOptions::default(), &mut usage).expect("a valid log");
         usage
     }
@@ -344,9 +361,9 @@ mod tests {
 
     #[test]
     fn a_conversation_and_each_write_of_a_command_weigh_as_much_as_two_spans() {
-        for (writes, records) in [(1, 4), (3, 8)] {
+        for (writes, weight) in [(1, 4), (3, 8)] {
             let command: Vec<String> = (0..writes).map(|number| format!("curl -d a=1 shop.test/{number}")).collect();
-            assert_eq!(usage_of(&tool_use("Bash", &json!({"command": command.join("; ")}))).records, records);
+            assert_eq!(usage_of(&tool_use("Bash", &json!({"command": command.join("; ")}))).weight, weight);
         }
     }
 
@@ -355,8 +372,9 @@ mod tests {
         let attributes = json!({"http.request.method": "POST", "url.full": "http://shop.test/", "app.region": "north"});
         let log = json!({"traceId": "1", "spanId": "2", "kind": 3, "startTimeUnixNano": "1", "attributes": attributes});
         let request = usage_of(&log);
-        let times = |count| Usage { records: request.records * count, text_bytes: request.text_bytes * count };
-        assert!(Usage { records: 750_000, text_bytes: 0 }.add(times(255_000)).is_ok());
-        assert!(Usage::default().add(times(1_200_000)).is_err());
+        let times = |count| MemoryUsage { weight: request.weight * count, text_bytes: request.text_bytes * count };
+        // 750,000 ordinary spans, and a little over 250,000 requests.
+        assert!(MemoryUsage { weight: 750_000, text_bytes: 0 }.add(times(255_000)).is_ok());
+        assert!(MemoryUsage::default().add(times(1_200_000)).is_err());
     }
 }

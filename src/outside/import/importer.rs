@@ -19,7 +19,7 @@ use super::error::ImportError;
 use super::file::{self, FileContents, ReadError};
 use super::format::Format;
 use super::limit::LimitHit;
-use super::memory::Usage;
+use super::memory::MemoryUsage;
 use super::options::{Options, TrackedOptions};
 use super::readers::record;
 use super::source_file::SourceFile;
@@ -49,7 +49,7 @@ pub struct Importer {
     /// The contents of each of `files`, in the same order.
     contents: Vec<FileContents>,
     /// How much of the memory limit the files have used.
-    usage: Usage,
+    usage: MemoryUsage,
 }
 
 /// The spans of files that are analysed together, such as a client's and a service's log of the same traces.
@@ -197,7 +197,7 @@ impl<'a> TaskSearch<'a> {
         if contents.span_formats.contains(&Format::Har) && self.options.given.selection.trace.is_some() {
             self.excluded.without_traces += 1;
         }
-        let has_no_http_requests = contents.transcripts.is_recognised || contents.events.len() > 0;
+        let has_no_http_requests = contents.transcripts.understood_any_record || contents.events.len() > 0;
         if has_no_http_requests && self.options.selects_only_requests() {
             self.excluded.without_requests += 1;
         }
@@ -214,7 +214,7 @@ impl<'a> TaskSearch<'a> {
 
     /// Collects the tasks of a file's transcripts, and returns the warnings about them.
     fn add_transcripts(&mut self, index: usize, transcripts: Transcripts, is_only_input: bool) -> Vec<String> {
-        let is_transcript = transcripts.is_recognised;
+        let is_transcript = transcripts.understood_any_record;
         let unread_calls = transcripts.unread_calls();
         let rerun_commands = transcripts.rerun_commands(self.options);
         let mut collect = |task| self.transcript_tasks.push(Task { file: index, ..task });

@@ -1,7 +1,7 @@
 //! Keeps an import below 2 GB, by limiting what is read and how many findings are listed.
 //!
-//! Memory is counted in *records*. One record is about the size of a span or an event, and larger things have a
-//! *weight* of several records. For example, a tool call (2) with 1,024 bytes of arguments (2) counts as 4 records.
+//! Memory is measured by *weight*. An ordinary span or event weighs 1, and so do 512 bytes of text. For example, a tool
+//! call (2) with 1,024 bytes of arguments (2) weighs 4.
 //!
 //! The sizes here are estimates. `benches/import_memory.py` checks them against the real program at its limits.
 
@@ -13,9 +13,8 @@ use super::task::{Call, Task};
 pub const RECORDS_MAX: usize = 1_200_000;
 /// The most bytes of arguments and other text that one import keeps.
 pub(super) const TEXT_BYTES_MAX: usize = 512 << 20;
-/// This much text counts as one more record.
-const TEXT_BYTES_PER_RECORD: usize = 512;
-/// The size of a record includes this many bytes of its ids, path and key.
+const TEXT_BYTES_PER_WEIGHT: usize = 512;
+/// The weight of a span, event or call already covers this many bytes of its ids, path and key.
 const INCLUDED_NAME_BYTES: usize = 160;
 /// The weight of a tool call or a HAR entry.
 pub(super) const CALL_WEIGHT: usize = 2;
@@ -31,17 +30,18 @@ const TEXT_COPIES: usize = 5;
 
 /// How much an import keeps in memory.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Usage {
-    pub records: usize,
+pub(super) struct MemoryUsage {
+    /// The weight of everything except the text.
+    pub weight: usize,
     pub text_bytes: usize,
 }
 
-impl Usage {
+impl MemoryUsage {
     pub(super) const fn add(&mut self, more: Self) -> Result<(), ImportError> {
-        self.records += more.records;
+        self.weight += more.weight;
         self.text_bytes += more.text_bytes;
-        let total_records = self.records + self.text_bytes / TEXT_BYTES_PER_RECORD;
-        if total_records > RECORDS_MAX || self.text_bytes > TEXT_BYTES_MAX {
+        let total_weight = self.weight + self.text_bytes / TEXT_BYTES_PER_WEIGHT;
+        if total_weight > RECORDS_MAX || self.text_bytes > TEXT_BYTES_MAX {
             Err(ImportError::TooManyRecords)
         } else {
             Ok(())
@@ -50,7 +50,7 @@ impl Usage {
 }
 
 /// The bytes by which one record's ids, path and key exceed [`INCLUDED_NAME_BYTES`]. Only those count as text.
-pub(super) fn excess_name_bytes<'a>(names: impl IntoIterator<Item = &'a str>) -> usize {
+pub(super) fn bytes_for_long_names<'a>(names: impl IntoIterator<Item = &'a str>) -> usize {
     names.into_iter().map(str::len).sum::<usize>().saturating_sub(INCLUDED_NAME_BYTES)
 }
 
@@ -96,14 +96,14 @@ mod tests {
 
     #[test]
     fn the_first_record_beyond_a_limit_is_refused() {
-        let of = |records, text_bytes| Usage { records, text_bytes };
+        let of = |weight, text_bytes| MemoryUsage { weight, text_bytes };
         for (at_limit, one_more) in [
             (of(1_200_000, 0), of(1, 0)),
             (of(1, 512 << 20), of(0, 1)),
             (of(1_000_000, 200_000 * 512), of(1, 0)),
             (of(1_000_000, 200_000 * 512), of(0, 512)),
         ] {
-            let mut usage = Usage::default();
+            let mut usage = MemoryUsage::default();
             usage.add(at_limit).unwrap();
             assert!(usage.add(one_more).unwrap_err().to_string().contains("the limit of 1,200,000"));
         }

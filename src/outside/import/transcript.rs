@@ -41,7 +41,7 @@ use self::unread::UnreadCalls;
 use super::input::time;
 use super::input::walk::Place;
 use super::limit::LimitHit;
-use super::memory::Usage;
+use super::memory::MemoryUsage;
 use super::options::TrackedOptions;
 use super::task::Task;
 use crate::evidence::Fingerprint;
@@ -62,8 +62,7 @@ pub(super) struct Transcripts {
     follows_summary: bool,
     runs: Runs,
     unread: UnreadCalls,
-    /// Whether a reader has understood any record.
-    pub is_recognised: bool,
+    pub understood_any_record: bool,
 }
 
 impl Transcripts {
@@ -73,7 +72,7 @@ impl Transcripts {
         record: Map<String, Value>,
         place: Place<'_>,
         options: &TrackedOptions,
-    ) -> Usage {
+    ) -> MemoryUsage {
         /// The memory that one line takes in `seen_lines` and `conversation_by_line`.
         const LINE_INDEX_BYTES: usize = 64;
 
@@ -85,8 +84,8 @@ impl Transcripts {
         self.unread.add(&record, parsed.as_ref());
         self.follows_summary |= orphans::is_summary(&record);
 
-        let Some(ParsedRecord { format, entries }) = parsed else { return Usage::default() };
-        self.is_recognised = true;
+        let Some(ParsedRecord { format, entries }) = parsed else { return MemoryUsage::default() };
+        self.understood_any_record = true;
         if let Some(session) = codex::session(&record).or_else(|| copilot::session(&record)) {
             self.declared_session_id = Some(session.to_owned());
         }
@@ -96,7 +95,7 @@ impl Transcripts {
             // A log may reuse a `uuid`, so a line is a copy only if its message is equal too.
             let is_new_line = self.seen_lines.insert(Fingerprint::of((uuid, &record["message"])));
             if !is_new_line {
-                return Usage::default();
+                return MemoryUsage::default();
             }
         }
 
@@ -122,14 +121,14 @@ impl Transcripts {
 
         let conversation = &mut self.conversations[position];
         // A new conversation starts with some usage, which counts towards this record.
-        let before = if is_new_conversation { Usage::default() } else { conversation.memory };
+        let before = if is_new_conversation { MemoryUsage::default() } else { conversation.memory };
         for entry in entries {
             conversation.add(entry, stamp, format, options);
         }
         let after = conversation.memory;
         let index_bytes = if uuid.is_some() { LINE_INDEX_BYTES } else { 0 };
-        Usage {
-            records: after.records - before.records,
+        MemoryUsage {
+            weight: after.weight - before.weight,
             text_bytes: after.text_bytes - before.text_bytes + index_bytes,
         }
     }
@@ -222,9 +221,9 @@ impl Transcripts {
         selected.map(|conversation| conversation.rerun_commands).sum()
     }
 
-    pub(super) fn add_run(&mut self, record: Map<String, Value>, line: usize, options: &TrackedOptions) -> Usage {
+    pub(super) fn add_run(&mut self, record: Map<String, Value>, line: usize, options: &TrackedOptions) -> MemoryUsage {
         let usage = self.runs.add(Value::Object(record), line, options);
-        self.is_recognised |= usage.is_some();
+        self.understood_any_record |= usage.is_some();
         usage.unwrap_or_default()
     }
 

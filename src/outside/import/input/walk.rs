@@ -53,7 +53,7 @@ pub(in crate::import) trait Sink {
     fn record(&mut self, kind: RecordKind, record: Map<String, Value>, place: Place<'_>) -> Result<(), ImportError>;
 
     /// Takes a skipped member of a container, as `{key: value}`, if its text suggests that it has a tool call.
-    fn skipped(&mut self, member: &Value);
+    fn skipped_member(&mut self, member: &Value);
 
     /// The number of spans so far.
     fn kept_span_count(&self) -> usize;
@@ -66,14 +66,14 @@ pub(in crate::import) trait Sink {
     fn skip_damaged(&mut self, lines: Range<usize>, first_span: usize);
 
     /// Notes that the file is meant to be a log, even if no record follows.
-    fn mark_as_log(&mut self);
+    fn note_log_structure(&mut self);
 }
 
 /// What a walk found besides records.
 #[derive(Debug, Default)]
 pub(in crate::import) struct FormatProblems {
     /// The error for the first top-level object that holds no record.
-    pub unrecognised: Option<ImportError>,
+    pub unknown_object_error: Option<ImportError>,
     /// An unsupported format that some object resembled. It is reported if the file has no records.
     pub unsupported_format: Option<UnsupportedFormat>,
 }
@@ -136,7 +136,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
             return Err(error_at(self.stream.position(), format!("found more than {DEPTH_MAX} levels of nesting")));
         }
         if expected.implies_log() {
-            self.sink.mark_as_log();
+            self.sink.note_log_structure();
         }
 
         self.depth += 1;
@@ -209,13 +209,14 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         let has_only_known_keys = keys.iter().all(|key| Expected::under(key).is_some());
         let is_empty_container =
             has_only_known_keys || keys.iter().filter_map(|key| Expected::under(key)).any(Expected::implies_log);
-        if expected == Expected::Document && !is_empty_container && self.format_problems.unrecognised.is_none() {
+        if expected == Expected::Document && !is_empty_container && self.format_problems.unknown_object_error.is_none()
+        {
             let keys = fit(&Text::new(&keys.join(", ")), 80, "...");
             let message = format!(
                 "found an object in no known format, with the keys {keys}; allowed: an agent transcript, OTLP, Jaeger \
                  or Zipkin spans, HAR, or an event log (see retryscope import --help)"
             );
-            self.format_problems.unrecognised = Some(self.with_location(error_at(position, message)));
+            self.format_problems.unknown_object_error = Some(self.with_location(error_at(position, message)));
         }
     }
 
@@ -268,7 +269,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
 
     fn skip_member(&mut self, key: String) -> Result<(), StreamError> {
         if let Some(value) = self.stream.value_if(unread::may_have_call)? {
-            self.sink.skipped(&Value::Object(Map::from_iter([(key, value)])));
+            self.sink.skipped_member(&Value::Object(Map::from_iter([(key, value)])));
         }
         Ok(())
     }

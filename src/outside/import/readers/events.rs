@@ -173,7 +173,7 @@ impl EventLog {
         }
         let event = Event::parse(Item(members), line, options)?;
         let names = [&event.call, &event.task, event.payload.key.text().unwrap_or_default()];
-        let bytes = memory::excess_name_bytes(names)
+        let bytes = memory::bytes_for_long_names(names)
             + event.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
         self.events.push(event);
         Ok(bytes)

@@ -15,7 +15,7 @@ mod wrappers;
 use std::collections::HashMap;
 
 use super::request::{Protocol, Request};
-use super::roles::{self, PathRole};
+use super::roles::{self, SpanRole};
 use super::span::{Activity, Span};
 use super::tree::{Nearest, SpanIndex, SpanTree};
 use crate::evidence::Fingerprint;
@@ -110,9 +110,10 @@ impl Calls {
     }
 }
 
-pub(super) fn collect(tree: &SpanTree, roles: &[PathRole]) -> Calls {
-    let owners = roles::owners(tree, roles);
-    let mut builder = Builder { tree, roles, owners, calls: Calls::default(), nodes_by_wrapper: HashMap::new() };
+pub(super) fn collect(tree: &SpanTree, roles: &[SpanRole]) -> Calls {
+    let enclosing_requests = roles::enclosing_requests(tree, roles);
+    let mut builder =
+        Builder { tree, roles, enclosing_requests, calls: Calls::default(), nodes_by_wrapper: HashMap::new() };
     builder.add_calls();
     builder.inherit_failures_of_steps();
     builder.inherit_from_wrappers();
@@ -121,25 +122,24 @@ pub(super) fn collect(tree: &SpanTree, roles: &[PathRole]) -> Calls {
 
     // A call that lies below a server's span was made while the service handled that delivery.
     for node in &mut builder.calls.nodes {
-        let owner = builder.owners.above(node.outermost_span);
-        node.outer_delivery = owner.and_then(|owner| builder.calls.delivery_by_span.get(&owner)).copied();
+        let enclosing = builder.enclosing_requests.above(node.outermost_span);
+        node.outer_delivery = enclosing.and_then(|enclosing| builder.calls.delivery_by_span.get(&enclosing)).copied();
     }
     builder.calls
 }
 
 struct Builder<'a> {
     tree: &'a SpanTree,
-    roles: &'a [PathRole],
-    /// Finds a span's *owner*: its nearest ancestor that is a call, a wrapper, a delivery or a request that is not
-    /// imported.
-    owners: Nearest<'a>,
+    roles: &'a [SpanRole],
+    /// Finds the nearest span that is a call, a wrapper, a delivery or a request that is not imported.
+    enclosing_requests: Nearest<'a>,
     calls: Calls,
     /// The nodes below each wrapper, in sending order.
     nodes_by_wrapper: HashMap<SpanIndex, Vec<NodeIndex>>,
 }
 
 impl<'a> Builder<'a> {
-    fn spans_with_role(&self, role: PathRole) -> impl Iterator<Item = (SpanIndex, &'a Span, &'a Request)> + use<'a> {
+    fn spans_with_role(&self, role: SpanRole) -> impl Iterator<Item = (SpanIndex, &'a Span, &'a Request)> + use<'a> {
         let roles = self.roles;
         let spans = self.tree.spans.iter().enumerate().filter(move |(index, _)| roles[*index] == role);
         spans.filter_map(|(index, span)| Some((index, span, span.request()?)))
@@ -155,12 +155,14 @@ impl<'a> Builder<'a> {
     }
 
     fn all_wrappers(&self, call: SpanIndex) -> impl Iterator<Item = SpanIndex> {
-        let owners = std::iter::successors(self.owners.above(call), |owner| self.owners.above(*owner));
-        owners.take_while(|owner| self.roles[*owner] == PathRole::Wrapper)
+        let enclosing_requests = std::iter::successors(self.enclosing_requests.above(call), |enclosing| {
+            self.enclosing_requests.above(*enclosing)
+        });
+        enclosing_requests.take_while(|enclosing| self.roles[*enclosing] == SpanRole::Wrapper)
     }
 
     fn add_calls(&mut self) {
-        for (index, span, request) in self.spans_with_role(PathRole::Call) {
+        for (index, span, request) in self.spans_with_role(SpanRole::Call) {
             let node = self.calls.nodes.len();
             self.calls.node_by_span.insert(index, node);
             self.calls.nodes.push(CallNode::new(index, span, request));

@@ -1,34 +1,36 @@
-//! Attaches database writes and `--effect` spans to the deliveries that caused them.
+//! Counts what a service did for each request, if the user imports OpenTelemetry traces with the service's spans.
 //!
 //! ```text
-//! POST /charges          the client's span: the call, which is stored in a *node*
-//! └ POST /charges        the *handler* of a request or message: one *delivery* of the call to the service
-//!   ├ INSERT charges     a write of that delivery
-//!   └ COMMIT             a transaction *boundary*, which decides whether the write lasted
+//! POST /charges          the client's span: the *call*
+//! └ POST /charges        the server's span: one *delivery* of that call
+//!   ├ INSERT charges     a write
+//!   └ COMMIT
 //! ```
 //!
-//! A boundary applies only to writes in the same *unit of work*: below the same handler, or else the same topmost span.
-//! If the log has a write but not its handler, the call gets a *stand-in* delivery.
-//! A write's *owner* is the nearest request around it: normally a delivery, or the call if the handler is missing.
+//! This delivery has one effect. [`attribution`] finds the delivery that made the `INSERT`, [`work`] finds that it was
+//! committed, and [`count`] turns the delivery's writes into a number of effects.
+//!
+//! Two options change the defaults. `--effect "INSERT charges"` names the only spans that count as writes, and
+//! `--match "POST /charges"` names the only requests to import.
 
+mod attribution;
 mod count;
 mod durability;
-
-use std::collections::HashMap;
+mod work;
 
 use retryscope_core::model::number::counted;
 
-use self::durability::{Durability, TimedBoundary, WorkOutcome};
-use super::calls::{CallNode, Calls, DeliveryRef, NodeIndex};
-use super::roles::{self, PathRole};
-use super::span::{Activity, Span};
+use self::attribution::Attributor;
+use self::durability::Durability;
+use self::work::UnitsOfWork;
+use super::calls::{Calls, DeliveryRef};
+use super::roles::SpanRole;
+use super::span::Activity;
 use super::sql::Statement;
-use super::tree::{Nearest, SpanIndex, SpanTree};
-use crate::evidence::{Fingerprint, Source};
+use super::tree::{SpanIndex, SpanTree};
+use crate::evidence::Source;
 use crate::import::access::Access;
-use crate::import::limit::{CALLERS_MAX, Limit};
 use crate::import::options::TrackedOptions;
-use crate::import::task::Delivery;
 use crate::import::write_kind::WriteKind;
 
 struct Write {
@@ -36,7 +38,7 @@ struct Write {
     span: WriteSpan,
     at: u64,
     durability: Durability,
-    /// The nearest handler at or above the write's span.
+    /// The nearest server or consumer span around the write.
     handler: Option<SpanIndex>,
 }
 
@@ -48,19 +50,10 @@ enum WriteSpan {
     Statement(WriteKind),
 }
 
-/// Counts each delivery's effects. Returns warnings.
-pub(super) fn attach(tree: &SpanTree, roles: &[PathRole], calls: &mut Calls, options: &TrackedOptions) -> Vec<String> {
-    let mut attributor = Attributor {
-        tree,
-        roles,
-        owners: roles::owners(tree, roles),
-        units_of_work: tree
-            .nearest(|index| tree.spans[index].kind.is_server_or_consumer() || tree.parent(index).is_none()),
-        stand_ins: HashMap::new(),
-        by_trace: None,
-        calls,
-    };
-    let boundaries = attributor.boundaries();
+/// Adds the effects to each delivery in `calls`. Returns warnings.
+pub(super) fn attach(tree: &SpanTree, roles: &[SpanRole], calls: &mut Calls, options: &TrackedOptions) -> Vec<String> {
+    let mut attributor = Attributor::new(tree, roles, calls);
+    let work = UnitsOfWork::new(tree);
 
     let mut writes = Vec::new();
     let mut unattributed = 0_usize;
@@ -76,21 +69,20 @@ pub(super) fn attach(tree: &SpanTree, roles: &[PathRole], calls: &mut Calls, opt
             }
             _ => continue,
         };
-        let Some(delivery) = attributor.delivery_of(index) else {
-            let owner = attributor.owners.at_or_above(index);
-            let is_in_unrelated_request = owner.is_some_and(|owner| roles[owner] == PathRole::Unrelated);
-            if !is_in_unrelated_request {
-                unattributed += 1;
-            }
-            continue;
-        };
-        writes.push(Write {
-            delivery,
-            span: write_span,
-            at: span.end_or_start(),
-            durability: attributor.durability(index, delivery, database, &boundaries),
-            handler: attributor.handler(index),
-        });
+
+        // If the span at the top of the write's work names a parent, that parent may be missing from the log.
+        let may_lack_ancestor = work.top(index).parent.is_some();
+        if let Some(cause) = attributor.attribute(index, may_lack_ancestor) {
+            writes.push(Write {
+                delivery: cause.delivery,
+                span: write_span,
+                at: span.end_or_start(),
+                durability: work.durability(index, database, cause.found_by),
+                handler: work.handler(index),
+            });
+        } else if !attributor.is_in_ignored_request(index) {
+            unattributed += 1;
+        }
     }
 
     writes.sort_by_key(|write| write.delivery);
@@ -99,15 +91,13 @@ pub(super) fn attach(tree: &SpanTree, roles: &[PathRole], calls: &mut Calls, opt
     }
 
     let mut warnings = Vec::new();
+    // With `--match`, the user has left requests out, so writes without a request are expected.
     if unattributed > 0 && !options.has_match_option() {
         warnings.push(format!("Not counted: {} outside any imported request.", counted(unattributed, "write")));
     }
     if options.has_effect_option() {
         if tree.spans.iter().any(|span| matches!(span.activity, Activity::Effect { .. })) {
-            trust_declared_effects(calls);
-            if !options.has_match_option() {
-                hide_calls_without_effect(calls);
-            }
+            apply_effect_option(calls, options);
         } else {
             warnings.push("No span matches --effect, so effects are inferred from responses.".to_owned());
         }
@@ -115,160 +105,19 @@ pub(super) fn attach(tree: &SpanTree, roles: &[PathRole], calls: &mut Calls, opt
     warnings
 }
 
-/// Marks all effects as observed: with `--effect`, a delivery without a matching span had no effect.
-fn trust_declared_effects(calls: &mut Calls) {
-    for delivery in calls.nodes.iter_mut().flat_map(|node| &mut node.call.deliveries) {
-        delivery.source = Some(Source::Observed);
-    }
-}
-
-/// With `--effect "INSERT charges"`, `POST /cart` must not be reported as lacking its charge. So every delivered call
-/// is marked as a read, because reads are dropped later unless they have an effect.
-fn hide_calls_without_effect(calls: &mut Calls) {
+/// The user has said what an effect looks like, as in `--effect "INSERT charges"`, and the log has such spans.
+fn apply_effect_option(calls: &mut Calls, options: &TrackedOptions) {
     for node in calls.nodes.iter_mut().filter(|node| !node.call.deliveries.is_empty()) {
-        node.access = Access::Read;
-    }
-}
-
-/// The statements such as `BEGIN` and `COMMIT` in time order, by unit of work and database.
-type Boundaries = HashMap<(Fingerprint, Fingerprint), Vec<TimedBoundary>>;
-
-struct Attributor<'a> {
-    tree: &'a SpanTree,
-    roles: &'a [PathRole],
-    /// The nearest span that is a call, a tool or SDK span around calls, a delivery, or a request that is not imported.
-    owners: Nearest<'a>,
-    /// The span at the top of each span's unit of work.
-    units_of_work: Nearest<'a>,
-    calls: &'a mut Calls,
-    stand_ins: HashMap<NodeIndex, DeliveryRef>,
-    /// The nodes of each trace in sending order. Built on first use.
-    by_trace: Option<HashMap<&'a str, Vec<NodeIndex>>>,
-}
-
-impl<'a> Attributor<'a> {
-    fn work_top(&self, index: SpanIndex) -> &'a Span {
-        &self.tree.spans[self.units_of_work.at_or_above(index).unwrap_or(index)]
-    }
-
-    fn handler(&self, index: SpanIndex) -> Option<SpanIndex> {
-        self.units_of_work.at_or_above(index).filter(|top| self.tree.spans[*top].kind.is_server_or_consumer())
-    }
-
-    /// Identifies a span's unit of work. Topmost spans that name the same missing parent are one unit.
-    fn work_id(&self, index: SpanIndex) -> Fingerprint {
-        let top = self.work_top(index);
-        if top.kind.is_server_or_consumer() { top.id } else { top.parent.unwrap_or(top.id) }
-    }
-
-    fn boundaries(&self) -> Boundaries {
-        let mut all = Boundaries::new();
-        for (index, span) in self.tree.spans.iter().enumerate() {
-            if let Activity::Database { system, statement: Statement::Transaction(boundary) } = span.activity {
-                let timed = TimedBoundary { at: span.end_or_start(), boundary };
-                all.entry((self.work_id(index), system)).or_default().push(timed);
-            }
-        }
-        for boundaries in all.values_mut() {
-            boundaries.sort_by_key(|timed| timed.at);
-        }
-        all
-    }
-
-    fn note_read(&mut self, index: SpanIndex) {
-        let delivery = self.owners.at_or_above(index).and_then(|owner| self.calls.delivery_by_span.get(&owner));
-        if let Some(&delivery) = delivery {
-            self.calls.delivery_mut(delivery).has_reads = true;
-        }
-    }
-
-    fn delivery_of(&mut self, index: SpanIndex) -> Option<DeliveryRef> {
-        let Some(owner) = self.owners.at_or_above(index) else { return self.delivery_by_trace(index) };
-        match self.roles[owner] {
-            PathRole::Delivery => self.calls.delivery_by_span.get(&owner).copied(),
-            PathRole::Call => Some(self.stand_in(*self.calls.node_by_span.get(&owner)?, index)),
-            _ => None,
-        }
-    }
-
-    /// Finds the delivery of a write that has no call or delivery above it, among the calls in its trace.
-    fn delivery_by_trace(&mut self, index: SpanIndex) -> Option<DeliveryRef> {
-        let span = &self.tree.spans[index];
-        let has_missing_ancestor = !self.work_top(index).is_root();
-        let nodes = &self.calls.nodes;
-        let by_trace = self.by_trace.get_or_insert_with(|| nodes_by_trace(self.tree, nodes));
-        let in_trace = by_trace.get(&*span.trace)?;
-        let sent_count = in_trace.partition_point(|node| nodes[*node].call.sent_at <= span.end_or_start());
-
-        // A service that is killed never exports its handler's span, but may have exported the span of a write. That
-        // write belongs to the latest call that has no server span.
-        let mut latest_calls = in_trace[..sent_count].iter().rev().take(CALLERS_MAX);
-        if has_missing_ancestor && let Some(&node) = latest_calls.find(|node| nodes[**node].server_span.is_none()) {
-            return Some(self.stand_in(node, index));
+        // A delivery without such a span was observed to have no effect, so none must be inferred from its status.
+        for delivery in &mut node.call.deliveries {
+            delivery.source = Some(Source::Observed);
         }
 
-        // If the trace has one call with one delivery, only that delivery can have made the write.
-        if let &[node] = in_trace.as_slice()
-            && nodes[node].server_span.is_some()
-            && nodes[node].call.deliveries.len() == 1
-        {
-            return Some(DeliveryRef { node, delivery: 0 });
+        // `POST /cart` succeeds without a charge, so it would be reported as missing its effect. Only `--match` can say
+        // which requests ought to charge. Without it, each call is marked as a read, because a later step drops the
+        // reads that had no effect, and keeps the others.
+        if !options.has_match_option() {
+            node.access = Access::Read;
         }
-
-        if has_missing_ancestor && sent_count > CALLERS_MAX {
-            self.calls.limits.push(span.reached_limit(Limit::Callers));
-        }
-        None
     }
-
-    /// The delivery that stands in for a call's missing server span. It arrives when its first write starts.
-    fn stand_in(&mut self, node: NodeIndex, first_write: SpanIndex) -> DeliveryRef {
-        let delivery = Delivery { arrived_at: self.tree.spans[first_write].start, ..Delivery::default() };
-        *self.stand_ins.entry(node).or_insert_with(|| self.calls.add_delivery(node, delivery))
-    }
-
-    /// Decides whether the write at `index` lasted.
-    fn durability(
-        &self,
-        index: SpanIndex,
-        delivery: DeliveryRef,
-        database: Option<Fingerprint>,
-        boundaries: &Boundaries,
-    ) -> Durability {
-        let span = &self.tree.spans[index];
-        let by_transaction = match database {
-            Some(database) => {
-                let in_work = boundaries.get(&(self.work_id(index), database)).map(Vec::as_slice).unwrap_or_default();
-                Durability::of_write(in_work, span.end_or_start(), self.work_outcome(index, delivery))
-            }
-            // Only a database can roll back.
-            None => Durability::Committed,
-        };
-
-        // A write that timed out or lost its connection may not have been applied.
-        let is_unconfirmed = span.failure.is_some() && by_transaction == Durability::Committed;
-        if is_unconfirmed { Durability::Unknown } else { by_transaction }
-    }
-
-    fn work_outcome(&self, write: SpanIndex, delivery: DeliveryRef) -> WorkOutcome {
-        let has_failed = match self.handler(write) {
-            Some(handler) => self.tree.spans[handler].failure.is_some(),
-            // The write is below the client's span, which does not say how the service's work ended.
-            None if self.owners.at_or_above(write).is_some() => return WorkOutcome::NotLogged,
-            // The write was matched by its trace. If its server span is missing, the service was probably killed.
-            None => self.stand_ins.contains_key(&delivery.node),
-        };
-        if has_failed { WorkOutcome::Failed } else { WorkOutcome::Succeeded }
-    }
-}
-
-fn nodes_by_trace<'a>(tree: &'a SpanTree, nodes: &[CallNode]) -> HashMap<&'a str, Vec<NodeIndex>> {
-    let mut by_trace: HashMap<&str, Vec<NodeIndex>> = HashMap::new();
-    for (node_index, node) in nodes.iter().enumerate() {
-        by_trace.entry(&tree.spans[node.span].trace).or_default().push(node_index);
-    }
-    for in_trace in by_trace.values_mut() {
-        in_trace.sort_by_key(|node| nodes[*node].call.sent_at);
-    }
-    by_trace
 }

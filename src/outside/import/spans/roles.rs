@@ -6,14 +6,14 @@
 //!
 //! | Span | Role | Its `upstream`, when its role is decided |
 //! |---|---|---|
-//! | The agent's tool | `Call` at first, then `Wrapper` | `None` |
+//! | The agent's tool | `Call` at first, then `Wrapper` | `Other` |
 //! | Its `POST /charges` | `Call` | `Call` |
 //! | The gateway's handler | `Proxy` | `Call` |
-//! | The gateway's own `POST /charges` | `Call` at first, then `None` | `Proxy` |
+//! | The gateway's own `POST /charges` | `Call` at first, then `Other` | `Proxy` |
 //! | The service's handler | `Delivery` | `Proxy` |
 //!
 //! A client span that may write normally starts as a `Call`. One pass from the top then decides each role by the span's
-//! `upstream`: the role of the nearest hop above it, skipping any hop whose role is `None`.
+//! `upstream`: the role of the nearest hop above it, skipping any hop whose role is `Other`.
 
 mod proxies;
 
@@ -26,9 +26,9 @@ use crate::import::options::TrackedOptions;
 
 /// A span's part in the path of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum PathRole {
+pub(super) enum SpanRole {
     /// Any other span, such as a database statement or a proxy's outgoing request.
-    None,
+    Other,
     Call,
     /// A tool or SDK span around calls, which gives them its arguments and key.
     Wrapper,
@@ -41,33 +41,33 @@ pub(super) enum PathRole {
 }
 
 /// Returns the role of each span, by its index.
-pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<PathRole> {
+pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
     let mut roles = candidate_calls(tree, options);
-    let hops = tree.nearest(|index| roles[index] == PathRole::Call || is_handler(&tree.spans[index]));
+    let hops = tree.nearest(|index| roles[index] == SpanRole::Call || is_handler(&tree.spans[index]));
     let only_forwards = proxies::find_forwarders(tree, &roles, &hops);
 
-    let mut upstream = vec![PathRole::None; tree.spans.len()];
+    let mut upstream = vec![SpanRole::Other; tree.spans.len()];
     for &index in &tree.top_down {
         let Some(request) = tree.spans[index].request() else { continue };
         let hop_above = hops.above(index);
         if let Some(hop) = hop_above {
-            upstream[index] = if roles[hop] == PathRole::None { upstream[hop] } else { roles[hop] };
+            upstream[index] = if roles[hop] == SpanRole::Other { upstream[hop] } else { roles[hop] };
         }
 
         if is_handler(&tree.spans[index]) {
             let caller = hop_above.and_then(|hop| tree.spans[hop].request());
             roles[index] = handler_role(request, caller, upstream[index], only_forwards[index]);
-        } else if roles[index] == PathRole::Call
+        } else if roles[index] == SpanRole::Call
             && let Some(hop) = hop_above
         {
             match upstream[index] {
                 // A call that contains another call only wraps it.
-                PathRole::Call => roles[hop] = PathRole::Wrapper,
+                SpanRole::Call => roles[hop] = SpanRole::Wrapper,
                 // A proxy's outgoing request continues the client's call.
-                PathRole::Proxy => roles[index] = PathRole::None,
+                SpanRole::Proxy => roles[index] = SpanRole::Other,
                 // A message that a service sends is part of its work on the request, unless `--match` names it.
-                PathRole::Delivery if request.protocol == Protocol::Message && !options.has_match_option() => {
-                    roles[index] = PathRole::None;
+                SpanRole::Delivery if request.protocol == Protocol::Message && !options.has_match_option() => {
+                    roles[index] = SpanRole::Other;
                 }
                 _ => {}
             }
@@ -76,38 +76,38 @@ pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<PathRole>
     roles
 }
 
-/// Finds each span's *owner*: the nearest span that is a call, a wrapper, a delivery or an unrelated request.
-pub(super) fn owners<'a>(tree: &'a SpanTree, roles: &[PathRole]) -> Nearest<'a> {
-    tree.nearest(|index| !matches!(roles[index], PathRole::None | PathRole::Proxy))
+/// Finds the nearest span that is a call, a wrapper, a delivery or an unrelated request.
+pub(super) fn enclosing_requests<'a>(tree: &'a SpanTree, roles: &[SpanRole]) -> Nearest<'a> {
+    tree.nearest(|index| !matches!(roles[index], SpanRole::Other | SpanRole::Proxy))
 }
 
 const fn is_handler(span: &Span) -> bool {
     matches!(span.activity, Activity::Handler(_))
 }
 
-fn handler_role(request: &Request, caller: Option<&Request>, upstream: PathRole, only_forwards: bool) -> PathRole {
+fn handler_role(request: &Request, caller: Option<&Request>, upstream: SpanRole, only_forwards: bool) -> SpanRole {
     // The call has already arrived. This is an inner layer of the same server, or a consumer that works for the call.
-    if upstream == PathRole::Delivery {
-        return PathRole::None;
+    if upstream == SpanRole::Delivery {
+        return SpanRole::Other;
     }
 
-    let is_below_call = matches!(upstream, PathRole::Call | PathRole::Wrapper | PathRole::Proxy);
+    let is_below_call = matches!(upstream, SpanRole::Call | SpanRole::Wrapper | SpanRole::Proxy);
     // The server's side of an imported request is needed even if `--match` names only the client's span. A tool run
     // is not a request, so a handler below it is not its server's side.
     let answers_call = is_below_call && caller.is_some_and(|caller| caller.protocol != Protocol::Tool);
     // A request `is_selected` if `--match` names it. Without that option, all are, except requests to a model.
     let is_imported = request.is_selected || answers_call;
     if request.is_read_by_method() || !is_imported {
-        PathRole::Unrelated
+        SpanRole::Unrelated
     } else if is_below_call && only_forwards {
-        PathRole::Proxy
+        SpanRole::Proxy
     } else {
-        PathRole::Delivery
+        SpanRole::Delivery
     }
 }
 
 /// Marks the client spans that may write, except those that talk to a model.
-fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<PathRole> {
+fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
     // A *step* is a model request, a tool run or a handler. The nearest step says what a client span was sent for.
     let steps = tree.nearest(|index| match &tree.spans[index].activity {
         Activity::Model | Activity::Handler(_) => true,
@@ -117,13 +117,13 @@ fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<PathRole> {
     // With `--match`, the user has named the calls, so none is dropped for being under a model or of unknown protocol.
     let has_match_option = options.has_match_option();
 
-    let mut roles = vec![PathRole::None; tree.spans.len()];
+    let mut roles = vec![SpanRole::Other; tree.spans.len()];
     for (index, span) in tree.spans.iter().enumerate() {
         let Activity::Client(request) = &span.activity else { continue };
         let is_for_model = !has_match_option
             && steps.at_or_above(index).is_some_and(|step| matches!(tree.spans[step].activity, Activity::Model));
         if request.is_selected && !request.is_read_by_method() && !is_for_model {
-            roles[index] = PathRole::Call;
+            roles[index] = SpanRole::Call;
         }
     }
     if !has_match_option {
@@ -133,7 +133,7 @@ fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<PathRole> {
 }
 
 /// A client span that is not recognisably HTTP, RPC, a message or a tool stays a call, except in two cases.
-fn unmark_unknown_protocols(tree: &SpanTree, steps: &Nearest<'_>, roles: &mut [PathRole]) {
+fn unmark_unknown_protocols(tree: &SpanTree, steps: &Nearest<'_>, roles: &mut [SpanRole]) {
     let has_protocol =
         |index: SpanIndex, protocol| tree.spans[index].request().is_some_and(|request| request.protocol == protocol);
 
@@ -144,7 +144,7 @@ fn unmark_unknown_protocols(tree: &SpanTree, steps: &Nearest<'_>, roles: &mut [P
             continue;
         };
         if matches!(span.activity, Activity::Model) || span.request().is_some_and(Request::is_read_by_method) {
-            roles[parent] = PathRole::None;
+            roles[parent] = SpanRole::Other;
         } else if span.kind.is_server_or_consumer() {
             spans_answered_by_server.insert(parent);
         }
@@ -156,7 +156,7 @@ fn unmark_unknown_protocols(tree: &SpanTree, steps: &Nearest<'_>, roles: &mut [P
             && steps.above(index).is_some_and(|step| has_protocol(step, Protocol::Tool))
             && !spans_answered_by_server.contains(&index)
         {
-            *role = PathRole::None;
+            *role = SpanRole::Other;
         }
     }
 }

@@ -15,7 +15,7 @@ use crate::evidence::{Fingerprint, spelling};
 use crate::import::failure;
 use crate::import::format::Format;
 use crate::import::limit::{Limit, LimitHit};
-use crate::import::memory::{self, CALL_WEIGHT, Usage};
+use crate::import::memory::{self, CALL_WEIGHT, MemoryUsage};
 use crate::import::options::TrackedOptions;
 use crate::import::pattern::Pattern;
 use crate::import::task::Outcome;
@@ -123,19 +123,19 @@ impl Span {
     }
 
     /// The span's share of the memory that an import may use.
-    pub(in crate::import) fn usage(&self) -> Usage {
+    pub(in crate::import) fn usage(&self) -> MemoryUsage {
         // Memory is measured in ordinary spans. A HAR entry or a tool run weighs as much as a call in a transcript.
-        let records = if self.format == Format::Har || self.tool_request().is_some() { CALL_WEIGHT } else { 1 };
+        let weight = if self.format == Format::Har || self.tool_request().is_some() { CALL_WEIGHT } else { 1 };
         let span_names = [&*self.trace, &*self.service];
         let Some(request) = self.request() else {
-            return Usage { records, text_bytes: memory::excess_name_bytes(span_names) };
+            return MemoryUsage { weight, text_bytes: memory::bytes_for_long_names(span_names) };
         };
 
         let request_names = [&*request.operation, &*request.target, request.key.text().unwrap_or_default()];
-        let name_bytes = memory::excess_name_bytes(request_names.into_iter().chain(span_names));
+        let name_bytes = memory::bytes_for_long_names(request_names.into_iter().chain(span_names));
         let argument_bytes = request.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
         let result_bytes = request.result.as_deref().map_or(0, str::len);
-        Usage { records, text_bytes: name_bytes + argument_bytes + result_bytes }
+        MemoryUsage { weight, text_bytes: name_bytes + argument_bytes + result_bytes }
     }
 
     pub(super) fn request(&self) -> Option<&Request> {
@@ -148,7 +148,7 @@ impl Span {
     }
 
     /// Equal for the spans that handle the same request or message in the same way, as after a redelivery.
-    pub(super) fn job_id(&self) -> Fingerprint {
+    pub(super) fn handler_and_input_id(&self) -> Fingerprint {
         let request = self.request();
         let input = request.and_then(|request| request.message_id).or(self.parent);
         Fingerprint::of((&self.service, request.map(|request| &request.target), input))

@@ -46,7 +46,7 @@ use crate::import::access::Access;
 use crate::import::failure::{Receipt, command};
 use crate::import::format::Format;
 use crate::import::limit::Limit;
-use crate::import::memory::{self, CONVERSATION_WEIGHT, Usage};
+use crate::import::memory::{self, CONVERSATION_WEIGHT, MemoryUsage};
 use crate::import::options::TrackedOptions;
 use crate::import::task::{Call, Lookup, excerpt};
 use crate::import::tool_kind::ToolKind;
@@ -63,7 +63,7 @@ pub(super) struct Conversation {
     pub container: usize,
     pub has_session_id: bool,
     /// The memory that counts towards the limit of an import. This never decreases.
-    pub memory: Usage,
+    pub memory: MemoryUsage,
     step: u64,
     turn: usize,
 
@@ -172,7 +172,7 @@ impl Conversation {
         Self {
             id: id.into(),
             container,
-            memory: Usage { records: CONVERSATION_WEIGHT, text_bytes: memory::excess_name_bytes([id]) },
+            memory: MemoryUsage { weight: CONVERSATION_WEIGHT, text_bytes: memory::bytes_for_long_names([id]) },
             ..Self::default()
         }
     }

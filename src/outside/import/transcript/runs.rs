@@ -20,7 +20,7 @@ use super::{Entry, Stamp, unread};
 use crate::import::format::Format;
 use crate::import::input::item::keyword;
 use crate::import::input::time;
-use crate::import::memory::{self, RUN_WEIGHT, Usage};
+use crate::import::memory::{self, MemoryUsage, RUN_WEIGHT};
 use crate::import::options::TrackedOptions;
 
 const LANGFUSE_TYPES: [&str; 10] =
@@ -67,7 +67,7 @@ pub(super) struct Runs {
 
 impl Runs {
     /// Adds a run and its children. Returns the memory that they take, or `None` if it is not a run.
-    pub(super) fn add(&mut self, mut record: Value, line: usize, options: &TrackedOptions) -> Option<Usage> {
+    pub(super) fn add(&mut self, mut record: Value, line: usize, options: &TrackedOptions) -> Option<MemoryUsage> {
         let langfuse_type = record["type"].as_str().map(|kind| keyword(kind).to_uppercase());
         let (format, run_type) = match (record["run_type"].as_str(), langfuse_type.as_deref()) {
             (Some(kind), _) => (Format::LangSmith, Some(kind)),
@@ -100,9 +100,8 @@ impl Runs {
 
         let names = [&record["id"], &run.name, &run.trace].into_iter().filter_map(Value::as_str);
         let error_bytes = run.status_message.to_string().len();
-        let text_bytes = run.input.0.len() + run.output.0.len() + error_bytes + memory::excess_name_bytes(names);
-        // `records` is a unit of memory, and one run takes `RUN_WEIGHT` of them.
-        let mut usage = Usage { records: RUN_WEIGHT, text_bytes };
+        let text_bytes = run.input.0.len() + run.output.0.len() + error_bytes + memory::bytes_for_long_names(names);
+        let mut usage = MemoryUsage { weight: RUN_WEIGHT, text_bytes };
 
         // Nested runs belong to their parent's trace. A parent without a trace id lends them its own id.
         let trace = if run.trace.is_null() { record["id"].clone() } else { run.trace.clone() };
@@ -110,7 +109,7 @@ impl Runs {
             for mut child in children.into_iter().filter(Value::is_object) {
                 child["trace_id"] = trace.clone();
                 let child_usage = self.add(child, line, options).unwrap_or_default();
-                usage.records += child_usage.records;
+                usage.weight += child_usage.weight;
                 usage.text_bytes += child_usage.text_bytes;
             }
         }

@@ -58,7 +58,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         let is_known_json_lines = match error {
             StreamError::Truncated => {
                 // A file that was cut off may be a log, so it must not be skipped silently.
-                self.sink.mark_as_log();
+                self.sink.note_log_structure();
                 // The file ends inside this value. If any value came before, only the last one was cut off.
                 previous_layout != Layout::Unknown
             }

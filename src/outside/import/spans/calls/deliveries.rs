@@ -14,7 +14,7 @@ use crate::evidence::Fingerprint;
 use crate::import::access::Access;
 use crate::import::limit::{CALLERS_MAX, Limit};
 use crate::import::spans::request::{Protocol, Request};
-use crate::import::spans::roles::PathRole;
+use crate::import::spans::roles::SpanRole;
 use crate::import::spans::span::Span;
 use crate::import::spans::tree::SpanIndex;
 use crate::import::task::{Delivery, Key, Outcome};
@@ -22,14 +22,14 @@ use crate::import::task::{Delivery, Key, Outcome};
 impl Builder<'_> {
     pub(super) fn add_deliveries(&mut self) {
         // A proxy's span is no delivery, but it may be the only span that recorded the key.
-        for (index, _, request) in self.spans_with_role(PathRole::Proxy) {
+        for (index, _, request) in self.spans_with_role(SpanRole::Proxy) {
             if let Some(caller) = self.caller_by_ancestry(index) {
                 self.calls.nodes[caller].call.key.fill_from(&request.key);
             }
         }
 
         let mut unmatched = Vec::new();
-        for (index, span, request) in self.spans_with_role(PathRole::Delivery) {
+        for (index, span, request) in self.spans_with_role(SpanRole::Delivery) {
             match self.caller_by_ancestry(index) {
                 Some(caller) => self.deliver(caller, index, span, request),
                 None => unmatched.push((index, span, request)),
@@ -59,15 +59,14 @@ impl Builder<'_> {
 
     /// The call above a server's or proxy's span.
     fn caller_by_ancestry(&self, server: SpanIndex) -> Option<NodeIndex> {
-        // A span's *owner* is the nearest call, tool or SDK span, or server span above it, skipping proxies.
-        let owner = self.owners.above(server)?;
-        if let Some(&node) = self.calls.node_by_span.get(&owner) {
+        let enclosing = self.enclosing_requests.above(server)?;
+        if let Some(&node) = self.calls.node_by_span.get(&enclosing) {
             return Some(node);
         }
 
         // The server may name a tool or SDK span as its parent, and not the request inside that wrapper. Take the last
         // call that the wrapper sent before the server's span began, or else its first.
-        let nodes = self.nodes_by_wrapper.get(&owner)?;
+        let nodes = self.nodes_by_wrapper.get(&enclosing)?;
         let arrived_at = self.tree.spans[server].start;
         let sent_count = nodes.partition_point(|node| self.calls.nodes[*node].call.sent_at <= arrived_at);
         Some(nodes[sent_count.saturating_sub(1)])
@@ -77,8 +76,8 @@ impl Builder<'_> {
     fn calls_by_content(&self) -> HashMap<Fingerprint, Vec<NodeIndex>> {
         let mut by_content: HashMap<Fingerprint, Vec<NodeIndex>> = HashMap::new();
         for (node_index, node) in self.calls.nodes.iter().enumerate() {
-            let owner = self.owners.above(node.outermost_span);
-            let is_made_by_service = owner.is_some_and(|owner| self.roles[owner] == PathRole::Delivery);
+            let enclosing = self.enclosing_requests.above(node.outermost_span);
+            let is_made_by_service = enclosing.is_some_and(|enclosing| self.roles[enclosing] == SpanRole::Delivery);
             if !is_made_by_service
                 && let Some(request) = self.tree.spans[node.span].request()
                 && let Some(content) = content(&node.call.key, request)

@@ -42,7 +42,7 @@ pub(super) fn add_effects(tree: &SpanTree, writes: &[Write], delivery: &mut Deli
             }
             WriteSpan::Statement(kind) if Some(kind) == counted_kind => {
                 delivery.write_count += 1;
-                let job_id = write.handler.map(|handler| tree.spans[handler].job_id());
+                let job_id = write.handler.map(|handler| tree.spans[handler].handler_and_input_id());
                 let job = jobs.entry(job_id).or_default();
                 // A run that never commits gets an entry too, and counts as an uncertain effect below.
                 let last_commit = job.runs.entry(write.handler).or_default();

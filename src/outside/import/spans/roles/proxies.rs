@@ -8,7 +8,7 @@
 //!
 //! If the gateway also ran an `INSERT` or sent `POST /emails`, it would be a service in its own right.
 
-use super::{PathRole, is_handler};
+use super::{SpanRole, is_handler};
 use crate::import::spans::request::Protocol;
 use crate::import::spans::span::Activity;
 use crate::import::spans::sql::Statement;
@@ -32,7 +32,7 @@ impl Work {
 
 /// Whether each handler only forwards, by span index. Other entries mean nothing. `hops` finds the nearest handler or
 /// call.
-pub(super) fn find_forwarders(tree: &SpanTree, roles: &[PathRole], hops: &Nearest<'_>) -> Vec<bool> {
+pub(super) fn find_forwarders(tree: &SpanTree, roles: &[SpanRole], hops: &Nearest<'_>) -> Vec<bool> {
     let handlers = tree.nearest(|index| is_handler(&tree.spans[index]));
     let mut work = vec![Work::default(); tree.spans.len()];
     // Children come first, so that a call already knows whether it reached a backend.
@@ -56,7 +56,7 @@ pub(super) fn find_forwarders(tree: &SpanTree, roles: &[PathRole], hops: &Neares
                     work[handler].reaches_backend = true;
                 }
             }
-            Activity::Client(outgoing) if roles[index] == PathRole::Call => {
+            Activity::Client(outgoing) if roles[index] == SpanRole::Call => {
                 // A proxy passes the client's key on. A handler that sends another key makes a call of its own.
                 let has_own_key = outgoing.key.text().is_some() && outgoing.key != incoming.key;
                 // A span that is only named `egress` has no path to compare. If it failed, it may lack a backend too.

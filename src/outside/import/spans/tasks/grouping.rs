@@ -25,7 +25,7 @@ impl Builder<'_> {
     pub(super) fn group(&self, level: &mut Level, above: Option<&Level>) {
         let mut calls: Vec<LoggedCall<'_>> = level.nodes.iter().map(|node| self.grouping_facts(node)).collect();
         match above {
-            Some(above) => self.mark_nested_reruns(&level.nodes, &mut calls, above),
+            Some(above) => self.mark_nested_reruns(&level.nodes, &mut calls, &above.memberships),
             None => self.mark_redelivered_messages(&level.nodes, &mut calls),
         }
         level.memberships = history::group(&calls);

@@ -1,63 +1,93 @@
-//! Marks the calls that are repeats because a service did the same work twice.
+//! Recognises the calls in an imported trace that are repeats because a service did the same work twice.
 //!
-//! Such calls get equal `rerun` values, which later puts them in one task. `nodes` and `calls` are parallel lists: a
-//! node has a call's place in the span tree.
+//! An agent's `POST /orders` times out, so it sends the order again. Each time, the shop charges for two equal items:
+//!
+//! ```text
+//! POST /orders              POST /orders, the retry      the shop's incoming calls
+//! ├ POST /charges  (A)      ├ POST /charges  (C)         its outgoing calls
+//! └ POST /charges  (B)      └ POST /charges  (D)
+//! ```
+//!
+//! All four charges look alike, and none failed. Only their places in the trace show that C repeats A, and D repeats B.
+//! This file gives each pair an equal `rerun` value, which later puts the pair in one task.
+//!
+//! `nodes` and `calls` are parallel lists. A node says where its call is in the trace.
 
 use std::collections::BTreeMap;
 
-use super::{Builder, Level};
+use super::Builder;
 use crate::evidence::Fingerprint;
-use crate::evidence::history::LoggedCall;
+use crate::evidence::history::{LoggedCall, Membership};
 use crate::import::spans::calls::{CallNode, NodeIndex};
 use crate::import::spans::request::Protocol;
 use crate::import::spans::span::Span;
 use crate::import::spans::tree::SpanIndex;
 
+/// Two outgoing calls repeat each other if all of this is equal.
+#[derive(Hash)]
+struct RerunId {
+    /// See [`incoming_call_group`].
+    incoming_call_group: Option<usize>,
+    /// If two consumers each process a message once, their calls are no repeats. `None` if no message is involved.
+    consumer_and_message: Option<Fingerprint>,
+    route_and_payload: Fingerprint,
+    /// 0 for A and C, and 1 for B and D.
+    position: usize,
+    /// 2 in the example. If the retry made only one charge, that would be paired with neither A nor B.
+    equal_call_count: usize,
+}
+
 impl Builder<'_> {
-    /// Marks a message that a queue delivered twice. If its sender is not in the log, each of the consumer's two spans
-    /// is a call of its own.
+    /// Marks the outgoing calls of services. `incoming` says how their incoming calls were grouped into tasks.
+    pub(super) fn mark_nested_reruns(&self, nodes: &[CallNode], calls: &mut [LoggedCall<'_>], incoming: &[Membership]) {
+        // Collect the equal calls below each server or consumer span (`handler`): [A, B] and [C, D].
+        let mut groups: BTreeMap<(Option<SpanIndex>, Fingerprint), Vec<NodeIndex>> = BTreeMap::new();
+        for (index, (node, call)) in nodes.iter().zip(&*calls).enumerate() {
+            let handler = self.handlers.above(node.outermost_span);
+            let payload = call.arguments.and_then(|arguments| arguments.payload).map(|hashes| hashes.essential);
+            let route_and_payload = Fingerprint::of((call.route, payload));
+            groups.entry((handler, route_and_payload)).or_default().push(index);
+        }
+
+        for ((handler, route_and_payload), equal_calls) in groups {
+            let consumer_and_message = handler.and_then(|handler| consumer_and_message(&self.tree.spans[handler]));
+            for (position, &index) in equal_calls.iter().enumerate() {
+                calls[index].rerun = Some(Fingerprint::of(RerunId {
+                    incoming_call_group: incoming_call_group(&nodes[index], incoming),
+                    consumer_and_message,
+                    route_and_payload,
+                    position,
+                    equal_call_count: equal_calls.len(),
+                }));
+            }
+        }
+    }
+
+    /// Work also runs twice if a queue delivers a message twice. If the sender is not in the log, each of the
+    /// consumer's two spans counts as a call. This marks those calls as a pair.
     pub(super) fn mark_redelivered_messages(&self, nodes: &[CallNode], calls: &mut [LoggedCall<'_>]) {
         for (node, call) in nodes.iter().zip(calls) {
             let span = &self.tree.spans[node.span];
             // A message is identified by its id, or else by the parent span that sent it.
             let has_message_id = span.request().is_some_and(|request| request.message_id.is_some());
-            let is_identifiable = has_message_id || !span.is_root();
+            let is_identifiable = has_message_id || span.parent.is_some();
             if is_identifiable && !node.call.is_logged_by_client {
                 call.rerun = consumer_and_message(span);
             }
         }
     }
+}
 
-    /// Marks the calls that a service makes again because it handles one task twice. `above` has the calls that it
-    /// handles.
-    ///
-    /// For example, a shop sends two equal `POST /charges` for each `POST /orders`. If the order is retried, the third
-    /// charge repeats the first, and the fourth repeats the second. Calls are paired as "1 of 2" and "2 of 2", so if
-    /// the retried order sends only one charge, this rule pairs it with neither.
-    pub(super) fn mark_nested_reruns(&self, nodes: &[CallNode], calls: &mut [LoggedCall<'_>], above: &Level) {
-        // The calls by the server or consumer span that made them, and by their route and payload.
-        let mut groups: BTreeMap<(Option<SpanIndex>, Fingerprint), Vec<NodeIndex>> = BTreeMap::new();
-        for (node_index, (node, call)) in nodes.iter().zip(&*calls).enumerate() {
-            let payload = call.arguments.and_then(|arguments| arguments.payload).map(|payload| payload.essential);
-            let handler = self.handlers.above(node.outermost_span);
-            groups.entry((handler, Fingerprint::of((call.route, payload)))).or_default().push(node_index);
-        }
-
-        for ((handler, route_and_payload), equal_calls) in groups {
-            // Different consumers may each process a message once, so their calls do not repeat each other.
-            let consumer = handler.and_then(|handler| consumer_and_message(&self.tree.spans[handler]));
-            for (nth, &node_index) in equal_calls.iter().enumerate() {
-                // In the example, a reworded `POST /orders` may be a second purchase, whose charges are no repeats. So
-                // the two orders must share a *part*: those calls of a task that are certainly repeats of each other.
-                let outer_part = nodes[node_index].outer_delivery.map(|outer| above.memberships[outer.node].part);
-                let rerun = (outer_part, consumer, route_and_payload, nth, equal_calls.len());
-                calls[node_index].rerun = Some(Fingerprint::of(rerun));
-            }
-        }
-    }
+/// Identifies the incoming call during which `outgoing` was sent, or is `None` if there was no such call. The number is
+/// equal for incoming calls that are certainly repeats, such as the two orders.
+fn incoming_call_group(outgoing: &CallNode, incoming: &[Membership]) -> Option<usize> {
+    let incoming_index = outgoing.outer_delivery?.node;
+    // A task may also include a reworded order, which could be a second purchase with its own charges. So this uses
+    // the `part` of the task, which holds only certain repeats.
+    Some(incoming[incoming_index].part)
 }
 
 /// Equal for the spans in which one consumer processes one message. `None` if the span handles no message.
 fn consumer_and_message(span: &Span) -> Option<Fingerprint> {
-    if span.request()?.protocol == Protocol::Message { Some(span.job_id()) } else { None }
+    if span.request()?.protocol == Protocol::Message { Some(span.handler_and_input_id()) } else { None }
 }

@@ -42,8 +42,8 @@ impl Conversation {
         self.call_identities.push(identity);
 
         let ToolCall { id, mut name, input, logged_as } = call;
-        self.memory.records += CALL_WEIGHT;
-        self.memory.text_bytes += memory::excess_name_bytes([id.as_str()]);
+        self.memory.weight += CALL_WEIGHT;
+        self.memory.text_bytes += memory::bytes_for_long_names([id.as_str()]);
 
         // Some results have no call id. They simply follow their call, or name only its tool.
         let name_hash = Fingerprint::of(name.as_str());

@@ -1,7 +1,12 @@
-//! Keeps the tool calls that only read, to show whether an agent checked for an effect before it retried.
+//! Keeps the tool calls in an agent's transcript that only read.
 //!
-//! A command in which the import recognises no write, such as `make`, is kept as a read too. Such an *unrecognised
-//! command* may really write. So if it times out and then runs again, it is counted for a warning.
+//! Suppose that `create_issue` times out, and the agent calls `list_issues` and then `create_issue` again. The report
+//! of that possible duplicate should say that the agent checked first. [`Conversation::reads_between`] finds the check.
+//!
+//! A shell line or a piece of code in which the import recognises no write, such as `make`, is kept as a read too. That
+//! is only a guess, so this file also tracks how each such *unrecognised command* ended.
+//!
+//! Many transcripts have no timestamps. So `at`, `sent_at` and `ended_at` hold a *step*: a position in the transcript.
 
 use super::{Conversation, Read, Write};
 use crate::evidence::Fingerprint;
@@ -14,10 +19,12 @@ use crate::import::{access, memory};
 const LOOKUPS_MAX: usize = 100;
 
 impl Conversation {
-    /// Returns the index of the new read.
-    pub(super) fn add_read(&mut self, name: &str, tool: &ToolUse, stamp: Stamp) -> usize {
-        self.memory.text_bytes += memory::excess_name_bytes([tool.operation.as_str()]);
+    /// Stores a read when it is called. Returns the index to pass to [`Self::end_read`] with its result.
+    pub(super) fn add_read(&mut self, tool_name: &str, tool: &ToolUse, stamp: Stamp) -> usize {
+        self.memory.text_bytes += memory::bytes_for_long_names([tool.operation.as_str()]);
 
+        // If `make` timed out and now runs again, any write hidden in it may happen twice. The user is told how often
+        // that occurred.
         let unrecognised_command = unrecognised_command(tool);
         if let Some(command) = unrecognised_command {
             let had_timed_out = self.timed_out_commands.remove(&command);
@@ -28,21 +35,25 @@ impl Conversation {
 
         let lookup =
             Lookup { at: self.step, operation: tool.operation.as_str().into(), by_key: false, found: Found::Unknown };
-        let server = Fingerprint::of(access::server_name(name));
+        let server = Fingerprint::of(access::server_name(tool_name));
         self.reads.push(Read { lookup, unrecognised_command, server, start_timestamp: stamp.time });
         self.reads.len() - 1
     }
 
     pub(super) fn end_read(&mut self, index: usize, result: &ToolResult) {
         let read = &mut self.reads[index];
+        let has_timed_out = result.is_error && result.outcome() == Outcome::TimedOut;
         if result.is_error {
-            let has_timed_out = result.outcome() == Outcome::TimedOut;
             read.lookup.found = if has_timed_out { Found::Lost } else { Found::Failed };
-            if has_timed_out && let Some(command) = read.unrecognised_command {
-                self.timed_out_commands.insert(command);
-            }
-        } else if read.unrecognised_command.is_some() && result.outcome().is_success() {
-            // Code that `browser_evaluate` ran may have changed the page for the other tools of the `browser` server.
+        }
+
+        let Some(command) = read.unrecognised_command else { return };
+        if has_timed_out {
+            self.timed_out_commands.insert(command);
+        } else if !result.is_error && result.outcome().is_success() {
+            // A successful command may change what the other tools of its server act on. For example, `browser_click`
+            // fails, the agent runs code with `browser_evaluate` to close a dialog, and clicks again. With no change
+            // between them, the two clicks would be reported as a possible duplicate. So this is stored as a change.
             self.changes.command_successes.entry(read.server).or_default().push(self.step);
         }
     }
@@ -55,11 +66,12 @@ impl Conversation {
     }
 }
 
-/// A hash of the command that a read runs. `None` if it runs none, or if `--read-tool` says that it only reads.
+/// A hash of the command that a read runs. `None` if it runs none, or if the user vouches for it with `--read-tool`.
 fn unrecognised_command(tool: &ToolUse) -> Option<Fingerprint> {
     if !tool.is_command() || tool.is_access_from_user {
         return None;
     }
-    let fingerprints = tool.payload.arguments.as_ref()?.payload?;
-    Some(fingerprints.stable)
+    let arguments = tool.payload.arguments.as_ref()?;
+    // The `stable` hash ignores fields that change by themselves, such as a timestamp.
+    arguments.payload.map(|hashes| hashes.stable)
 }

@@ -57,7 +57,7 @@ impl Conversation {
         if stamp.follows_summary && !is_ambiguous {
             return;
         }
-        self.memory.text_bytes += size_of::<Orphan>() + memory::excess_name_bytes([result.id.as_str()]);
+        self.memory.text_bytes += size_of::<Orphan>() + memory::bytes_for_long_names([result.id.as_str()]);
         let has_time = stamp.time.is_some();
         self.orphans.push(Orphan { id: result.id.clone(), line: stamp.line, is_ambiguous, has_time });
     }

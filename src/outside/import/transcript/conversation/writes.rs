@@ -22,7 +22,7 @@ impl Conversation {
         // The agent's last message is shown as its report, but a message from before these writes cannot report them.
         self.last_messages.remove(&self.turn);
         // The call already counts towards the import's memory limit. Each write after the first takes as much again.
-        self.memory.records += CALL_WEIGHT * (uses.len() - 1);
+        self.memory.weight += CALL_WEIGHT * (uses.len() - 1);
 
         let first = self.writes.len();
         for tool in uses {
@@ -33,7 +33,7 @@ impl Conversation {
 
     fn add_write(&mut self, tool: ToolUse, stamp: Stamp, format: Format) {
         self.memory.text_bytes +=
-            memory::excess_name_bytes([&tool.operation, tool.payload.key.text().unwrap_or_default()]);
+            memory::bytes_for_long_names([&tool.operation, tool.payload.key.text().unwrap_or_default()]);
         self.memory.text_bytes += tool.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
         let tool_call_index = self.call_identities.len() - 1;
 

@@ -1,0 +1,129 @@
+//! Finds the request that caused a write in an OpenTelemetry trace.
+//!
+//! A client's request is a *call*, and each arrival of it at the service is a *delivery*. Normally, the write lies
+//! below the server's span, which is that delivery. But the log may lack the server's span:
+//!
+//! ```text
+//! Normal                     Below the client           Parent missing
+//! POST /charges (client)     POST /charges (client)     POST /charges (client)
+//! └ POST /charges (server)   └ INSERT charges           ? (not in the log)
+//!   └ INSERT charges                                    └ INSERT charges
+//! ```
+//!
+//! In the last two cases, the write itself shows that the call arrived, so the call gets an *implied* delivery.
+
+use std::collections::HashMap;
+
+use crate::import::limit::{CALLERS_MAX, Limit};
+use crate::import::spans::calls::{CallNode, Calls, DeliveryRef, NodeIndex};
+use crate::import::spans::roles::{self, SpanRole};
+use crate::import::spans::tree::{Nearest, SpanIndex, SpanTree};
+use crate::import::task::Delivery;
+
+/// The delivery that made a write.
+pub(super) struct Cause {
+    pub delivery: DeliveryRef,
+    pub found_by: FoundBy,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum FoundBy {
+    /// The write lies below the server's or the client's span.
+    Ancestor,
+    /// The write lacks an ancestor, and a call in its trace lacks the server's span.
+    MissingServerSpan,
+    OnlyDeliveryInTrace,
+}
+
+pub(super) struct Attributor<'a> {
+    tree: &'a SpanTree,
+    roles: &'a [SpanRole],
+    /// Finds the nearest span that sends or handles a request, skipping proxies.
+    enclosing_requests: Nearest<'a>,
+    /// Has one *node* for each call.
+    calls: &'a mut Calls,
+    implied_deliveries: HashMap<NodeIndex, DeliveryRef>,
+    /// The calls of each trace in sending order. Built on first use.
+    nodes_by_trace: Option<HashMap<&'a str, Vec<NodeIndex>>>,
+}
+
+impl<'a> Attributor<'a> {
+    pub(super) fn new(tree: &'a SpanTree, roles: &'a [SpanRole], calls: &'a mut Calls) -> Self {
+        let enclosing_requests = roles::enclosing_requests(tree, roles);
+        Self { tree, roles, enclosing_requests, calls, implied_deliveries: HashMap::new(), nodes_by_trace: None }
+    }
+
+    /// Finds the delivery that made a write, and adds an implied one if necessary.
+    pub(super) fn attribute(&mut self, write: SpanIndex, may_lack_ancestor: bool) -> Option<Cause> {
+        let Some(request) = self.enclosing_requests.at_or_above(write) else {
+            return self.attribute_by_trace(write, may_lack_ancestor);
+        };
+        let delivery = match self.roles[request] {
+            SpanRole::Delivery => *self.calls.delivery_by_span.get(&request)?,
+            SpanRole::Call => self.implied_delivery(*self.calls.node_by_span.get(&request)?, write),
+            // The write lies in an ignored request, or in a tool's span but outside that tool's calls.
+            _ => return None,
+        };
+        Some(Cause { delivery, found_by: FoundBy::Ancestor })
+    }
+
+    /// The write has no request above it, so this guesses among the calls with the same trace id.
+    fn attribute_by_trace(&mut self, write: SpanIndex, may_lack_ancestor: bool) -> Option<Cause> {
+        let span = &self.tree.spans[write];
+        let nodes = &self.calls.nodes;
+        let by_trace = self.nodes_by_trace.get_or_insert_with(|| nodes_by_trace(self.tree, nodes));
+        let in_trace = by_trace.get(&*span.trace)?;
+        let earlier_count = in_trace.partition_point(|node| nodes[*node].call.sent_at <= span.end_or_start());
+
+        // A span is exported when it ends. If a service is killed during a request, it may have exported the write's
+        // span, but not the server's. So the write goes to the latest earlier call that has no server span.
+        let mut latest_calls = in_trace[..earlier_count].iter().rev().take(CALLERS_MAX);
+        if may_lack_ancestor && let Some(&node) = latest_calls.find(|node| nodes[**node].server_span.is_none()) {
+            return Some(Cause { delivery: self.implied_delivery(node, write), found_by: FoundBy::MissingServerSpan });
+        }
+
+        if let &[node] = in_trace.as_slice()
+            && nodes[node].server_span.is_some()
+            && nodes[node].call.deliveries.len() == 1
+        {
+            return Some(Cause { delivery: DeliveryRef { node, delivery: 0 }, found_by: FoundBy::OnlyDeliveryInTrace });
+        }
+
+        // The search above stopped before it had tried every call, so the user is warned.
+        if may_lack_ancestor && earlier_count > CALLERS_MAX {
+            self.calls.limits.push(span.reached_limit(Limit::Callers));
+        }
+        None
+    }
+
+    /// A call has at most one implied delivery, which arrives when its first write starts.
+    fn implied_delivery(&mut self, node: NodeIndex, write: SpanIndex) -> DeliveryRef {
+        let delivery = Delivery { arrived_at: self.tree.spans[write].start, ..Delivery::default() };
+        *self.implied_deliveries.entry(node).or_insert_with(|| self.calls.add_delivery(node, delivery))
+    }
+
+    /// Whether a span lies in a request that the import leaves out on purpose, such as a `GET`.
+    pub(super) fn is_in_ignored_request(&self, span: SpanIndex) -> bool {
+        self.enclosing_requests.at_or_above(span).is_some_and(|request| self.roles[request] == SpanRole::Unrelated)
+    }
+
+    /// If a database read lies below a server's span, notes it in that delivery.
+    pub(super) fn note_read(&mut self, read: SpanIndex) {
+        if let Some(request) = self.enclosing_requests.at_or_above(read)
+            && let Some(&delivery) = self.calls.delivery_by_span.get(&request)
+        {
+            self.calls.delivery_mut(delivery).has_reads = true;
+        }
+    }
+}
+
+fn nodes_by_trace<'a>(tree: &'a SpanTree, nodes: &[CallNode]) -> HashMap<&'a str, Vec<NodeIndex>> {
+    let mut by_trace: HashMap<&str, Vec<NodeIndex>> = HashMap::new();
+    for (node_index, node) in nodes.iter().enumerate() {
+        by_trace.entry(&tree.spans[node.span].trace).or_default().push(node_index);
+    }
+    for in_trace in by_trace.values_mut() {
+        in_trace.sort_by_key(|node| nodes[*node].call.sent_at);
+    }
+    by_trace
+}

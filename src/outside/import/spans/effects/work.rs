@@ -1,0 +1,98 @@
+//! Finds the `COMMIT` or `ROLLBACK` spans that apply to a write in an OpenTelemetry trace.
+//!
+//! A service handles many requests at once, so the next `ROLLBACK` in its log may belong to another request:
+//!
+//! ```text
+//! POST /charges (server)     POST /refunds (server)
+//! ├ INSERT charges           └ ROLLBACK
+//! └ COMMIT
+//! ```
+//!
+//! So spans are divided into *units of work*, here two. The top of a unit is normally a *handler*: the span in which a
+//! service processes a request or a message. If a span has no handler above it, the top is its highest logged ancestor.
+
+use std::collections::HashMap;
+
+use super::attribution::FoundBy;
+use super::durability::{Durability, TimedBoundary, WorkOutcome};
+use crate::evidence::Fingerprint;
+use crate::import::spans::span::{Activity, Span};
+use crate::import::spans::sql::Statement;
+use crate::import::spans::tree::{Nearest, SpanIndex, SpanTree};
+
+pub(super) struct UnitsOfWork<'a> {
+    tree: &'a SpanTree,
+    tops: Nearest<'a>,
+    /// The statements such as `BEGIN` and `COMMIT` in time order, by unit and database.
+    boundaries: HashMap<(Fingerprint, Fingerprint), Vec<TimedBoundary>>,
+}
+
+impl<'a> UnitsOfWork<'a> {
+    pub(super) fn new(tree: &'a SpanTree) -> Self {
+        let tops = tree.nearest(|index| tree.spans[index].kind.is_server_or_consumer() || tree.parent(index).is_none());
+        let mut units = Self { tree, tops, boundaries: HashMap::new() };
+        for (index, span) in tree.spans.iter().enumerate() {
+            if let Activity::Database { system: database, statement: Statement::Transaction(boundary) } = span.activity
+            {
+                let timed = TimedBoundary { at: span.end_or_start(), boundary };
+                units.boundaries.entry((units.unit_id(index), database)).or_default().push(timed);
+            }
+        }
+        for boundaries in units.boundaries.values_mut() {
+            boundaries.sort_by_key(|timed| timed.at);
+        }
+        units
+    }
+
+    /// Decides whether a write was committed. `found_by` says how the write was matched to its request.
+    pub(super) fn durability(&self, write: SpanIndex, database: Option<Fingerprint>, found_by: FoundBy) -> Durability {
+        let span = &self.tree.spans[write];
+        let by_transaction = match database {
+            Some(database) => {
+                let in_unit =
+                    self.boundaries.get(&(self.unit_id(write), database)).map(Vec::as_slice).unwrap_or_default();
+                Durability::of_write(in_unit, span.end_or_start(), self.outcome(write, found_by))
+            }
+            // An effect outside a database, such as an e-mail, cannot be rolled back.
+            None => Durability::Committed,
+        };
+
+        // A write that timed out or lost its connection may not have been applied.
+        let is_unconfirmed = span.failure.is_some() && by_transaction == Durability::Committed;
+        if is_unconfirmed { Durability::Unknown } else { by_transaction }
+    }
+
+    /// How a write's unit ended. This decides if the log has neither a `COMMIT` nor a `ROLLBACK`.
+    fn outcome(&self, write: SpanIndex, found_by: FoundBy) -> WorkOutcome {
+        if let Some(handler) = self.handler(write) {
+            let has_failed = self.tree.spans[handler].failure.is_some();
+            return if has_failed { WorkOutcome::Failed } else { WorkOutcome::Succeeded };
+        }
+        match found_by {
+            // With no handler, the ancestor is the client's span, which does not say how the service's work ended.
+            FoundBy::Ancestor => WorkOutcome::NotLogged,
+            // The service was probably killed before it could export that span.
+            FoundBy::MissingServerSpan => WorkOutcome::Failed,
+            // The service lived to export its span for the request, so success is assumed.
+            FoundBy::OnlyDeliveryInTrace => WorkOutcome::Succeeded,
+        }
+    }
+
+    pub(super) fn handler(&self, span: SpanIndex) -> Option<SpanIndex> {
+        self.tops.at_or_above(span).filter(|top| self.tree.spans[*top].kind.is_server_or_consumer())
+    }
+
+    pub(super) fn top(&self, span: SpanIndex) -> &'a Span {
+        &self.tree.spans[self.tops.at_or_above(span).unwrap_or(span)]
+    }
+
+    fn unit_id(&self, span: SpanIndex) -> Fingerprint {
+        let top = self.top(span);
+        if top.kind.is_server_or_consumer() {
+            return top.id;
+        }
+        // If the log lacks `POST /charges`, its `INSERT` and `COMMIT` are both tops. They still name the missing span
+        // as their parent, so its id keeps them in one unit.
+        top.parent.unwrap_or(top.id)
+    }
+}
