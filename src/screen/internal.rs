@@ -49,7 +49,8 @@ pub fn run(program: &mut impl Program, choice: ThemeChoice) -> Result<u8, termin
     terminal::run_with(program, choice, &Extensions::none())
 }
 
-/// Like [`run`], for the walkthrough, which draws each page in full, and its headline in double size if it can.
+/// Like [`run`], for the walkthrough. Each new page redraws even the unchanged cells, and headlines are in double size
+/// if the terminal supports that.
 pub fn run_walkthrough(runtime: &mut Runtime, choice: ThemeChoice) -> Result<u8, terminal::Error> {
     // If the user's strategy crashes or rewords its retry, the preset strategies do too.
     runtime.app_mut().share_circumstances();
@@ -148,7 +149,7 @@ pub fn unsaved_quizzes(app: &App) -> Vec<(WorkshopQuiz, &LessonState)> {
     app.unsaved_workshop_quizzes()
 }
 
-/// The answers to each question that a file of results counts.
+/// The counts of each question's answers, as saved in a results file.
 pub fn quiz_results(quiz: &LessonState) -> Vec<QuestionScore> {
     quiz.answer_counts()
 }
@@ -200,7 +201,8 @@ pub fn fault_description(fault: &Fault) -> Option<&'static str> {
     crate::explain::wording::summary_fault_descriptions(fault).map(|[long, _]| long)
 }
 
-/// The fixes that the lesson has tried up to the open page, with their marks, if that page names one.
+/// The fixes that the lesson has tried up to the open page, such as `× naive retry  ✓ pinned key`. `None` if that page
+/// tries no fix.
 pub fn tried_fixes(app: &App) -> Option<String> {
     let fixes = app.with_page_input(|page| TriedFixes::before(page.lesson).line(page, usize::MAX))?;
     Some(fixes.line().to_string().trim().to_owned())
@@ -237,7 +239,7 @@ pub fn scenario_to_save(app: &App) -> Option<RunSpec> {
 
 /// The advice that Ctrl-S saves on the Advice screen, once its search has ended.
 pub fn advice_to_save(app: &App) -> Option<retryscope_core::internal::advise::SpecAdvice> {
-    app.advice_state()?.spec_advice_to_save()
+    app.advice_state()?.advice_for_real_client()
 }
 
 /// Gives a finding the location that a narrow column shows.

@@ -112,7 +112,7 @@ fn at_end(scene: &Scene<'_>) -> Caption {
 
 fn about_mistaken_agent(scene: &Scene<'_>, agent: AgentId) -> Caption {
     let Scene { trace, snapshot, .. } = scene;
-    // A live clock moves on by itself, so the cause of a real client's duplicate has to stay in view.
+    // A live run does not pause at a duplicate, so keep showing the duplicate's cause.
     let shows_cause = is_recorded(scene) && snapshot.is_duplicate();
     let cause = if shows_cause { History { trace, snapshot }.explain().detail } else { String::new() };
     Caption::from_texts(StyleRole::Bad, &[describe_wrong_belief(scene, agent), cause, describe_moment(scene)])
@@ -147,6 +147,7 @@ impl Vocabulary for Scene<'_> {
         distinguishing_operation_id(self.trace, agent).map_or_else(|| agent.to_string(), str::to_owned)
     }
 
+    /// The stage's short name for a key, such as `25D8`. With `None`, a sentence that needs the key quotes it in full.
     fn key(&self, key: Key) -> Option<String> {
         // A `Given` key comes from a real client, or is a hash of the arguments.
         let keeps_whole_text = !self.mentions_keys || matches!(key, Key::Given(_));

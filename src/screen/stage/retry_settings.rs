@@ -83,27 +83,29 @@ pub(crate) fn line<'a>(
     let differences = differences(noun, first, &strategies);
     let is_timeout_shared = strategies.iter().all(|(_, other)| other.timeout == first.timeout);
     // The usual timeout, which the 16 runs have, needs no mention.
-    let forms = if is_timeout_shared && first.timeout != Policy::recipe().strategy.timeout {
+    let shares_unusual_timeout = is_timeout_shared && first.timeout != Policy::recipe().strategy.timeout;
+    let wordings = if shares_unusual_timeout {
         // The timeout of a recorded client is not known.
         let subject = if has_recorded_run { "Every simulated timeout" } else { "Every timeout" };
         with_timeout_sentence(format!("{subject} is {}.", first.timeout.human()), differences)
     } else {
         differences
     };
-    if forms.is_empty() {
+    if wordings.is_empty() {
         return None;
     }
 
-    let text = best_fit(appearance, &forms, columns.saturating_sub(1));
-    Some(Line::styled(format!(" {text}"), appearance.style(StyleRole::Late)))
+    let text = best_fit(appearance, &wordings, columns.saturating_sub(1));
+    Some(Line::styled(format!(" {text}"), appearance.style(StyleRole::WARNING)))
 }
 
-/// Puts `timeout` before each form of the `differences`. The forms without it follow, for a line that is too short.
+/// Puts `timeout` before each wording of the `differences`. The wordings without it follow, for a line that is too
+/// short.
 fn with_timeout_sentence(timeout: String, differences: Vec<String>) -> Vec<String> {
     if differences.is_empty() {
         return vec![timeout];
     }
-    let with_timeout = differences.iter().map(|form| format!("{timeout} {form}")).collect();
+    let with_timeout = differences.iter().map(|wording| format!("{timeout} {wording}")).collect();
     [with_timeout, differences].concat()
 }
 

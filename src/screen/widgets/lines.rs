@@ -209,7 +209,8 @@ pub(crate) fn capped_u16(cells: usize) -> u16 {
 
 // Formatting values.
 
-/// Formats a countdown, which must change every second even if it is long: `1.5 s`, `90 s`, `59 min 58 s`, `1 h 5 s`.
+/// A duration that keeps its seconds however long it is, as a countdown needs: `1.5 s`, `90 s`, `59 min 58 s`,
+/// `1 h 5 s`.
 pub(crate) fn precise_duration(span: SimDuration) -> String {
     let seconds = span.as_ms() / 1_000;
     if seconds < 120 {

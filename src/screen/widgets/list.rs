@@ -31,7 +31,7 @@ pub(crate) fn draw(
 }
 
 /// Like [`draw`], for a list that may have no selection.
-pub(crate) fn draw_optional(
+pub(crate) fn draw_with_optional_selection(
     frame: &mut Frame<'_>,
     area: Rect,
     appearance: Appearance,
@@ -41,7 +41,8 @@ pub(crate) fn draw_optional(
     draw_with_headings(frame, area, appearance, (selected, len), |_| false, build_row);
 }
 
-/// Like [`draw_optional`], for a list in which some rows are headings. The count of hidden rows leaves those out.
+/// Like [`draw_with_optional_selection`], for a list in which some rows are headings. The count of hidden rows leaves
+/// those out.
 pub(crate) fn draw_with_headings(
     frame: &mut Frame<'_>,
     area: Rect,

@@ -71,7 +71,7 @@ impl<'a> Listing<'a> {
         self.draw_code_and_steps(frame, area);
     }
 
-    /// The rows of the code below its title, and of the steps.
+    /// The rows of the title, the code without its blank lines, and the steps.
     fn unboxed_rows(&self) -> u16 {
         let code_rows = self.code.lines.iter().filter(|line| !line.text.trim().is_empty()).count();
         capped_u16(TITLE_ROWS + code_rows + self.explanation_rows())
@@ -103,7 +103,8 @@ impl<'a> Listing<'a> {
 
         // The numbers line up with those in the code, if that leaves room for the text.
         let widest = self.explanations.iter().flatten().map(Line::width).max().unwrap_or(0);
-        let indent = area.width.saturating_sub(capped_u16(widest)).min(if has_box { CODE_INDENT } else { MARGIN });
+        let preferred_indent = if has_box { CODE_INDENT } else { MARGIN };
+        let indent = preferred_indent.min(area.width.saturating_sub(capped_u16(widest)));
         let [_, mut steps_area] = split_at_column(skip_rows(area, (code_rows + spacing.above_steps).into()), indent);
         for lines in &self.explanations {
             write_all(frame, steps_area, lines);
@@ -128,6 +129,11 @@ impl<'a> Listing<'a> {
     fn draw_unboxed(&self, frame: &mut Frame<'_>, area: Rect) -> u16 {
         let free_rows = area.height - capped_u16(self.explanation_rows()).min(area.height / 2);
         let area = Rect { height: free_rows.min(capped_u16(self.code.lines.len() + TITLE_ROWS)), ..area };
+        if self.steps.is_empty() {
+            code::draw(frame, area, self.appearance, self.code);
+            return area.height;
+        }
+
         let title = code::caption(self.code, self.code.lines.len());
         let mut lines = vec![Line::styled(title, self.appearance.style(StyleRole::Dim))];
         lines.extend(self.code_lines(area.width));
@@ -141,7 +147,7 @@ impl<'a> Listing<'a> {
         }
 
         // `code::draw` can hide more lines and scroll, but it does not show the steps' numbers.
-        if self.steps.is_empty() || lines.len() > area.height.into() {
+        if lines.len() > area.height.into() {
             code::draw(frame, area, self.appearance, self.code);
         } else {
             write_all(frame, area, lines);

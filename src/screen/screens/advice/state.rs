@@ -50,19 +50,19 @@ pub struct AdviceState {
     page: Page,
     /// The Details page may need several screenfuls. This stack has the index of the first sentence of each one that
     /// the user has advanced to: `[]` on the first, and for example `[5, 9]` on the third.
-    details_starts: Vec<usize>,
+    details_scroll_stack: Vec<usize>,
 
     /// The run that this questionnaire belongs to, without its fault. Reopening Advice on this run keeps the answers.
     source_run: RunSpec,
     /// The client and the service that the answers describe. It starts as the run on which Advice was opened.
     answered: RunSpec,
     /// The contract that prefilled the answers about the service, such as a preset that the user has picked.
-    starting_contract: Contract,
+    prefilled_contract: Contract,
     retention: RetentionAnswer,
     /// The retention that the user is typing.
     typed_retention: Option<String>,
     /// Whether the user has said anything about their own client. Until then, any advice would be about a preset.
-    knows_client: bool,
+    has_described_client: bool,
     /// The message that says why an answer was not accepted.
     pub refused: Option<String>,
 
@@ -97,16 +97,16 @@ impl AdviceState {
             questions: all_questions().into_iter().filter(|question| is_relevant(question, run.settings())).collect(),
             cursor: 0,
             page: Page::Questions,
-            details_starts: Vec::new(),
+            details_scroll_stack: Vec::new(),
 
             source_run: faultless(run),
             // A file's `expect` states how the original run ends, which an answer may change.
             answered: run.with(|parts| parts.base_scenario.expect = None),
-            starting_contract: run.settings().contract.clone(),
+            prefilled_contract: run.settings().contract.clone(),
             retention: RetentionAnswer::Assumed,
             typed_retention: None,
             // A strategy that matches no preset is the user's own, so it already describes their client.
-            knows_client: run.base_scenario().strategy.known_as().is_none(),
+            has_described_client: run.base_scenario().strategy.known_as().is_none(),
             refused: None,
 
             simulated_runs: Arc::default(),
@@ -124,8 +124,8 @@ impl AdviceState {
         &self.answered
     }
 
-    pub(crate) const fn knows_client(&self) -> bool {
-        self.knows_client
+    pub(crate) const fn has_described_client(&self) -> bool {
+        self.has_described_client
     }
 
     /// Whether this questionnaire belongs to `run`, whatever its fault.

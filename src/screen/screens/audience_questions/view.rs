@@ -56,6 +56,6 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, lesson: &LessonState, sele
     // a list of one row.
     for (index, area) in indented(body).rows().step_by(rows_per_title.into()).enumerate().take(chapters.len()) {
         let selection = (index == selected).then_some(0);
-        list::draw_optional(frame, area, appearance, (selection, 1), |_, columns| row(index, columns));
+        list::draw_with_optional_selection(frame, area, appearance, (selection, 1), |_, columns| row(index, columns));
     }
 }

@@ -33,8 +33,8 @@ use crate::screens::game::state::GameState;
 /// The solved challenges, each with whether the solution was optimal. Keys of user files start with `own: `.
 pub type Progress = BTreeMap<String, bool>;
 
-/// Built-in challenges whose progress key differs from their title. Saved files use these keys, so they must not
-/// change.
+/// `(title, progress key)` for each built-in challenge in which the two differ. Saved files use these keys, so they
+/// must not change.
 const PROGRESS_KEYS: &[(&str, &str)] = &[
     ("Break naive retry", "One answer too few"),
     ("Break the lookup", "It looks first"),
@@ -196,7 +196,12 @@ impl Challenges {
     }
 
     pub(crate) fn selected_level(&self) -> &ChallengeSpec {
-        &self.all[self.choice.min(self.all.len() - 1)]
+        &self.all[self.selected_index()]
+    }
+
+    /// `choice` is a public field, so it may be out of range.
+    fn selected_index(&self) -> usize {
+        self.choice.min(self.all.len() - 1)
     }
 
     pub fn opened(&self) -> Option<(&Challenge, &OpenChallenge)> {
@@ -293,7 +298,8 @@ impl Challenges {
         self.shows_field_editor = !self.shows_field_editor;
     }
 
-    /// Grades the current run. Returns whether progress needs saving.
+    /// Grades the run on screen after each edit, without waiting for a submission. Returns whether progress needs
+    /// saving.
     pub fn grade_run(&mut self, trace: &Trace) -> bool {
         self.grading.cancel_submission();
         self.failure = None;
@@ -315,7 +321,7 @@ impl Challenges {
         let Some(Grade { score: Some(_), at_par, .. }) = open.judged else { return false };
 
         // A later, worse solution does not replace an optimal one.
-        let key = &self.progress_keys[self.choice.min(self.all.len() - 1)];
+        let key = &self.progress_keys[self.selected_index()];
         let has_improved = match self.progress.get(key) {
             None => true,
             Some(was_at_par) => at_par && !was_at_par,

@@ -31,7 +31,7 @@ enum EditError {
 #[derive(Debug)]
 pub struct Edit {
     /// A JSON pointer to the editable part, such as `/strategy` in a challenge. Empty for the whole scenario.
-    part: &'static str,
+    editable_part: &'static str,
     original_document: Value,
     /// The undo history. Entries after `current` can be redone.
     history: Vec<RunSpec>,
@@ -55,7 +55,7 @@ impl Edit {
         let rows = editable_rows(&original_document, part);
         let history = vec![spec.clone()];
         Self {
-            part,
+            editable_part: part,
             original_document,
             history,
             current: 0,
@@ -84,8 +84,8 @@ impl Edit {
     pub(crate) fn change_count(&self) -> usize {
         let current = self.spec().to_expanded_json();
         document::count_differences(
-            self.original_document.pointer(self.part).unwrap_or(&Value::Null),
-            current.pointer(self.part).unwrap_or(&Value::Null),
+            self.original_document.pointer(self.editable_part).unwrap_or(&Value::Null),
+            current.pointer(self.editable_part).unwrap_or(&Value::Null),
         )
     }
 
@@ -117,6 +117,7 @@ impl Edit {
 
     /// Changes the field to its next or previous valid value.
     pub(crate) fn step_value(&mut self, way: StepDirection) {
+        // The changes below affect only this copy, from which the candidates are computed.
         let mut row = self.selected_row().clone();
         match &row.kind {
             RowKind::Addition if way == StepDirection::Forward => return self.add_item(&row),
@@ -250,8 +251,8 @@ impl Edit {
     fn parse_edited(&self, mut document: Value) -> Result<RunSpec, EditError> {
         key_options::update_after_edit(&mut document, self.spec());
         // An edited `naive-retry` is no longer that preset, so it becomes `naive-retry-edited`. A challenge limits the
-        // editor to one `part` of the document, and keeps the name.
-        if self.part.is_empty() {
+        // editor to one part of the document, and keeps the name.
+        if self.editable_part.is_empty() {
             document::rename_edited_parts(&mut document, &self.original_document, self.spec());
         }
         RunSpec::from_json(&document.to_string()).map_err(EditError::Invalid)
@@ -290,7 +291,7 @@ impl Edit {
 
     fn refresh_rows(&mut self) {
         self.refused = None;
-        self.rows = editable_rows(&self.spec().to_expanded_json(), self.part);
+        self.rows = editable_rows(&self.spec().to_expanded_json(), self.editable_part);
         self.cursor = self.cursor.min(self.rows.len() - 1);
     }
 }
@@ -317,7 +318,8 @@ fn first_valid(mut candidates: impl Iterator<Item = Result<RunSpec, EditError>>)
     }
 }
 
-/// A copy of `sample` for the n-th call, lookup or pause. An outage has no number, so it lasts n times 30 s instead.
+/// A copy of `sample` for the n-th call, lookup or backoff delay. An outage has no number, so it lasts n times 30 s
+/// instead.
 fn numbered_item(sample: &Value, n: u64) -> Value {
     let mut item = sample.clone();
     for field in NUMBERING_FIELDS {

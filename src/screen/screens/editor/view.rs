@@ -58,14 +58,14 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, edit: &Edit, input: &ViewI
     let [list, stage] = list_and_stage(body);
     let list_rows = capped_u16(edit.rows().len()).min(list.height.saturating_sub(PANEL_ROWS));
     let [fields, panel] = Layout::vertical([Constraint::Length(list_rows), Constraint::Fill(1)]).areas(list);
-    // A challenge shares `draw_fields` and `draw_panel`, to reword the values and add a status. This screen does
-    // neither.
-    draw_fields(frame, fields, appearance, edit, |value, _| value);
+    let keep_wording = |value, _: &Edit| value;
+    draw_fields(frame, fields, appearance, edit, keep_wording);
     let (role, text) = match &edit.refused {
         Some(refused) => (StyleRole::Bad, labels::replace_field_names(refused)),
         None => (StyleRole::Text, labels::help(edit.selected_row())),
     };
-    draw_panel(frame, panel, appearance, Vec::new(), role, &text);
+    let status_lines = Vec::new();
+    draw_panel(frame, panel, appearance, status_lines, role, &text);
     preview::draw_current(frame, stage, &Scene::of(input, input.trace()));
 }
 
@@ -172,8 +172,8 @@ fn value_text(row: &Row) -> (StyleRole, String) {
         return (StyleRole::Dim, row.default.as_ref().map_or_else(|| "none".to_owned(), shown));
     };
     // If a field can only be an object, the rows of that object's fields say everything.
-    let is_always_object = value.is_object() && row.accepts.len() == 1;
-    if is_always_object {
+    let allows_only_one_type = row.accepts.len() == 1;
+    if value.is_object() && allows_only_one_type {
         return (StyleRole::Text, String::new());
     }
 

@@ -51,15 +51,15 @@ pub(crate) fn draw(frame: &mut Frame<'_>, state: &ListState) {
     }
 
     let rows = [Constraint::Length(1), Constraint::Fill(1), Constraint::Length(1)];
-    let [title, body, footer] = Layout::vertical(rows).areas(area);
+    let [top_rule, body, footer] = Layout::vertical(rows).areas(area);
     let count = state.entries.len();
-    let rows_needed = count.min(LIST_ROWS_MIN) + DIVIDER_ROWS + DETAIL_ROWS;
-    let body = chrome::headline(frame, body, appearance, &state.title, rows_needed);
+    let rows_needed_below = count.min(LIST_ROWS_MIN) + DIVIDER_ROWS + DETAIL_ROWS;
+    let body = chrome::headline(frame, body, appearance, &state.title, rows_needed_below);
     let [list_area, divider, details_area] = list::split_list_and_description(body, count, DETAIL_ROWS, LIST_ROWS_MIN);
     let details = state.entries.get(state.selected).map(|entry| details(state, entry, columns_in(details_area)));
     let details = details.unwrap_or_default();
 
-    chrome::rule_with_titles(frame, title, appearance, "Findings", "");
+    chrome::rule_with_titles(frame, top_rule, appearance, "Findings", "");
     let columns = Columns::new(&state.entries, list_area);
     list::draw(frame, list_area, appearance, (state.selected, count), |index, row_width| {
         row(appearance, &state.entries[index], columns, row_width)
@@ -103,7 +103,7 @@ fn kind(entry: &FindingEntry, is_narrow: bool) -> &str {
 }
 
 fn row(appearance: Appearance, entry: &FindingEntry, columns: Columns, row_width: usize) -> LineBuilder {
-    // `Late` is used only for its colour, and `FalseSuccess` only for its symbol (`○`).
+    // `FalseSuccess` is used only for its symbol (`○`).
     let (role, glyph) = match entry.severity {
         Severity::Duplicate => (StyleRole::Bad, Glyph::Failed),
         Severity::Possible => (StyleRole::WARNING, Glyph::Unsure),

@@ -12,7 +12,7 @@ pub(crate) struct GameState {
     positions: Vec<Position>,
     current: usize,
     phase: Phase,
-    /// After a win, the change that would have prevented the player's harm, such as pinning the key.
+    /// After a win, the change that would have prevented the harm that the player caused, such as pinning the key.
     fix: Option<RunFix>,
     /// Whether the player may claim that no moves can win. They must first finish a game with at least
     /// `tricks_before_claim` tricks.
@@ -156,7 +156,7 @@ fn phase_of(game: &Game) -> Phase {
 }
 
 fn is_won(game: &Game) -> bool {
-    // Only a solution gets a score, and it gets one whatever the par is.
+    // A game has a score only if it is won. The par does not affect that.
     let par = None;
     game.challenge().judge_game(game, par).is_some_and(|grade| grade.score.is_some())
 }

@@ -73,7 +73,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     let game = state.game();
     let body = content_area(chrome::draw_title_and_footer(frame, area, view, &input.title, &score(input, area)));
     let level = game.challenge();
-    view.announce_to_screen_reader(Topic::Goal, &format!("{}. Goal: {}", input.title, level.challenge().ask));
+    let goal = &level.challenge().ask;
+    view.announce_to_screen_reader(Topic::Goal, &format!("{}. Goal: {goal}", input.title));
 
     let held: Vec<MessageId> = game.held().map(|message| message.id).collect();
     let scene = scene(input, &held);
@@ -88,6 +89,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     let rows = [Constraint::Fill(1), Constraint::Length(buttons.height())];
     let [above_buttons, button_area] = Layout::vertical(rows).spacing(gap).areas(skip_rows(body, gap.into()));
     let below_briefing = briefing::draw(frame, above_buttons, input, gap);
+
     let prompt = if is_animating_last_move { Vec::new() } else { prompt(input, columns_in(body)) };
     let rows = [Constraint::Fill(1), Constraint::Length(capped_u16(prompt.len().max(PROMPT_ROWS)))];
     let [stage, prompt_area] = Layout::vertical(rows).spacing(gap).areas(below_briefing);
@@ -146,8 +148,8 @@ fn prompt(input: &GameInput<'_>, columns: usize) -> Vec<Line<'static>> {
     if let Some((role, notice)) = &input.notice {
         return wrap(*role, notice).collect();
     }
-    if let Some(grade) = input.grade {
-        return wrap(StyleRole::WARNING, &grade.told).collect();
+    if let Some(Grade { told: feedback, .. }) = input.grade {
+        return wrap(StyleRole::WARNING, feedback).collect();
     }
     if input.state.phase() == Phase::Lost {
         return wrap(StyleRole::WARNING, &defeat_message(game)).collect();

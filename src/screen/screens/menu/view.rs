@@ -58,7 +58,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, selected: usize, input: &M
     let appearance = input.view.appearance;
     let entry_count = input.contents.entry_count();
     let Some(lesson) = input.contents.lesson else {
-        let body = chrome::headline(frame, body, appearance, input.contents.headline, entry_count);
+        let rows_needed_below = entry_count;
+        let body = chrome::headline(frame, body, appearance, input.contents.headline, rows_needed_below);
         return draw_screens(frame, body, input, selected, &[]);
     };
 
@@ -66,12 +67,13 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, selected: usize, input: &M
     let headline =
         if selected_chapter.is_some() { "Jump to a chapter of the lesson." } else { input.contents.headline };
     // One more row is kept for `Row::ChaptersHint`.
-    let body = chrome::headline(frame, body, appearance, headline, entry_count + 1);
+    let rows_needed_below = entry_count + 1;
+    let body = chrome::headline(frame, body, appearance, headline, rows_needed_below);
 
     let both_lists_fit = body.width >= SCREEN_LIST_COLUMNS + CHAPTER_LIST_COLUMNS;
     if both_lists_fit {
         let [screens_area, right] = split_at_column(body, SCREEN_LIST_COLUMNS);
-        // The chapters are at most as wide as the list beside them.
+        // The selected chapter's summary may be wider than the list of chapters: as wide as the list of screens.
         let chapters_area = Rect { width: right.width.min(SCREEN_LIST_COLUMNS), ..right };
         draw_screens(frame, screens_area, input, selected, &[]);
         draw_chapters(frame, chapters_area, appearance, lesson, selected_chapter);
@@ -156,7 +158,8 @@ fn draw_chapters(
     let chapters = &lesson.lesson.chapters;
     let height = capped_u16(chapters.len()).min(area.height.saturating_sub(SUMMARY_ROWS));
     let list_area = Rect { height, width: area.width.min(CHAPTER_LIST_COLUMNS), ..area };
-    list::draw_optional(frame, list_area, appearance, (selected, chapters.len()), |index, columns| {
+    list::draw_with_optional_selection(frame, list_area, appearance, (selected, chapters.len()), |index, columns| {
+        // For example, `page 7` or `advanced`, aligned to the right.
         let position = format!("{:>9}  ", lesson.chapter_position(index));
         let line = LineBuilder::new(appearance).text(StyleRole::Dim, position);
         line.truncated_text(StyleRole::Text, &chapters[index].title, columns)

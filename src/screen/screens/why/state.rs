@@ -19,6 +19,7 @@ use crate::explain::fix;
 use crate::keys::step::{StepDirection, clamped_step, wrapping_step};
 use crate::runs::task::Task;
 
+/// This type is released, so its fields keep their names, and [`Self::step`] keeps an unused parameter.
 #[derive(Debug)]
 pub struct Why {
     /// The time of the explanation. It stays fixed when the clock moves.
@@ -35,8 +36,8 @@ pub struct Why {
     pub wrong: Option<&'static str>,
     #[deprecated(note = "always `None`, because the fix needs no search; see `said`")]
     pub advice: Option<Task<Option<Prevention>>>,
-    /// The fix in three lines: the changes that this run needs, the rest of the recipe (if any), and the condition of
-    /// the fix, such as "The service already honours keys." `None` if nothing is wrong, or if no fix is known.
+    /// The fix in three lines: the changes that this run needs, the rest of the recipe (if any), and what the fix needs
+    /// from the service, such as "The service already honours keys." `None` if nothing is wrong, or if no fix is known.
     pub said: Option<String>,
 }
 

@@ -134,8 +134,8 @@ fn add_causes(
     }
 }
 
-/// `fix` comes from a released `String` field, which always has three lines: the changes that this run needs, the rest
-/// of the recipe, and a condition, such as "The service already honours keys."
+/// `fix` is one string only because its field is released. It always has three lines: the changes that this run needs,
+/// the rest of the recipe, and what the fix needs from the service, such as "The service already honours keys."
 fn add_fix(text: &mut TextBlock, appearance: Appearance, fix: &str, columns: usize) {
     let parts: Vec<&str> = fix.split('\n').collect();
     let [changes, rest_of_recipe, condition] = parts[..] else { return };

@@ -30,7 +30,7 @@ impl Stage<'_> {
             if let Some(label) = self.agent_label(index, row) {
                 let label = self.grey_unless_in_focus(label, index);
                 // The rows of a pinned key's saved record are drawn inside a box.
-                let is_drawn_in_box = self.draw_record_row(frame, index, row, &label);
+                let is_drawn_in_box = self.try_draw_record_row(frame, index, row, &label);
                 if !is_drawn_in_box {
                     let label = self.with_cause_numbers(label, index, Pane::Agent);
                     write(frame, self.line_of(column, index), &self.with_countdown(label, index, column.width).line());
@@ -54,8 +54,8 @@ impl Stage<'_> {
     fn only_repeats_arrow(&self, cell: Cell<AgentEntry>) -> bool {
         let AgentEntry::Received(id) = cell.entry else { return false };
         let trace = self.scene.trace;
-        // A `Finding` is a lookup's result. If it has `more` effects than one, the entry adds
-        // `and more`, which the arrow does not say.
+        // A `Finding` is a lookup's result. `more` means that it found several effects. The entry then adds `and more`,
+        // which the arrow does not say.
         let arrow_says_all =
             matches!(trace.message(id).payload, Payload::Finding { more: false, .. } | Payload::Notice { .. });
         // With several agents, the entry also says who receives the message.
@@ -103,7 +103,7 @@ impl Stage<'_> {
             AgentEntry::Arguments { args, previous } => self.client_arguments_label(agent, args, previous),
 
             // `model retries in other words`
-            AgentEntry::Call { call, .. } => self.model_call_label(prefix, agent, call),
+            AgentEntry::Call { call, .. } => self.call_heading_label(prefix, agent, call),
             // `description: "Invoice for March"`
             AgentEntry::Wording(call) => self.wording_label(agent, call),
             // `memo: "May")`, below `pay(acme,`

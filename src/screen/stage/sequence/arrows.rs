@@ -12,7 +12,8 @@
 //! The lanes are on the left. Labels stay to the right of them, and a line that crosses one passes behind it.
 //!
 //! A [`Lane`] is the whole vertical path, and a [`VisibleLane`] is the part of it that the clock has revealed. An
-//! `index` is that of a row of the diagram.
+//! `index` is that of a row of the diagram. The scene's `revealed_until` advances in ticks of the clock, while its
+//! `animated_until` also moves between two ticks.
 
 mod horizontal;
 
@@ -147,7 +148,8 @@ impl Stage<'_> {
         area.x + indent + LANE_PITCH * position
     }
 
-    /// The revealed parts of the lanes in view. `x_of` gives the screen column of a lane.
+    /// The revealed parts of the lanes in view. `x_of` gives the screen column of a lane, because runs that are drawn
+    /// side by side place their lanes differently.
     pub(super) fn visible_lanes(&self, x_of: impl Fn(&Lane) -> u16) -> Vec<VisibleLane<'_>> {
         let in_view = self.in_view();
         let mut visible_lanes: Vec<VisibleLane<'_>> = Vec::new();
@@ -166,7 +168,8 @@ impl Stage<'_> {
             };
             let x = x_of(lane);
 
-            // Skip a lane if the previous one hides it, by running down the same column from the top of the view.
+            // If there are too many lanes, several share a column. Skip this one if the previous lane covers all of it
+            // that is in view.
             let row_below_lane = (end + 1).min(in_view.end);
             let is_covered = visible_lanes.last().is_some_and(|previous| {
                 previous.x == x && previous.passes(in_view.start) && previous.end >= row_below_lane

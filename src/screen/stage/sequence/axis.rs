@@ -55,7 +55,7 @@ fn needs_fractions(diagram: &Diagram, scene: &Scene<'_>) -> bool {
         return true;
     }
 
-    let is_part_of_long_run = diagram.omitted_start.is_some() || diagram.continues;
+    let is_part_of_long_run = diagram.totals_before_start.is_some() || diagram.ends_midway;
     if is_part_of_long_run {
         return (0..EVENTS_SAMPLED).filter_map(|index| scene.trace.event(index)).any(|event| has_fraction(event.at));
     }

@@ -26,7 +26,7 @@ use crate::widgets::lines::last_chars;
 pub(super) const FIELDS_MAX: usize = 4;
 
 impl Stage<'_> {
-    /// The tool of a first call, or the names of the arguments that changed.
+    /// Appends the tool of a first call, or the names of the changed arguments. `label` holds the agent's name, if any.
     pub(super) fn client_call_label(
         &self,
         label: Label,
@@ -116,28 +116,28 @@ pub(super) fn value_text(name: &str, value: &Value, call: &Args) -> String {
     {
         return Currency::of(call).format(amount);
     }
-    let uncut = Effect::whole(name, value);
-    if value.is_string() { format!("\"{uncut}\"") } else { uncut }
+    let formatted = Effect::whole(name, value);
+    if value.is_string() { format!("\"{formatted}\"") } else { formatted }
 }
 
 /// The forms of a text, longest first. The shortened forms keep its first difference from `other` visible: beside "will
 /// arrive on Monday", "will arrive on Tuesday" becomes "…Tuesday".
 pub(super) fn forms_showing_difference(appearance: Appearance, text: &str, other: Option<&str>) -> Vec<String> {
-    /// Shortening keeps this many bytes visible, whether a form starts with the whole text or with one of its words.
-    const NEAR_START: usize = 6;
+    /// A difference within this many bytes of a text's start counts as visible in every abbreviation.
+    const ALWAYS_VISIBLE_BYTES: usize = 6;
 
     let pairs = text.chars().zip(other.unwrap_or_default().chars());
     let common_bytes: usize =
         pairs.take_while(|(left, right)| left == right).map(|(shared, _)| shared.len_utf8()).sum();
     let mut forms = abbreviations(appearance, text);
-    if common_bytes <= NEAR_START || other == Some(text) {
+    if common_bytes <= ALWAYS_VISIBLE_BYTES || other == Some(text) {
         return forms;
     }
 
     // Start at the word that differs or, in a long word, three characters before the difference.
     let common = &text[..common_bytes];
     let start = match common.rfind(' ') {
-        Some(space) if common_bytes - space <= NEAR_START => space + 1,
+        Some(space) if common_bytes - space <= ALWAYS_VISIBLE_BYTES => space + 1,
         _ => common_bytes - last_chars(common, 3).len(),
     };
     let ending = format!("{}{}", appearance.glyph(Glyph::Ellipsis), &text[start..]);

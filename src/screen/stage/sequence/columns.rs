@@ -27,7 +27,7 @@ use crate::widgets::pane::Border;
 /// The cells that a title takes on a top border.
 const TITLE_WIDTH: u16 = 13;
 
-/// The width from which every run has the same columns, with room for the model's words and keys in large type.
+/// The width from which the usual layout has room for the model's words and keys in large type.
 const WIDE_STAGE_FROM: u16 = 100;
 /// The width of an Agent column that holds `model reads "Error: timed out"`.
 const WORDING_WIDTH: u16 = 33;
@@ -77,8 +77,9 @@ impl Columns {
         Self { area, agent, in_flight, ledger, person: None, is_for_phone: false }
     }
 
-    /// The columns for a run that quotes the model. The Agent column takes room from the others, if they can spare it.
-    pub(super) fn for_wording(area: Rect, gutter_width: u16, draws_record_box: bool) -> Self {
+    /// The columns for long entries, such as the model's words. The Agent column takes room from the others, if they
+    /// can spare it.
+    pub(super) fn for_long_entries(area: Rect, gutter_width: u16, draws_record_box: bool) -> Self {
         /// The least width that In flight and Ledger keep together.
         const BESIDE_WORDING_MIN: u16 = 38;
         /// They give up more if the Agent column shows the record of a pinned key.
@@ -98,7 +99,8 @@ impl Columns {
         Self { agent, in_flight, ledger, ..usual }
     }
 
-    /// The columns for a phone, if the Agent column has to tell the model, the harness and a person apart.
+    /// The columns for a phone, if the Agent column has to tell the model, the harness and a person apart. Other runs
+    /// use the same layouts on a phone as elsewhere.
     pub(super) fn for_phone(area: Rect, gutter_width: u16, quotes_model: bool) -> Self {
         /// From the width of `harness 8C4B` to that of `harness resends 8C4B`.
         const PHONE_AGENT_WIDTH: std::ops::RangeInclusive<u16> = 15..=23;
@@ -110,8 +112,8 @@ impl Columns {
         let [_, rest] = split_at_column(area, gutter_width);
         // With one more cell, `req 2` fits beside the vertical line of a slow message. If the Agent column quotes the
         // model, that column gets the cell instead.
-        let in_flight_width = if quotes_model { PHONE_IN_FLIGHT_WIDTH } else { PHONE_IN_FLIGHT_WIDTH + 1 };
-        let spare = rest.width.saturating_sub(in_flight_width + PHONE_LEDGER_WIDTH);
+        let in_flight_width_min = if quotes_model { PHONE_IN_FLIGHT_WIDTH } else { PHONE_IN_FLIGHT_WIDTH + 1 };
+        let spare = rest.width.saturating_sub(in_flight_width_min + PHONE_LEDGER_WIDTH);
         let [agent, rest] = split_at_column(rest, spare.clamp(*PHONE_AGENT_WIDTH.start(), *PHONE_AGENT_WIDTH.end()));
         let [in_flight, ledger] = split_at_column(rest, rest.width.saturating_sub(PHONE_LEDGER_WIDTH));
         Self { area, agent, in_flight, ledger, person: None, is_for_phone: true }

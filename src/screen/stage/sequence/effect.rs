@@ -12,6 +12,8 @@
 //!
 //! A duplicate also has the *flag* `DUPLICATE`. If its first line is too short for everything, the time moves to the
 //! second line, and then the values do. The flag is shortened last.
+//!
+//! A *chip* is the coloured `key 25D8`. Optional words are dropped from a narrow line, lowest [`Rank`] first.
 
 mod values;
 
@@ -34,15 +36,14 @@ const SHORT_FLAG: &str = "DUP";
 const SEARCHED_EFFECTS_MAX: usize = 16;
 
 impl Stage<'_> {
-    /// The entry of the effect in row `index`. A line has `columns`, of which the time at its right takes
-    /// `time_columns`.
-    pub(super) fn effect_entry(&self, index: usize, charge: &Charge, columns: u16, time_columns: u16) -> EntryText {
+    /// The entry of the effect in a row. A line has `columns`, of which the time at its right takes `time_columns`.
+    pub(super) fn effect_entry(&self, row_index: usize, charge: &Charge, columns: u16, time_columns: u16) -> EntryText {
         let beside_time = columns.saturating_sub(time_columns);
         // `nth` counts an operation's effects from 1. It is 0 for an effect from before the run.
         match charge.nth {
             0 => self.pre_existing_entry(charge, beside_time),
-            1 => self.first_effect_entry(index, charge, beside_time),
-            2.. => self.duplicate_entry(index, charge, columns, beside_time),
+            1 => self.first_effect_entry(row_index, charge, beside_time),
+            2.. => self.duplicate_entry(row_index, charge, columns, beside_time),
         }
     }
 
@@ -53,19 +54,19 @@ impl Stage<'_> {
         EntryText::one_line(label.with_optional(Rank::High, StyleRole::Text, age_forms))
     }
 
-    fn first_effect_entry(&self, index: usize, charge: &Charge, columns: u16) -> EntryText {
-        if let Some(line) = self.summary_with_key(index, charge, columns) {
+    fn first_effect_entry(&self, row_index: usize, charge: &Charge, columns: u16) -> EntryText {
+        if let Some(line) = self.summary_with_key(row_index, charge, columns) {
             return EntryText::one_line(line);
         }
         EntryText {
             first: self.empty_label().with(StyleRole::Good, [self.effect_summary(charge, columns)]),
-            second: self.key_line(index, charge),
+            second: self.key_line(row_index, charge),
             is_time_below: false,
         }
     }
 
     /// `ch_1 acme $49, key 25D8`. `None` if the effect has no key, or the key needs a line of its own.
-    fn summary_with_key(&self, index: usize, charge: &Charge, columns: u16) -> Option<Label> {
+    fn summary_with_key(&self, row_index: usize, charge: &Charge, columns: u16) -> Option<Label> {
         let key = charge.key?;
         // The second line is needed to say `ignored`.
         if self.service_ignores_keys() {
@@ -76,26 +77,26 @@ impl Stage<'_> {
         let summary_columns = columns.checked_sub(capped_u16(", ".len() + key_text.width()))?;
         let value_columns = columns_beside(&self.scene.trace.effect_id(charge.id), summary_columns)?;
         // A second line is better than a shortened name.
-        if !self.first_call_values(charge).fits_whole_name_and_amount(value_columns) {
+        if !self.first_call_values(charge).fits_with_whole_name(value_columns) {
             return None;
         }
 
         let label = self.empty_label().with(StyleRole::Good, [self.effect_summary(charge, summary_columns) + ","]);
-        Some(self.with_stored_key(label, index, key))
+        Some(self.with_stored_key(label, row_index, key))
     }
 
     /// A whole line has `columns`, and a line that ends with the time has `beside_time` left.
-    fn duplicate_entry(&self, index: usize, charge: &Charge, columns: u16, beside_time: u16) -> EntryText {
+    fn duplicate_entry(&self, row_index: usize, charge: &Charge, columns: u16, beside_time: u16) -> EntryText {
         let is_time_below = self.flagged_summary(charge, beside_time, FLAG).is_none();
         let first_line_columns = if is_time_below { columns } else { beside_time };
         let id_and_flag = format!("{} {FLAG}", self.scene.trace.effect_id(charge.id));
 
         let (first, second) = if let Some(summary) = self.flagged_summary(charge, first_line_columns, FLAG) {
-            (summary, self.key_line(index, charge))
+            (summary, self.key_line(row_index, charge))
         } else if width(&id_and_flag) <= first_line_columns.into() {
-            (id_and_flag, Some(self.line_below_flag(index, charge)))
+            (id_and_flag, Some(self.line_below_flag(row_index, charge)))
         } else {
-            (self.summary_with_short_flag(charge, first_line_columns), self.key_line(index, charge))
+            (self.summary_with_short_flag(charge, first_line_columns), self.key_line(row_index, charge))
         };
         EntryText { first: self.empty_label().with(StyleRole::Alarm, [first]), second, is_time_below }
     }
@@ -108,14 +109,16 @@ impl Stage<'_> {
         let id = self.scene.trace.effect_id(charge.id);
         let values = self.committed_values(charge);
         let Some(amount) = values.amount() else {
-            let name_fits = self.first_call_values(charge).fits_name_and_amount(columns_beside(&id, summary_columns)?);
+            let name_fits =
+                self.first_call_values(charge).fits_identifying_values(columns_beside(&id, summary_columns)?);
             if !name_fits {
                 return None;
             }
             return Some(format!("{} {flag}", self.effect_summary(charge, summary_columns)));
         };
 
-        // The usual summary may drop the cents to keep the name. A duplicate drops the name first.
+        // If room is short, the usual summary is `ch_2 acme $49`, but a duplicate prefers `ch_2 $49.00`. So the usual
+        // summary is a candidate only if it still has its cents.
         let usual = self.effect_summary(charge, summary_columns);
         let usual_with_cents = if usual.ends_with(amount.longest_form()) { Some(usual) } else { None };
         let only_amount = amount.forms.iter().map(|amount| format!("{id} {amount}"));
@@ -134,12 +137,12 @@ impl Stage<'_> {
     }
 
     /// The line below a bare `ch_2 DUPLICATE`. It has the amount and the key, or the name if there is neither.
-    fn line_below_flag(&self, index: usize, charge: &Charge) -> Label {
+    fn line_below_flag(&self, row_index: usize, charge: &Charge) -> Label {
         let values = self.committed_values(charge);
         if let Some(amount) = values.amount() {
             let label = amount.add_to(self.empty_label());
-            if let Some(key) = charge.key { self.with_stored_key(label, index, key) } else { label }
-        } else if let Some(key_line) = self.key_line(index, charge) {
+            if let Some(key) = charge.key { self.with_stored_key(label, row_index, key) } else { label }
+        } else if let Some(key_line) = self.key_line(row_index, charge) {
             key_line
         } else if let Some(name) = values.name() {
             name.add_to(self.empty_label())
@@ -150,7 +153,7 @@ impl Stage<'_> {
 
     /// The second line of an effect that has a key, such as `with key 25D8`. It also says why the key did not prevent a
     /// duplicate, as in `with new key 5180` or `with key 25D8 ignored`.
-    fn key_line(&self, index: usize, charge: &Charge) -> Option<Label> {
+    fn key_line(&self, row_index: usize, charge: &Charge) -> Option<Label> {
         let key = charge.key?;
         let trace = self.scene.trace;
         let mut earlier_effects = trace.ledger()[..charge.id.index()].iter().rev().take(SEARCHED_EFFECTS_MAX);
@@ -161,7 +164,7 @@ impl Stage<'_> {
 
         let prefix: &[&str] = if is_caused_by_new_key { &["with new", "with"] } else { &["with"] };
         let label = self.empty_label().with_optional(Rank::Medium, StyleRole::Text, prefix.iter().copied());
-        let label = self.with_stored_key(label, index, key);
+        let label = self.with_stored_key(label, row_index, key);
         Some(if self.service_ignores_keys() {
             label.with_optional(Rank::Low, StyleRole::Text, ["ignored"])
         } else if is_key_reused {
@@ -178,8 +181,8 @@ impl Stage<'_> {
 
     /// Adds the key of an entry. It has a solid background while its row is the latest event, and again once the
     /// service has recognised the key in a later request.
-    fn with_stored_key(&self, label: Label, index: usize, key: Key) -> Label {
-        let is_latest_event = self.is_row_in_focus(index) && !self.scene.is_finished();
+    fn with_stored_key(&self, label: Label, row_index: usize, key: Key) -> Label {
+        let is_latest_event = self.is_row_in_focus(row_index) && !self.scene.is_finished();
         let is_recognised = self.rows_in_view().filter_map(|(_, row)| row.ledger).any(|cell| match cell.entry {
             LedgerEntry::Event(EventKind::Replayed { request, .. } | EventKind::Refused { request, .. }) => {
                 cell.at <= self.scene.revealed_until() && self.key_of(request) == Some(key)

@@ -75,12 +75,12 @@ impl Stage<'_> {
 
     /// The number of effects up to and including a row.
     pub(super) fn effects_until(&self, index: usize) -> usize {
-        let before_diagram = self.diagram.omitted_start.map_or(0, |totals| totals.effects);
+        let before_diagram = self.diagram.totals_before_start.map_or(0, |totals| totals.effects);
         before_diagram + self.diagram.rows.iter().take(index + 1).filter_map(|row| self.shown_effect(row)).count()
     }
 
     /// Draws a bar below each request on which the service is working, and says how long that has taken.
-    pub(super) fn draw_work(&self, frame: &mut Frame<'_>) {
+    pub(super) fn draw_service_work(&self, frame: &mut Frame<'_>) {
         let last_row = self.last_reached_row().min(self.in_view().end);
         let mut running: Vec<Work> = Vec::new();
         // Start at the diagram's first row, because work may have begun above the view.

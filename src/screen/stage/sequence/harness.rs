@@ -39,7 +39,7 @@ impl Stage<'_> {
     }
 
     /// Adds `harness saves and sends` if the record `is_new`, and otherwise `harness finds it, resends`.
-    pub(super) fn pinned_attempt_label(&self, label: Label, key: Option<Key>, is_new: bool) -> Label {
+    pub(super) fn mentions_record_label(&self, label: Label, key: Option<Key>, is_new: bool) -> Label {
         // The stage has this column if a person is asked about an unknown outcome.
         let has_person_column = self.columns.person.is_some();
         let forms: &[&str] = if !is_new {

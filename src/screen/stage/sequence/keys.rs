@@ -83,8 +83,8 @@ impl Stage<'_> {
 
     /// Whether a request leaves at the moment of a question, to which its key would be the answer.
     pub(super) fn is_key_withheld(&self, message: &Message) -> bool {
-        // While the page still plays towards its question, earlier requests must show their keys. So a key is withheld
-        // only once less than a frame of playback is left.
+        // While the page plays towards its question, the clock passes the departure of each earlier request. Those keys
+        // must not be hidden as they leave, so first check that less than a frame of playback is left.
         let is_at_question = self.scene.is_question && self.scene.playback.is_none_or(|position| position.left < FRAME);
         is_at_question && message.sent_at == self.scene.revealed_until() && self.compared_key(message).is_some()
     }
@@ -102,11 +102,11 @@ impl Stage<'_> {
         match key? {
             Key::Attempt(..) if attempt == 1 => Some(&["makes a key", "new key"]),
             Key::Attempt(..) => Some(&["makes a new key", "new key"]),
-            // A `Given` key is one whose text the trace stores, such as a hash.
+            // A hash is either derived from the arguments (`Intent`) or stored as text in the trace (`Given`).
             Key::Intent(_) | Key::Given(_) if self.scene.trace.spec().key().is_hashed() => {
                 Some(&["hashes the call", "hashed key"])
             }
-            // These keys are reused between attempts, or come from a real client.
+            // Any other key is reused between attempts (a `Run` key until a restart), or comes from a real client.
             Key::Intent(_) | Key::Run(..) | Key::Given(_) => None,
         }
     }

@@ -200,7 +200,7 @@ impl Label {
 }
 
 impl Stage<'_> {
-    /// Puts a glyph before each form. As a last resort, the shortest goes without.
+    /// Puts a glyph before each form. One more form follows: the shortest text without the glyph.
     pub(super) fn with_glyph<'f>(&self, glyph: Glyph, forms: impl IntoIterator<Item = &'f str>) -> Vec<String> {
         let forms: Vec<&str> = forms.into_iter().collect();
         let marked = forms.iter().map(|form| format!("{} {form}", self.scene.appearance.glyph(glyph)));

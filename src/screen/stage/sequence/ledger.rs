@@ -1,9 +1,9 @@
 //! Lays out and draws the entries of the Ledger column. It shows only what the service did.
 //!
 //! ```text
-//! │▌ ch_1 acme $49, key 25D8    00:02 │
-//! │▌ key 25D8 seen before       00:33 │
-//! │▌ no new charge                    │
+//! 00:00  …  │▌ ch_1 acme $49, key 25D8    00:02 │   each effect starts a bar `▌`
+//! 00:31  …  │▌ key 25D8 seen before       00:33 │
+//!           │▌ no new charge                    │
 //! ```
 //!
 //! An entry has one or two lines. Their text comes from [`effect`](super::effect) for an effect, and otherwise from
@@ -120,6 +120,7 @@ impl Stage<'_> {
     /// A time in the second line reads `at 00:33` if there is room, because the axis may show a later time beside it.
     fn draw_second_line(&self, frame: &mut Frame<'_>, line: Rect, label: Label, time: Option<String>) {
         if let Some(time) = &time {
+            // The words make room for the bare time, but are never shortened further for `at`.
             let words = label.clone().fit(line.width.saturating_sub(capped_u16(time.len()) + 1));
             let gap = if words.width() > 0 { " " } else { "" };
             let dated = words.text(StyleRole::Dim, format!("{gap}at {time}"));
@@ -175,8 +176,7 @@ impl Stage<'_> {
             return None;
         }
 
-        // A narrow column uses the format of the axis, and never a less precise one. If a request left at `00:01.250`,
-        // an effect at `00:01` would seem to precede it.
+        // A narrow column uses the precision of the axis, so that an effect never seems to precede its request.
         Some(if self.columns.ledger.width >= EXACT_TIME_WIDTH_MIN { at.to_string() } else { self.axis_time_text(at) })
     }
 

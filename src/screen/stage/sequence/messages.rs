@@ -10,7 +10,7 @@ use retryscope_core::internal::names::{self, Names};
 use retryscope_core::trace::{Key, Message, Payload, Response, Trace};
 
 use super::Stage;
-use super::diagram::{AgentEntry, Arrow, AttemptText};
+use super::diagram::Arrow;
 use super::label::{Label, Rank};
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
@@ -31,6 +31,7 @@ pub(super) fn is_lost(trace: &Trace, message: &Message) -> bool {
     if message.arrives_at().is_some() || trace.is_unseen(message.id) {
         return false;
     }
+    // A refusal is sent at the same instant as its request.
     let mut at_same_time = trace.sent_since(message.sent_at).take_while(|other| other.sent_at == message.sent_at);
     let is_refused = at_same_time.any(|other| other.answers() == Some(message.id) && is_connection_refusal(other));
     !is_refused
@@ -83,13 +84,13 @@ impl Stage<'_> {
         let role = if is_selected { StyleRole::Cursor } else { role };
         let label = self.agent_name_on_arrow(message, row_names_agent);
 
-        // `req 2  25D8`
+        // The name and the key's short form: `req 2  25D8`
         if let Payload::Request { key: Some(key), .. } = message.payload
             && self.arrow_shows_key(message)
         {
             return self.keyed_label(label, message, key, role);
         }
-        // Only `25D8`
+        // Only the key: `25D8`
         if let Some(key) = self.key_in_place_of_name(message) {
             return self.with_key_chip(label, Rank::Required, key);
         }
@@ -122,7 +123,8 @@ impl Stage<'_> {
             return self.empty_label();
         }
         match self.operation_name(message.agent) {
-            // The Agent column has the operation ID too, so the arrow may drop it.
+            // Agents with different operations are named by ID, such as `invoice-8`. The Agent column has that ID too,
+            // so the arrow may drop it.
             Some(id) => self.empty_label().with_optional(Rank::High, StyleRole::Text, [id]),
             None => self.label_with_agent_name(message.agent),
         }
@@ -139,16 +141,7 @@ impl Stage<'_> {
             return None;
         }
 
-        let has_pinned_attempts = self.diagram.rows.iter().filter_map(|row| row.agent).any(|cell| {
-            matches!(
-                cell.entry,
-                AgentEntry::Attempt {
-                    text: AttemptText::MentionsRecord { .. } | AttemptText::SendsBoxedRecord { .. },
-                    ..
-                }
-            )
-        });
-        if has_pinned_attempts { key } else { None }
+        if self.diagram.has_pinned_attempts() { key } else { None }
     }
 
     /// The forms of a message's name, longest first, such as `charged: ch_1`, `charged` and `ch_1`.

@@ -1,10 +1,10 @@
 //! The rows of a simulated model: what it writes, the error that it reads, and how it words its retry.
 //!
 //! ```text
-//! │ model writes a call with       │
-//! │ description: "March invoice"   │
+//! │ model writes a call with       │   `call_heading_label`
+//! │ description: "March invoice"   │   `wording_label`
 //! │ harness sends it  key a02f     ├── request 1 ──▶
-//! │ model reads "Error: timed out" │
+//! │ model reads "Error: timed out" │   `timeout_error_label`
 //! │ model retries in other words   │
 //! │ description: "Bill for March"  │
 //! ```
@@ -51,7 +51,7 @@ pub(super) fn changes_arguments(trace: &Trace, agent: AgentId) -> bool {
 
 impl Stage<'_> {
     /// The row above the model's words, such as `model retries in other words`.
-    pub(super) fn model_call_label(&self, label: Label, agent: AgentId, call: ModelCall) -> Label {
+    pub(super) fn call_heading_label(&self, label: Label, agent: AgentId, call: ModelCall) -> Label {
         let forms = if call.attempt == 1 { self.first_call_verbs(agent, call) } else { self.retry_verbs(agent, call) };
         label.with(StyleRole::Title, [MODEL]).with_optional(Rank::High, StyleRole::Text, forms.iter().copied())
     }
@@ -138,8 +138,9 @@ impl Stage<'_> {
         Some(self.empty_label().with(ORIGINAL_ROLE, forms.iter().map(|form| format!(" {form})"))))
     }
 
-    /// A call in a single row, such as `model writes "March invoice"`. The verb is dropped before the words shrink.
-    pub(super) fn written_call_label(&self, agent: AgentId, call: ModelCall) -> Label {
+    /// `model writes "March invoice"`. A run that draws its saved record in a box gives each call only this row. The
+    /// verb is dropped before the words shrink.
+    pub(super) fn one_row_call_label(&self, agent: AgentId, call: ModelCall) -> Label {
         let label = self.label_with_agent_name(agent).with(StyleRole::Title, [MODEL]);
         let words = self.words_that_fit(agent, call, label.required_columns() + " ".len());
 
@@ -164,6 +165,7 @@ impl Stage<'_> {
             .with_optional(Rank::Medium, StyleRole::Text, REWORDING_VERBS)
             .with_styled(Rank::Required, appearance.style(StyleRole::Title).add_modifier(Modifier::CROSSED_OUT), words)
             .with(StyleRole::Lost, [IGNORED])
+            // If even that is too wide, `ignored` becomes `×`.
             .or_as_last_resort(appearance.glyph(Glyph::Failed))
     }
 

@@ -14,8 +14,7 @@
 //! ```
 //!
 //! A [`Diagram`] is a list of rows, and a [`Stage`] draws one. Each run has a diagram, and so does the axis, which has
-//! only times and is drawn in the *gutter* at the left. All have the same rows. An arrow lands on the row of its
-//! arrival, so a ledger entry never has to show a time.
+//! only times and is drawn in the *gutter* at the left. All have the same rows.
 //!
 //! A reworded retry has two more rows, which say that the model rewords, and which words the harness sends.
 //!
@@ -91,7 +90,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     // From the top, a run has its title, `Agent   Ledger`, the diagram, the bottom border and the count. A stage keeps
     // one row free above and below its diagram, so it gets everything between the title and the count.
     let stage_area = Rect { y: area.y + 1, height: area.height - 2, ..area };
-    let is_scrolled = top > 0 || axis.omitted_start.is_some();
+    let is_scrolled = top > 0 || axis.totals_before_start.is_some();
     let axis_stage = Stage::from_diagram(axis, top, Columns::new(stage_area, gutter_columns), longest);
 
     let [_, mut remaining] = split_at_column(area, gutter_columns);
@@ -121,7 +120,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     }
 }
 
-/// In a window of medium width, the time axis gives two columns of its margins to the runs.
+/// In a window of medium width, the time axis gives two columns of its margins to the runs. In a narrower window, it
+/// has no margins to give.
 fn gutter_columns(axis: &Diagram, longest: &Scene<'_>, window_columns: u16) -> u16 {
     let usual = axis::width(axis, longest, window_columns);
     let is_medium_width = (ROOMY_FROM..FULL_MARGINS_FROM).contains(&window_columns);
@@ -153,7 +153,7 @@ fn aligned_diagrams(runs: &[Run<'_>], height: usize, now: Time) -> Aligned {
 /// Scrolls so that the clock stays near the bottom of the view, but not beyond the end of the runs.
 fn first_row_in_view(axis: &Diagram, height: usize, now: Time) -> usize {
     let wanted_bottom = axis.first_unfinished_row(now) + ROWS_AHEAD.min(height / 4);
-    let bottom = if axis.continues { wanted_bottom } else { wanted_bottom.min(axis.rows.len()) };
+    let bottom = if axis.ends_midway { wanted_bottom } else { wanted_bottom.min(axis.rows.len()) };
     bottom.saturating_sub(height)
 }
 
@@ -184,7 +184,8 @@ fn draw_count(frame: &mut Frame<'_>, row: Rect, scene: &Scene<'_>) {
     }
 
     let kind = match scene.outcome() {
-        // A duplicate is wrong as soon as it exists, whatever the agent reports later.
+        // A duplicate is wrong as soon as it exists, whatever the agent reports later. This kind only selects the
+        // style.
         None if snapshot.is_duplicate() => Some(OutcomeKind::QuietDuplicate),
         outcome => outcome,
     };

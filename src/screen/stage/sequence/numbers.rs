@@ -1,4 +1,4 @@
-//! The numbers of the causes, at the places on the stage where they happened.
+//! Numbered badges that mark where on the stage each cause of the outcome happened.
 //!
 //! The Why screen lists the *causes* of an outcome. If the first is a lost response, the arrow of that response gets a
 //! `1` on a coloured background, a *badge*.
@@ -23,7 +23,7 @@ use crate::widgets::lines::{capped_u16, put};
 
 /// The columns of a number with its padding.
 pub(super) const CAUSE_NUMBER_COLUMNS: u16 = 3;
-const BADGE_COLOUR: StyleRole = StyleRole::Late;
+const BADGE_COLOUR: StyleRole = StyleRole::WARNING;
 
 impl Stage<'_> {
     /// Appends the numbers of the causes in a row to its label in the Agent, In flight or Ledger column.

@@ -51,7 +51,7 @@ impl Stage<'_> {
             RecordRow::Call(call) if self.is_replaced_by_record(agent, at, call) => {
                 self.ignored_call_label(agent, call)
             }
-            RecordRow::Call(call) => self.written_call_label(agent, call),
+            RecordRow::Call(call) => self.one_row_call_label(agent, call),
             RecordRow::Top(_) => self.empty_label().with(StyleRole::Title, ["harness saves", "saves"]),
             RecordRow::Saved(args) => self.saved_arguments_label(agent, args),
             RecordRow::Bottom => {
@@ -75,7 +75,7 @@ impl Stage<'_> {
     }
 
     /// Adds the text of an attempt that sends the record. `is_new` means that the record was saved in the rows above.
-    pub(super) fn record_attempt_label(&self, label: Label, is_new: bool) -> Label {
+    pub(super) fn sends_boxed_record_label(&self, label: Label, is_new: bool) -> Label {
         let label = self.with_word_harness(label);
         if is_new {
             label.with(StyleRole::Text, ["then sends it", "sends"])

@@ -33,9 +33,9 @@ pub(super) fn first_row_in_view(diagram: &Diagram, scene: &Scene<'_>, height: us
 }
 
 /// The number of rows beyond which the stage does not scroll. A growing run has no limit. Nor has a long run that is
-/// laid out only in part, and `continues` below its diagram.
+/// laid out only in part, and goes on below its diagram.
 fn scroll_limit(diagram: &Diagram, scene: &Scene<'_>) -> usize {
-    if diagram.continues || is_growing(scene) {
+    if diagram.ends_midway || is_growing(scene) {
         return usize::MAX;
     }
     // A speaker can step beyond the end of a page.

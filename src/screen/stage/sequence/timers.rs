@@ -100,7 +100,7 @@ impl Stage<'_> {
         Some(PendingAttempt { started_at: attempt.started_at, deadline: attempt.times_out_at? })
     }
 
-    /// The row in view from which an agent's pending attempt has left.
+    /// The row in view in which an agent's pending attempt was sent.
     fn row_of_countdown(&self, agent: AgentId) -> Option<usize> {
         let attempt = self.pending_attempt(agent)?;
         if !self.is_clock_running() {
@@ -135,7 +135,8 @@ impl Stage<'_> {
             return label.fit(columns);
         }
 
-        // On a page that compares keys, reserve room for the gauge, or the row would read `makes a new key 18 s`.
+        // On a page that compares keys, reserve room for the gauge. Without it, `makes a new key 18 s` would read as
+        // one phrase.
         let reserved_for_gauge = if self.compares_keys() { " ".len() + GAUGE_CELLS_MIN } else { 0 };
         let before_time = usize::from(columns) - width(&time);
         let label_columns = before_time.saturating_sub(reserved_for_gauge).max(label.required_columns());
@@ -183,7 +184,8 @@ impl Stage<'_> {
         // A scrolled stage has free rows below the clock only if more events follow. A deadline drawn in those rows
         // would tell the audience that the run goes on. In a game, the player has yet to decide what follows.
         let is_scrolled = self.first_row_in_view > 0;
-        if !is_scrolled || self.scene.is_game {
+        let would_reveal_more_events = is_scrolled && !self.scene.is_game;
+        if !would_reveal_more_events {
             self.draw_deadlines(frame, wait_start, row_below_timers);
         }
     }
@@ -228,7 +230,7 @@ impl Stage<'_> {
 /// Alternative texts, from `backs off: 4 s left` down to `4 s`.
 fn time_left_forms(activity: &str, duration: SimDuration) -> Vec<String> {
     let left = precise_duration(duration);
-    // In words, a time with hours may not fit.
+    // A long time is shorter as a clock shows it: `59:58` for `59 min 58 s`.
     let as_clock = (Time::ZERO + duration).to_string();
     let shorter_clock = if as_clock.len() < left.len() { Some(as_clock) } else { None };
 

@@ -15,7 +15,9 @@ use crate::screens::search_map::state::search::{Search, Setting};
 /// An action for [`App::update`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
+    /// Moves the clock by one tick.
     Tick(StepDirection),
+    /// Jumps to the next or previous event.
     Event(StepDirection),
     Start,
     End,
@@ -23,6 +25,7 @@ pub enum Action {
     Speed(StepDirection),
     /// Selects a strategy, answer, row or tab by its index.
     Nth(usize),
+    /// Selects another fault. On the Search tab, it changes the outcome to look for (`Setting::Forbidden`).
     Fault(StepDirection),
     /// Shows or hides future events.
     Future,
@@ -46,6 +49,7 @@ pub enum Action {
     WhatIf,
     Compare,
     Lesson,
+    /// Locks or unlocks the lesson against accidental key presses.
     Lock,
     PageForward,
     PageBack,

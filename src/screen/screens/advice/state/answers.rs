@@ -37,7 +37,7 @@ impl AdviceState {
                 refused.get_or_insert(format!("Skipped \"{answer_text}\", because it contradicts your other answers."));
                 continue;
             };
-            self.knows_client |= self.asks_about_client();
+            self.has_described_client |= self.asks_about_client();
             self.set_answers(&changed);
             break;
         }
@@ -52,10 +52,10 @@ impl AdviceState {
         let next = &presets[next_index];
 
         // Advice about charges would make no sense for a service that takes no payments, so each preset brings its
-        // usual task. A customised run keeps its task. As a heuristic, any run that is more than a plain scenario, such
-        // as one with a circumstance, counts as customised.
+        // usual task. A customised run keeps its task. As a heuristic, a run counts as customised if its task is not
+        // the usual one, or if it has more than a plain scenario, such as a circumstance.
         let is_plain_run = self.answered.is_scenario_only()
-            && self.answered.base_scenario().task == usual_task(&self.starting_contract);
+            && self.answered.base_scenario().task == usual_task(&self.prefilled_contract);
 
         // A circumstance can override the contract: `key-expires` sets a retention of 20 s. `flattened` moves such
         // values into the old contract, so that they are replaced with it.
@@ -66,8 +66,9 @@ impl AdviceState {
             }
         });
 
-        self.starting_contract.clone_from(next);
+        self.prefilled_contract.clone_from(next);
         self.set_answers(&answered);
+        // The key retention now comes from the preset, and the user has yet to confirm it.
         self.retention = RetentionAnswer::Assumed;
     }
 
@@ -75,8 +76,8 @@ impl AdviceState {
     pub(super) fn set_answers(&mut self, answered: &RunSpec) {
         // If the user changes an answer about a preset service and then changes it back, restore the preset's name.
         let answered = answered.with(|parts| {
-            if advise::is_same_service(&parts.base_scenario.contract, &self.starting_contract) {
-                parts.base_scenario.contract.clone_from(&self.starting_contract);
+            if advise::is_same_service(&parts.base_scenario.contract, &self.prefilled_contract) {
+                parts.base_scenario.contract.clone_from(&self.prefilled_contract);
             }
         });
 
@@ -89,9 +90,9 @@ impl AdviceState {
             cursor: questions.iter().position(|question| question.id == current_id).unwrap_or(0),
             questions,
             source_run: self.source_run.clone(),
-            starting_contract: self.starting_contract.clone(),
+            prefilled_contract: self.prefilled_contract.clone(),
             retention: self.retention,
-            knows_client: self.knows_client,
+            has_described_client: self.has_described_client,
             ..Self::of(&answered)
         };
     }

@@ -11,7 +11,7 @@ use super::{AdviceState, Page};
 impl AdviceState {
     pub fn request_fix(&mut self) {
         // Asking for a fix confirms the prefilled answers about the client.
-        self.knows_client = true;
+        self.has_described_client = true;
         if self.page == Page::Questions {
             self.page = Page::Advice;
         }
@@ -24,7 +24,7 @@ impl AdviceState {
 
     /// Applies the recommended policy to the answers.
     pub fn apply_fix(&mut self) {
-        let Some(advice) = self.spec_advice_to_save().filter(|advice| !advice.results().is_safe()) else { return };
+        let Some(advice) = self.advice_for_real_client().filter(|advice| !advice.results().is_safe()) else { return };
         let answers_have_rewording = self.answered.rewording().is_some();
         // The recommended run includes test conditions that the search added: a reworded retry, and a processing time
         // in the contract. They are not the user's answers, so take them out again.
@@ -45,7 +45,7 @@ impl AdviceState {
     ///
     /// After [`Self::apply_fix`], the answers describe a client that needs no changes. The user's real client still
     /// needs them, so the checklist uses the advice from before.
-    pub(crate) fn spec_advice_to_save(&self) -> Option<SpecAdvice> {
+    pub(crate) fn advice_for_real_client(&self) -> Option<SpecAdvice> {
         self.advice_before_fix.clone().or_else(|| self.completed_spec_advice())
     }
 
@@ -59,7 +59,8 @@ impl AdviceState {
 
     /// Returns `true` once, when a requested save is ready.
     pub fn take_save(&mut self) -> bool {
-        let is_ready = self.advice_before_fix.is_some() || self.completed_advice().is_some();
+        // This tests whether `advice_for_real_client` has a result, without copying it.
+        let is_ready = self.answers_include_fix() || self.completed_advice().is_some();
         is_ready && std::mem::take(self.is_save_requested_mut())
     }
 }

@@ -37,7 +37,7 @@ impl AdviceState {
             }
             Page::Advice => {
                 self.page = Page::Details;
-                self.details_starts.clear();
+                self.details_scroll_stack.clear();
             }
             Page::Details => self.page = Page::Recipe,
             Page::Recipe => {
@@ -54,17 +54,17 @@ impl AdviceState {
 
     /// The index of the sentence at the top of the Details page.
     pub(crate) fn first_visible_detail(&self) -> usize {
-        self.details_starts.last().copied().unwrap_or(0)
+        self.details_scroll_stack.last().copied().unwrap_or(0)
     }
 
     pub(crate) fn show_details_from(&mut self, sentence_index: usize) {
-        self.details_starts.push(sentence_index);
+        self.details_scroll_stack.push(sentence_index);
     }
 
     /// Returns to the previous screenful of the details, or else to the previous page.
     pub(crate) fn go_back(&mut self) {
-        if self.page == Page::Details && !self.details_starts.is_empty() {
-            self.details_starts.pop();
+        if self.page == Page::Details && !self.details_scroll_stack.is_empty() {
+            self.details_scroll_stack.pop();
             return;
         }
         self.page = match self.page {
@@ -84,6 +84,7 @@ impl AdviceState {
             self.cursor = index;
             self.retention = RetentionAnswer::Awaited;
         } else {
+            // This also opens the Advice page.
             self.request_fix();
         }
     }
@@ -92,9 +93,10 @@ impl AdviceState {
         self.questions.iter().position(|question| question.id == RETENTION)
     }
 
+    /// Treats the current answer as the user's own, even if it was prefilled, and clears any error message.
     fn accept_answer(&mut self) {
         self.refused = None;
-        self.knows_client |= self.asks_about_client();
+        self.has_described_client |= self.asks_about_client();
         if self.question().id == RETENTION {
             self.retention = RetentionAnswer::Given;
         }

@@ -46,11 +46,11 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     let choice_heights = questions.iter().map(|question| choice_lines(input, question, state, columns).len());
     let choice_rows_max = choice_heights.max().unwrap_or(0);
 
-    let rows_with_full_list = choice_rows_max + GAP_ROWS + questions.len() + GAP_ROWS + VERDICT_ROWS;
-    let below_question = chrome::headline(frame, area, appearance, &question_text, rows_with_full_list);
+    let rows_needed_below = choice_rows_max + GAP_ROWS + questions.len() + GAP_ROWS + VERDICT_ROWS;
+    let below_question = chrome::headline(frame, area, appearance, &question_text, rows_needed_below);
     write_paragraph(frame, below_question, &current_choices);
     if input.is_seat() {
-        add_answer_targets(below_question, input, state);
+        make_choices_clickable(below_question, input, state);
         let answer = answer_text_in(state.question(), state.spec());
         input.announce_to_screen_reader(Topic::Goal, &question_text);
         input.announce_to_screen_reader(Topic::Prompt, &format!("Your answer: {answer}."));
@@ -65,8 +65,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
 
     let [list_area, verdict_area] = list_and_verdict_areas(below_choices, questions.len(), verdict.len());
     draw_answers(frame, list_area, input, state);
-    if state.knows_client() {
-        // The example is a failing run or, for a safe client, a lost response that it survives.
+    if state.has_described_client() {
+        // `shown` is the example: a failing run or, for a safe client, a lost response that it survives.
         let example = state.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
         preview::draw_text_and_run(frame, verdict_area, appearance, &verdict, example);
     } else {
@@ -108,7 +108,7 @@ fn in_words_of_task(state: &AdviceState, text: &str) -> String {
 }
 
 /// Makes the choices at the top of `area` clickable, except for the extra one that takes a typed time.
-fn add_answer_targets(area: Rect, input: &ViewInput<'_>, state: &AdviceState) {
+fn make_choices_clickable(area: Rect, input: &ViewInput<'_>, state: &AdviceState) {
     let question = state.question();
     let columns = columns_in(area);
     let places = lines::flow_places(&choices(input, question, state, columns), columns);
@@ -123,7 +123,7 @@ fn choice_lines(input: &ViewInput<'_>, question: &Question, state: &AdviceState,
     lines::flow(input.appearance, choices(input, question, state, columns), columns)
 }
 
-/// One radio button for each answer to a question.
+/// One radio button for each of a question's choices.
 fn choices(input: &ViewInput<'_>, question: &Question, state: &AdviceState, columns: usize) -> Vec<LineBuilder> {
     let current = answer_text_in(question, state.spec());
     let checked = |text: &str| {
@@ -169,7 +169,7 @@ fn verdict(input: &ViewInput<'_>, state: &AdviceState, columns: usize) -> Vec<Li
             &format!("A key only protects you until it expires. Choose an answer, then press {control}."),
         );
     }
-    if !state.knows_client() {
+    if !state.has_described_client() {
         return wrapped(
             StyleRole::Text,
             "These are defaults. A verdict appears when you answer the questions about your client.",

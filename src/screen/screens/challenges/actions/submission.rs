@@ -68,8 +68,8 @@ fn show_win(challenges: &mut Challenges, edit: &mut Edit) {
 
     // A fix can be submitted from the field editor, which has no banner for a win. So leave the editor, and discard any
     // text that the player was still typing.
-    let is_fix = challenges.selected_challenge().kind == Kind::Mend;
-    if is_fix && !challenges.shows_fix_it() {
+    let is_fix_in_field_editor = challenges.selected_challenge().kind == Kind::Mend && !challenges.shows_fix_it();
+    if is_fix_in_field_editor {
         edit.typed = None;
         challenges.toggle_field_editor();
     }

@@ -75,6 +75,7 @@ impl Grading {
         search.task.is_running()
     }
 
+    /// Whether [`Self::poll`] has yet to collect either search, even one that has ended.
     pub(crate) const fn is_running(&self) -> bool {
         self.par_search.is_some() || self.submission_search.is_some()
     }
@@ -122,12 +123,12 @@ impl<T: Clone + Send + 'static> Search<T> {
 
         let monitored_challenge = challenge.watched_by(Arc::clone(&monitor));
         let worker_monitor = Arc::clone(&monitor);
-        // Equal searches share a slot, so its address tells the spawner which jobs have the same result. A workshop's
-        // queue does not interrupt one of those to make way for another.
-        let result_id = Arc::as_ptr(&slot).addr();
+        // A workshop's queue can interrupt one job to make way for another. That is pointless if both compute the same
+        // result, so such jobs get the same *subject*. Equal searches share a slot, whose address serves as that ID.
+        let subject = Arc::as_ptr(&slot).addr();
         let mut task = Task::default();
         let initial_result = None;
-        task.start_with(&spawner.with_subject(result_id), initial_result, move |publisher| {
+        task.start_with(&spawner.with_subject(subject), initial_result, move |publisher| {
             let mut cached = slot.lock();
             let result = cached.clone().unwrap_or_else(|| search(&monitored_challenge));
             // A cancelled search has an incomplete result, which could pass a wrong fix.

@@ -111,6 +111,6 @@ fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challen
     // Double spacing is easier to read from a distance. Each challenge is then drawn as a list of one row.
     for (index, area) in (0..names.len()).zip(rows.rows().skip(1).step_by(2)) {
         let selection = (index == challenges.choice).then_some(0);
-        list::draw_optional(frame, area, appearance, (selection, 1), |_, _| row(index));
+        list::draw_with_optional_selection(frame, area, appearance, (selection, 1), |_, _| row(index));
     }
 }

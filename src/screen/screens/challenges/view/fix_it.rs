@@ -61,6 +61,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
         return result::win(input, grade).draw(frame, body, view, &scene);
     }
 
+    // The goal gets margins only if the form below it stays tall enough for its own blank rows.
     let rows_needed_below = usize::from(HEIGHT_FOR_BLANK_ROWS);
     let below_goal = chrome::headline(frame, body, view.appearance, &challenge.ask, rows_needed_below);
     let run_area = draw_form_and_code(frame, below_goal, input, open, &scene);
@@ -180,12 +181,14 @@ fn draw_heading(frame: &mut Frame<'_>, row: Rect, input: &ChallengeInput<'_>, op
 
 /// What happens to the run on screen: any circumstances that the grader added to break the fix, and then its faults.
 fn describe_run(input: &ChallengeInput<'_>) -> String {
-    // The grader also tries runs that the level's own tricks cannot produce. Such a failure describes itself.
+    // The grader also tries runs that the level's own tricks cannot produce, such as one with a 503. Such a failure
+    // describes itself.
     if let Some(failure) = &input.challenges.failure {
         return failure.describe();
     }
     let scenario = input.view.trace().scenario();
     let level_rules = input.challenges.selected_level().rules();
+    // The grader chooses among the level's optional circumstances, such as a restart, as a player would in a game.
     let added_by_grader = level_rules.chosen_in(input.view.spec());
     let mut clauses: Vec<String> = added_by_grader.map(|circumstance| circumstance.describe(&scenario.task)).collect();
     // An empty list of faults is mentioned only if there is nothing else to say.

@@ -1,6 +1,6 @@
-//! An open challenge. A game and a fix have their own views. This file chooses the view, and draws the third one: the
-//! *field editor*, in which the player changes the fields of the run directly. Tab opens it from either of the other
-//! views, except in a game that lists its tricks.
+//! An open challenge. A game, which is played move by move, has its own view, and so does a fix (`Kind::Mend`). This
+//! file chooses the view, and draws the third one: the *field editor*, in which the player changes the fields of the
+//! run directly. Tab opens it from either of the other views, except in a game that lists its tricks.
 //!
 //! ```text
 //!  the goal
@@ -30,7 +30,7 @@ use crate::widgets::lines::{capped_u16, columns_in, styled, wrap, wrap_to_rows};
 
 /// The height of the status and the instructions.
 const PANEL_ROWS: u16 = 5;
-/// The most rows for the *target*: the ledger and reports that a diagnosis challenge asks the player to reproduce.
+/// The most rows for the *target*: the ledger and reports that some games ask the player to reproduce.
 const TARGET_ROWS: usize = 3;
 
 pub(crate) struct ChallengeInput<'a> {
@@ -72,7 +72,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
     preview::draw_current(frame, stage, &Scene::of(view, view.trace()));
 }
 
-/// The moves that the player has used or, in a fix, the number of edits. Two spaces follow it.
+/// The moves that the player has used, such as `1 of 2 moves`, or in a fix the number of edits. Two spaces follow it.
 fn change_count(input: &ChallengeInput<'_>) -> String {
     let challenge = input.challenges.selected_level();
     if challenge.challenge().kind == Kind::Mend {
@@ -83,12 +83,13 @@ fn change_count(input: &ChallengeInput<'_>) -> String {
 }
 
 /// Translates a value of a scenario file into the words that the player knows from the lesson, such as `escalate` into
-/// "ask a person". A strategy has a `drift` if its retry changes the arguments.
+/// "ask a person".
 fn in_lesson_words(value: String, edit: &Edit) -> String {
     let strategy = &edit.spec().base_scenario().strategy;
     match value.as_str() {
         "pinned" | "hashed" => format!("{value} key"),
         "per-intent" if edit.spec().key().is_hashed() => "hashed key".to_owned(),
+        // A strategy has a `drift` if its retry changes the arguments.
         "per-intent" if strategy.drift.is_some() => "same key, new words".to_owned(),
         "per-intent" => wording::key(KeyPolicy::PerIntent).to_owned(),
         "per-attempt" => wording::key(KeyPolicy::PerAttempt).to_owned(),

@@ -1,8 +1,11 @@
 //! The values to which the arrow keys step a field of the editor.
 //!
-//! A field accepts one or more *kinds* of value (`Row::accepts`): constants, then durations or numbers, then objects. A
-//! step stays within the current kind if it can, and otherwise goes to the initial value of the adjacent kind. So a
-//! field that accepts `forever` or a duration steps forward from `forever` to `30s`, and then to `40s`.
+//! A field accepts one or more *kinds* of value (`Row::accepts`): constants, then durations (`Span`) or numbers, then
+//! objects. A step stays within the current kind if it can, and otherwise goes to the initial value of the adjacent
+//! kind. So a field that accepts `forever` or a duration steps forward from `forever` to `30s`, and then to `40s`.
+//!
+//! An object that the user has edited, such as a strategy, becomes one more kind. [`CustomValues`] remembers it, so
+//! that stepping to a preset and back restores the edits.
 
 use std::collections::BTreeMap;
 
@@ -33,8 +36,7 @@ pub(super) fn candidates(row: &Row, way: StepDirection) -> Vec<Value> {
 }
 
 fn next_value(row: &Row, current: &Value, way: StepDirection) -> Option<Value> {
-    // `CustomValues` adds each object that the user has edited to `row.accepts`, as a kind of its own. Several of those
-    // can have the same fields, so look for the exact value first.
+    // Several edited objects can have the same fields, so look for the exact value first.
     let exact = row.accepts.iter().position(|kind| matches!(kind, ValueKind::Composite(custom) if custom == current));
     let current_kind = exact.or_else(|| kind_index(row, current));
     if let Some(index) = current_kind
@@ -118,18 +120,17 @@ pub(super) fn parse_typed(row: &Row, text: &str) -> Value {
     if takes_numbers && let Ok(number) = text.parse::<u64>() { number.into() } else { text.into() }
 }
 
-/// The objects and lists that the user has stepped away from. A user who steps from an edited strategy to a preset, and
-/// back again, finds their edits.
+/// The objects and lists that the user has stepped away from.
 #[derive(Debug, Default)]
 pub(super) struct CustomValues {
-    by_pointer: BTreeMap<String, Vec<Value>>,
+    by_json_pointer: BTreeMap<String, Vec<Value>>,
 }
 
 impl CustomValues {
     /// Saves the row's object or list, in place of an earlier one with the same name and kind.
     pub(super) fn remember(&mut self, row: &Row) {
         let Some(current @ (Value::Object(_) | Value::Array(_))) = &row.value else { return };
-        let saved = self.by_pointer.entry(row.pointer.clone()).or_default();
+        let saved = self.by_json_pointer.entry(row.pointer.clone()).or_default();
         let kind = kind_index(row, current);
         // `["name"]` is null for lists and unnamed objects, so those of one kind replace each other.
         match saved.iter_mut().find(|earlier| earlier["name"] == current["name"] && kind_index(row, earlier) == kind) {
@@ -140,7 +141,7 @@ impl CustomValues {
 
     /// The kinds that the row accepts, with the remembered values in place of the schema's initial object or list.
     pub(super) fn choices_for(&self, row: &Row) -> Vec<ValueKind> {
-        let Some(saved) = self.by_pointer.get(&row.pointer) else { return row.accepts.clone() };
+        let Some(saved) = self.by_json_pointer.get(&row.pointer) else { return row.accepts.clone() };
         let mut accepted = Vec::new();
         for kind in &row.accepts {
             let remembered: Vec<Value> = saved.iter().filter(|value| is_of_kind(kind, value)).cloned().collect();

@@ -8,8 +8,8 @@
 //!        ╭ Agent ──────╮   In flight   ╭ Ledger ──────╮                stage
 //! ```
 //!
-//! The moves of a game are below the stage. These buttons are above it, so that a double click on the winning move does
-//! not hit `next`.
+//! During play, the buttons for moves are below the stage. This screen's buttons are above it, so that a double click
+//! on the winning move does not hit `next`.
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Margin, Rect};
@@ -62,11 +62,12 @@ pub(crate) enum NotePriority {
     Shortfall,
     /// What a search has tried, which no single run can show. It is always shown.
     Evidence,
-    /// It is shown if the stage still has the rows to show the outcome, such as both charges of a duplicate.
+    /// A key point, such as the fix. It is shown if the stage still has the rows to show the outcome, such as both
+    /// charges of a duplicate.
     Main,
-    /// It is shown if the whole run and the gaps still fit.
+    /// The cause, if the banner has a moral already. It is shown if the whole run and the gaps still fit.
     Explanation,
-    /// It is shown only on a screen with rows to spare.
+    /// A detail, such as the list of moves. It is shown only on a tall screen with rows to spare.
     Aside,
 }
 

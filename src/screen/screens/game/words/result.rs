@@ -25,6 +25,7 @@ fn describe_move(game: &Game, played: &PlayedMove) -> String {
     let words = match played.made {
         Move::Trick(Trick::Crash) => format!("crash {}", agent_name(trace, AgentId::default())),
         Move::Trick(trick) => format!("{} {message}", trick_label(game, trick)),
+        // `Proceed` is never among the played moves.
         Move::Release(_) | Move::Proceed => format!("release {message}"),
         // A switch sets a circumstance before the run starts, so it has no time.
         Move::Switch(index) => return switch_clause(game, index).to_owned(),
@@ -116,6 +117,7 @@ pub(crate) fn near_miss(trace: &Trace) -> Option<String> {
             if let Some(gap) = time_to_deadline(trace, event.at, DeadlineKind::KeyExpires) {
                 return Some(format!("{} arrived {gap} before the key expired.", name(request)));
             }
+            // A crash can leave a key without a charge. Skip the replay of such a key.
             let effect = trace.ledger().get(charge?.index())?;
             let id = trace.effect_id(effect.id);
             let contract = &trace.scenario().contract;

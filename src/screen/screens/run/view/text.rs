@@ -27,8 +27,9 @@ use crate::widgets::text_block::TextBlock;
 /// The columns that the text keeps if code stands beside it.
 const TEXT_COLUMNS_MIN: u16 = 62;
 const CODE_COLUMNS_USUAL: u16 = 78;
-/// The blank columns on each side of the text, and between that margin and the code.
+/// The blank columns on each side of the text.
 const TEXT_MARGIN: u16 = 1;
+/// The blank columns between the text's margin and the code.
 const CODE_GAP: u16 = 1;
 
 pub(super) struct TextBand {
@@ -119,7 +120,7 @@ impl TextBand {
                 Placement::BesideText => beside_text,
                 Placement::BelowText => skip_rows(text_area, self.block.rows().into()),
             };
-            // The extra row is for the listing's title.
+            // No row is reserved for the listing's title. It gets one only if the area has a row to spare.
             let height = area.height.min(size.height + 1);
             // A listing that is cut off shows the number of hidden lines at its right edge. Keep that edge near the
             // code.
@@ -137,6 +138,7 @@ impl Listing {
         let is_generated = !input.view.is_lesson_page();
         let size = code::size(&code, is_generated);
 
+        // This counts the lines after folding, so code that `code_to_show` has lengthened may no longer be a snippet.
         let is_snippet = input.view.is_lesson_page() && usize::from(size.height) <= FOLDED_LINES_MAX;
         let fits_beside = size.height > 0 && TEXT_COLUMNS_MIN + size.width <= band_columns;
         let placement = if fits_beside && !is_snippet { Placement::BesideText } else { Placement::BelowText };

@@ -51,7 +51,8 @@ pub struct HeatMap {
 
 impl Default for HeatMap {
     fn default() -> Self {
-        Self { parameters: [0, 1], fine: false, task: Task::default(), cursor: (0, 0) }
+        let (client_timeout, commit_delay) = (0, 1);
+        Self { parameters: [client_timeout, commit_delay], fine: false, task: Task::default(), cursor: (0, 0) }
     }
 }
 
@@ -124,6 +125,7 @@ impl HeatMap {
     /// some kind. A uniform map shows no boundary, so the view replaces it with a sentence.
     pub(crate) fn uniform_outcomes(&self) -> Option<Vec<OutcomeKind>> {
         let map = self.task.latest.as_ref()?;
+        // `cells` holds only the cells that have been computed so far.
         let cells_with_outcome = map.counts.all();
         let has_blank_cell = cells_with_outcome != map.cells.len() as u64;
         if has_blank_cell {

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!  The outcome depends on the client timeout and the commit delay.
-//!  Each cell is a run. Up: commit delay. Across: client timeout.
+//!  Each cell is one run. Up: commit delay. Across: client timeout.
 //!     150 s ×××××××××××××××××✓✓✓✓✓✓✓✓✓✓✓✓✓✓✓✓
 //!      90 s ××××××××●××××××✓✓✓✓✓✓✓✓✓✓✓✓✓✓✓✓✓✓
 //!           1 s       30 s      60 s      90 s
@@ -13,6 +13,8 @@
 //!
 //! Each axis varies one setting. The *current run* has the scenario's own settings, and the *cursor* is the cell that
 //! the user has selected. [`plot`] draws the cells and the axes, and this file has the text around them.
+//!
+//! [`Evidence`] is the state of the Search and Map screen. Its `heat.task` is the background job that fills the map.
 
 mod plot;
 
@@ -49,8 +51,9 @@ enum LegendPlace {
     BelowMap,
 }
 
-/// Renders the tab. If all runs end the same way, the map is *uniform*, and a few lines of text replace it. Returns the
-/// area below that text, in which the caller previews a run, or else an empty area.
+/// Renders the tab. If all runs have the same outcome, or all end in some kind of duplicate, the map is *uniform*, and
+/// a few lines of text replace it. Returns the area below that text, in which the caller previews a run, or else an
+/// empty area.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &ViewInput<'_>) -> Rect {
     let appearance = input.appearance;
     let heat = &state.heat;
@@ -77,7 +80,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &
 fn draw_heading(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, map: &Map, columns: usize) {
     let area = if area.height > 2 { lines::skip_rows(area, 1) } else { area };
     let headline = lines::best_fit(appearance, &headlines(map), chrome::headline_columns(area));
-    let below_headline = chrome::headline(frame, area, appearance, &headline, area.height.into());
+    // Claiming every row leaves the headline none for margins.
+    let rows_needed_below = area.height.into();
+    let below_headline = chrome::headline(frame, area, appearance, &headline, rows_needed_below);
 
     let axes = format!("Up: {}. Across: {}.", map.y.parameter.title, map.x.parameter.title);
     let axes = lines::best_fit(appearance, &[format!("Each cell is one run. {axes}"), axes], columns);

@@ -100,7 +100,7 @@ fn draw_results(
     let headline_rows = wrap(&headline, chrome::headline_columns(area)).len();
     let spare_rows = usize::from(area.height).saturating_sub(headline_rows + details.len() + notes.len());
 
-    // Spare rows go to the chart first, and then to a sentence on what else the strategy wrongly assumes.
+    // Spare rows go to the chart, and then to an optional sentence for a strategy that fails on several assumptions.
     let chart = whole_or_nothing(chart(appearance, search, columns), spare_rows);
     if let Some(sentence) = search.conclusion().and_then(verdict::further_failed_assumptions) {
         let lines = wrapped(appearance, StyleRole::Text, &sentence, columns);

@@ -1,17 +1,17 @@
 //! One cell of the summary, which shows one run.
 //!
 //! Usually every run reports "completed", so the number of charges tells the outcome. [`count`] draws such a cell. In
-//! any other case, [`draw_with_verdict`] also names the outcome in words, in one of two layouts:
+//! any other case, [`draw_with_outcome`] also names the outcome in words, in one of two layouts:
 //!
 //! ```text
 //!  Three rows            Two rows
-//!  <verdict>
-//!  <count>               <count>: <verdict>
+//!  <outcome>
+//!  <count>               <count>: <outcome>
 //!  reported: <report>    reported: <report>
 //! ```
 //!
 //! A *caveat* is a problem that the count does not show, such as a request that is still in flight when the run ends.
-//! It takes the place of the verdict. Each text is a list of *labels*, longest first, and the first that fits is drawn.
+//! It takes the place of the outcome. Each text is a list of *labels*, longest first, and the first that fits is drawn.
 
 mod count;
 
@@ -37,6 +37,7 @@ const TEXT_COLUMNS_MIN: u16 = 9;
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, cell: Cell) {
     let grid = input.view.grid;
     let (Some((tally, kind)), Some(run)) = (grid.outcome(cell), grid.run(cell)) else {
+        // The run has too many events to simulate.
         return write_centered(frame, area, "too long", input.view.appearance.style(StyleRole::Bad));
     };
 
@@ -49,11 +50,11 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, cel
     }
 
     let caveat = caveat::of_run(run);
-    // A cell needs no verdict if its count tells the outcome, and a sentence on the page gives every run's report.
+    // A cell shows only its count if that tells the outcome, and a sentence on the page gives every run's report.
     if is_count_enough(kind, caveat) && super::states_common_report(input) {
         count::draw(frame, area, input, run, run.end());
     } else {
-        draw_with_verdict(frame, area, input, run, &tally, kind, caveat);
+        draw_with_outcome(frame, area, input, run, &tally, kind, caveat);
     }
 }
 
@@ -62,8 +63,8 @@ fn is_count_enough(kind: OutcomeKind, caveat: Option<Caveat>) -> bool {
     matches!(kind, OutcomeKind::Right | OutcomeKind::QuietDuplicate) && caveat.is_none()
 }
 
-/// Draws a finished run in up to three rows: the verdict, the count and the report.
-fn draw_with_verdict(
+/// Draws a finished run in up to three rows: the outcome, the count and the report.
+fn draw_with_outcome(
     frame: &mut Frame<'_>,
     area: Rect,
     input: &PageInput<'_>,
@@ -82,7 +83,7 @@ fn draw_with_verdict(
     // An alarm fills the whole cell. Without colours, that fill is all that sets a wrong outcome apart.
     let is_alarm = outcome.role == StyleRole::Bad || (appearance.theme == Theme::Mono && is_wrong(kind));
     let roles = if is_alarm { [StyleRole::Alarm; 3] } else { [StyleRole::Dim, outcome.role, StyleRole::Text] };
-    let [verdict_style, count_style, report_style] = roles.map(|role| appearance.style(role));
+    let [outcome_row_style, count_style, report_style] = roles.map(|role| appearance.style(role));
     if is_alarm {
         pane::fill(frame, area, " ", count_style);
     }
@@ -92,33 +93,42 @@ fn draw_with_verdict(
         area
     };
 
-    let verdict_labels = caveat.map_or(words(kind).long_and_short_label, Caveat::long_and_short_label);
-    let glyph = appearance.glyph(outcome.glyph);
-    // A run whose count is enough still gets here if no sentence gives the report, as when the reports differ.
-    let mut count_labels = if is_count_enough(kind, caveat) {
-        vec![count_label(appearance, kind, &with_noun), count_label(appearance, kind, &number)]
-    } else {
-        vec![format!("{glyph} {with_noun}"), format!("{glyph}{with_noun}"), format!("{glyph} {number}")]
-    };
+    let outcome_labels = caveat.map_or(words(kind).long_and_short_label, Caveat::long_and_short_label);
+    let mut count_labels = count_labels(appearance, kind, caveat, &with_noun, &number);
 
     // Three rows can be centred only in an odd height. With two rows, the count's longest labels name any problem.
-    let has_verdict_row = text_area.height >= 3 && text_area.height % 2 == 1;
+    let has_outcome_row = text_area.height >= 3 && text_area.height % 2 == 1;
     let has_problem = kind != OutcomeKind::Right || caveat.is_some();
-    if has_problem && !has_verdict_row {
+    if has_problem && !has_outcome_row {
         let longest_count = &count_labels[0];
-        let with_verdict = verdict_labels.map(|verdict| format!("{longest_count}: {verdict}"));
-        count_labels = with_verdict.into_iter().chain(count_labels).collect();
+        let with_outcome = outcome_labels.map(|outcome| format!("{longest_count}: {outcome}"));
+        count_labels = with_outcome.into_iter().chain(count_labels).collect();
     }
 
     let columns = usize::from(text_area.width);
     let top_margin = text_area.height.saturating_sub(2) / 2;
     let mut row = skip_rows(text_area, top_margin.into());
-    if has_verdict_row {
-        write_centered(frame, row, &best_fit(appearance, &verdict_labels, columns), verdict_style);
+    if has_outcome_row {
+        write_centered(frame, row, &best_fit(appearance, &outcome_labels, columns), outcome_row_style);
         row = skip_rows(row, 1);
     }
     write_centered(frame, row, &best_fit(appearance, &count_labels, columns), count_style);
     write_centered(frame, skip_rows(row, 1), &best_fit(appearance, &report_labels(run, tally), columns), report_style);
+}
+
+/// The labels of a count, from `✓ 1 charge` down to `✓ 1`.
+fn count_labels(
+    appearance: Appearance,
+    kind: OutcomeKind,
+    caveat: Option<Caveat>,
+    with_noun: &str,
+    number: &str,
+) -> Vec<String> {
+    if is_count_enough(kind, caveat) {
+        return vec![count_label(appearance, kind, with_noun), count_label(appearance, kind, number)];
+    }
+    let glyph = appearance.glyph(if caveat.is_some() { WITH_CAVEAT.glyph } else { outcome_style(kind).glyph });
+    vec![format!("{glyph} {with_noun}"), format!("{glyph}{with_noun}"), format!("{glyph} {number}")]
 }
 
 /// Draws a number in small block letters at the left of a cell, if it fits. Returns the area that remains for text.

@@ -45,10 +45,9 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     }
 }
 
-/// Adds the totals and the circumstances below a lesson page's own text. The totals appear only if the page has a
-/// headline but no sentences, and every run reports the same, such as "completed".
+/// Adds the circumstances below a lesson page's own text. If that text is only a headline, and all runs report the
+/// same, the totals come first: `All 16 runs report "completed", …`.
 pub(super) fn add_to_page(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
-    // `states_common_report` checks both the sentences and the reports.
     if super::states_common_report(input) && input.lesson.staging().headline.is_some() {
         add_totals(text, input, columns);
     }
@@ -103,8 +102,8 @@ pub(super) fn totals_sentence(input: &PageInput<'_>, columns: usize) -> String {
     let runs = counts.all();
     let duplicates = grid.cells().filter(|cell| has_duplicate(grid, *cell)).count() as u64;
 
-    if let Some(report) = grid.common_report()
-        && super::states_common_report(input)
+    if super::states_common_report(input)
+        && let Some(report) = grid.common_report()
     {
         let duplicates = match duplicates {
             0 if has_late_request(grid) => "none has a duplicate so far".to_owned(),

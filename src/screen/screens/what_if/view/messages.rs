@@ -31,6 +31,7 @@ use crate::widgets::outcome::label_with_caveat;
 const LIST_COLUMNS_MIN: u16 = 26;
 const LIST_COLUMNS_MAX: u16 = 34;
 const DIVIDER_COLUMNS: u16 = 1;
+const OUTCOME_INDENT: usize = 3;
 
 pub(super) fn draw(frame: &mut Frame<'_>, body: Rect, input: &ViewInput<'_>, what_if: &WhatIf) {
     let Some(runs) = &what_if.runs else { return };
@@ -41,12 +42,13 @@ pub(super) fn draw(frame: &mut Frame<'_>, body: Rect, input: &ViewInput<'_>, wha
         // This sentence says until when the two runs are identical.
         comparison::identical_until_sentence(input, runs)
     };
-    let body = comparison::draw_text(frame, body, input, &headline(input.trace(), what_if), &[sentence], None);
+    let remark = None;
+    let body = comparison::draw_text(frame, body, input, &headline(input.trace(), what_if), &[sentence], remark);
 
     let list_columns = (body.width / 3).clamp(LIST_COLUMNS_MIN, LIST_COLUMNS_MAX) - DIVIDER_COLUMNS;
     let scenes = runs.traces().map(|trace| comparison::scene(input, trace)).collect();
-    let list_area = draw_runs(frame, body, list_columns, scenes);
-    draw_options(frame, list_area, input, what_if);
+    let area_left_for_list = draw_runs(frame, body, list_columns, scenes);
+    draw_options(frame, area_left_for_list, input, what_if);
 }
 
 fn selected_message_name(trace: &Trace, what_if: &WhatIf) -> String {
@@ -102,6 +104,7 @@ fn joined_reports(tally: &Tally, trace: &Trace) -> String {
 fn draw_options(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, what_if: &WhatIf) {
     let Ok(options) = &what_if.alternatives else { return };
     let appearance = input.appearance;
+    // The first column is for the selection's marker.
     let columns = usize::from(area.width).saturating_sub(1);
     let name = selected_message_name(input.trace(), what_if);
     let ellipsis = appearance.glyph(Glyph::Ellipsis);
@@ -122,6 +125,7 @@ fn draw_options(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, what_i
         let delay = what_if.selected_message().and_then(|message| delay_in(input.trace(), message, &options[index]));
         let mut forms = vec![options[index].words.clone()];
         forms.extend(delay.map(|delay| format!("takes {}", delay.human())));
+        // The words have a space on each side.
         let words = best_fit(appearance, &forms, columns - 2);
 
         if is_spaced {
@@ -143,10 +147,10 @@ fn outcome_line(appearance: Appearance, trace: &Trace, option: &Alternative, col
     let is_completed =
         option.tally.reports_per_agent(trace.scenario()).iter().all(|report| *report == Some(Report::Completed));
     let texts = if is_completed { vec![count] } else { vec![format!("{count}, {report}"), count] };
-    let text = best_fit(appearance, &texts, columns.saturating_sub(4));
+    let text = best_fit(appearance, &texts, columns.saturating_sub(OUTCOME_INDENT + 1));
 
-    // The option that changes nothing has no run of its own.
+    // One option may be the delivery that the message already has. Its run is the original one.
     let run = option.run.as_deref().unwrap_or(trace);
     let label = label_with_caveat(appearance, run.worst(), caveat::of_run(run), text);
-    LineBuilder::new(appearance).pad_to(3).append(label).line()
+    LineBuilder::new(appearance).pad_to(OUTCOME_INDENT).append(label).line()
 }

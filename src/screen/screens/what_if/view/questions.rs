@@ -77,8 +77,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, que
     let columns = Columns::within(body);
 
     let scenes: Vec<Scene<'_>> = questions.runs.traces().map(|trace| comparison::scene(input, trace)).collect();
-    let list_area = draw_runs(frame, body, capped_u16(columns.total()), scenes);
-    draw_list(frame, list_area, input, questions, columns);
+    let area_left_for_list = draw_runs(frame, body, capped_u16(columns.total()), scenes);
+    draw_list(frame, area_left_for_list, input, questions, columns);
 }
 
 /// Draws the answer as a headline, and its reason below. Returns the rest of the area.
@@ -150,7 +150,7 @@ fn draw_list(frame: &mut Frame<'_>, mut area: Rect, input: &ViewInput<'_>, quest
         area = skip_rows(area, 1);
     }
 
-    // In a tall list, each question has a blank row above it.
+    // In a tall list, each question has a blank row above it, and at least two rows stay free at the bottom.
     let height = usize::from(area.height);
     let is_double_spaced = height > 2 * count + 1;
     let rows_per_question = if is_double_spaced { 2 } else { 1 };
@@ -160,7 +160,11 @@ fn draw_list(frame: &mut Frame<'_>, mut area: Rect, input: &ViewInput<'_>, quest
     // taps, so it is split into pages. A page needs at least two rows: a question, and the link to the next page.
     let is_paged = input.is_seat() && height < count && height >= 2;
     let visible = if is_paged {
-        draw_next_page_link(frame, area, input, questions.selected)
+        let page_size = height - 1;
+        let start = questions.selected / page_size * page_size;
+        let page = start..count.min(start + page_size);
+        draw_next_page_link(frame, skip_rows(area, page_size), input, &page);
+        page
     } else {
         list::visible_range(questions.selected, count, area.height / rows_per_question)
     };
@@ -171,19 +175,13 @@ fn draw_list(frame: &mut Frame<'_>, mut area: Rect, input: &ViewInput<'_>, quest
     }
 }
 
-/// Draws a link such as "6 more below" in the last row, and returns the questions of the current page.
-fn draw_next_page_link(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, selected: usize) -> Range<usize> {
+/// Draws a link such as "6 more below". On the last page, it leads back to the first.
+fn draw_next_page_link(frame: &mut Frame<'_>, row: Rect, input: &ViewInput<'_>, page: &Range<usize>) {
     let count = Question::ALL.len();
-    let page_size = usize::from(area.height) - 1;
-    let start = selected / page_size * page_size;
-    let end = count.min(start + page_size);
-    let next_page_start = if end < count { end } else { 0 };
-
-    let row = skip_rows(area, page_size);
+    let next_page_start = if page.end < count { page.end } else { 0 };
     let indent = LineBuilder::new(input.appearance).pad_to(NUMBER_COLUMNS);
-    write(frame, row, &indent.text(StyleRole::Dim, list::hidden_items_label(start, count - end)).line());
+    write(frame, row, &indent.text(StyleRole::Dim, list::hidden_items_label(page.start, count - page.end)).line());
     input.add_click_target(row, Action::Nth(next_page_start));
-    start..end
 }
 
 fn question_line(input: &ViewInput<'_>, questions: &QuestionList, index: usize, columns: Columns) -> Line<'static> {

@@ -17,10 +17,10 @@ impl Stage<'_> {
     ///
     /// | `text` | Above it | The row reads |
     /// |---|---|---|
-    /// | `Numbered` | | `attempt 2` |
+    /// | `Numbered` | Usually no call | `attempt 2` |
     /// | `SendsCall` | The model's call | `harness sends it` |
     /// | `ResendsCall` | The model's retry | `harness resends` |
-    /// | `MentionsRecord` | | `harness saves and sends`, or `harness finds it, resends` |
+    /// | `MentionsRecord` | Perhaps a call, but no box | `harness saves and sends`, or `harness finds it, resends` |
     /// | `SendsBoxedRecord`, new | The saved record, in a box | `harness then sends it` |
     /// | `SendsBoxedRecord`, not new | The model's retry | `harness resends the saved call` |
     pub(super) fn attempt_label(
@@ -39,12 +39,12 @@ impl Stage<'_> {
             }
             AttemptText::MentionsRecord { is_new } => {
                 // Without a key, this has words of its own, such as `sends without a key`, so `no key` is not added.
-                let label = self.pinned_attempt_label(label, key, is_new);
+                let label = self.mentions_record_label(label, key, is_new);
                 let label = if key.is_some() { self.with_key_unless_on_arrow(label, key, row) } else { label };
                 self.with_operation_id(label, agent)
             }
             AttemptText::SendsBoxedRecord { is_new, .. } => {
-                let label = self.record_attempt_label(label, is_new);
+                let label = self.sends_boxed_record_label(label, is_new);
                 // The box of a new record is just above this row, and already shows the key.
                 if is_new || key.is_none() { label } else { self.with_key_unless_on_arrow(label, key, row) }
             }
@@ -70,7 +70,8 @@ impl Stage<'_> {
         label.with_optional(Rank::High, StyleRole::Text, how_key_is_made.unwrap_or_default().iter().copied())
     }
 
-    /// Adds the key of the row's request, or `no key`, unless the request's arrow shows that already.
+    /// Adds the key of the row's request on a coloured background (a *chip*), or `no key`, unless the request's arrow
+    /// shows that already.
     fn with_key_unless_on_arrow(&self, label: Label, key: Option<Key>, row: &Row) -> Label {
         if self.has_key_on_arrow(row) {
             return label;

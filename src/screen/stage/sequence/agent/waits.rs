@@ -14,7 +14,7 @@ impl Stage<'_> {
     /// `waits 30 s`: what the agent did between two of its entries. `None` until that period is over.
     ///
     /// A charge splits a wait into two in the diagram. The agent cannot see the charge, so both parts share one label.
-    /// A row's `activities` describe the time just above that row:
+    /// A row's `activities` say what the agent is doing as the clock enters that row:
     ///
     /// ```text
     /// row                  activity              label
@@ -43,6 +43,7 @@ impl Stage<'_> {
         let forms = [
             format!("{verb} {}{more}", precise_duration(duration)),
             format!("{verb} {rounded}{more}"),
+            // In a narrow column, every activity falls back to the shortest verb.
             format!("waits {rounded}{more}"),
         ];
         Some(self.empty_label().with(StyleRole::Text, forms).whole_or_nothing())

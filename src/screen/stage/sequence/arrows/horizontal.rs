@@ -91,15 +91,11 @@ impl Stage<'_> {
         let row_shows_agent = row.agent.is_some_and(|cell| cell.agent == message.agent);
         let mut label = self.message_label(message, arrow, segment.role, row_shows_agent).whole_or_nothing();
 
-        // The causes of the outcome are numbered on the stage. `Pane::Wire` selects the numbers of the In flight
-        // column. A number is usually part of the label. For a lost message, it goes in the gap between the end of the
-        // line and the receiver.
+        // The Why screen numbers the causes of the outcome. If this message is the first cause, it gets a `1`.
         if message.arrives_at().is_some() {
             label = self.with_cause_numbers(label, index, Pane::Wire);
         } else if let Some(number) = self.cause_number_in(index, Pane::Wire) {
-            let x = if message.is_outbound() { span.right() - CAUSE_NUMBER_COLUMNS } else { span.x };
-            let style = self.scene.appearance.filled(StyleRole::Late);
-            put(frame, (x, span.y), &format!(" {number} "), CAUSE_NUMBER_COLUMNS.into(), style);
+            self.draw_cause_number_of_loss(frame, span, message, number);
             reserved_columns += CAUSE_NUMBER_COLUMNS;
         }
 
@@ -116,13 +112,21 @@ impl Stage<'_> {
         true
     }
 
+    /// A lost message has its number in the gap between the end of its line and the receiver, and not in its label.
+    fn draw_cause_number_of_loss(&self, frame: &mut Frame<'_>, span: Rect, message: &Message, number: usize) {
+        let x = if message.is_outbound() { span.right() - CAUSE_NUMBER_COLUMNS } else { span.x };
+        let style = self.scene.appearance.filled(StyleRole::Late);
+        put(frame, (x, span.y), &format!(" {number} "), CAUSE_NUMBER_COLUMNS.into(), style);
+    }
+
     fn is_arrow_visible(&self, message: &Message, arrow: Arrow, index: usize, row: &Row) -> bool {
         let has_started = match arrow {
             Arrow::Departure(_) => true,
             // The message *turns* when it leaves its lane towards the receiver.
             Arrow::Landing(_) => self.has_turned(message, index),
             Arrow::Whole(_) => {
-                // `revealed_until` advances in ticks of the clock, and `animated_until` also between them.
+                // A response has the row of its arrival, so it moves before the clock reaches that row. A request has
+                // the row of its departure, and appears there before it has moved.
                 let has_moved = starts_crossing_at(self.scene.trace, message) < self.scene.animated_until();
                 let has_clock_reached_row = row.at <= self.scene.revealed_until();
                 has_moved || has_clock_reached_row
@@ -198,7 +202,7 @@ impl Stage<'_> {
             (span.right() - 1, appearance.line_symbol(stroke, LEFT | RIGHT))
         } else if is_network_copy(message) {
             // A copy starts in the network: to the right of the lanes, and at least an eighth of the way across.
-            ((label_area.x - 1).max(span.x + span.width / 8), appearance.glyph(Glyph::More))
+            ((label_area.x - 1).max(span.x + span.width / 8), appearance.glyph(Glyph::COPY))
         } else {
             (self.sender_x(message), tail_on_border)
         };
@@ -249,7 +253,7 @@ impl Stage<'_> {
         Segment {
             from: if is_copy { span.x } else { self.sender_x(message) },
             to: self.lane_x(lane),
-            tail: if is_copy { appearance.glyph(Glyph::More) } else { appearance.tee(stroke, direction(message)) },
+            tail: if is_copy { appearance.glyph(Glyph::COPY) } else { appearance.tee(stroke, direction(message)) },
             head: appearance.line_symbol(stroke, DOWN | if message.is_outbound() { LEFT } else { RIGHT }),
             is_lost: false,
             progress: FULL_PERMILLE,

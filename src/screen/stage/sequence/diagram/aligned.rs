@@ -47,7 +47,7 @@ type RowsPerInstant = BTreeMap<Time, usize>;
 /// Which rows are kept. The least important are left out before the runs have to scroll.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Detail {
-    All,
+    Usual,
     /// Without the quick responses that arrive after the agent has stopped waiting.
     WithoutUnread,
     /// Also without the row in which the model rewords. The next row still says which words are sent.
@@ -63,11 +63,11 @@ impl Aligned {
         let period = common_period(&unaligned);
         // A run's threshold is normally its network latency, so that a punctual message is not drawn as a wait.
         let wait_threshold = traces.iter().map(|trace| wait_threshold(trace)).max().unwrap_or_default();
-        let covers_whole_runs = unaligned.iter().all(|diagram| !starts_midway(diagram) && !ends_midway(diagram));
+        let covers_whole_runs = unaligned.iter().all(|diagram| !starts_midway(diagram) && !diagram.ends_midway);
 
         if covers_whole_runs {
             // Take the most detail that fits in compact spacing, and then spread its rows over the height.
-            for detail in [Detail::All, Detail::WithoutUnread, Detail::WithoutUnreadOrRewording] {
+            for detail in [Detail::Usual, Detail::WithoutUnread, Detail::WithoutUnreadOrRewording] {
                 let shown = shown_rows(&traces, &unaligned, &period, detail);
                 let instants = rows_per_instant(&unaligned, &shown);
                 let axis_with = |spacing| axis_rows(&instants, spacing, wait_threshold);
@@ -92,8 +92,8 @@ impl Aligned {
             rows: axis_rows,
             spacing,
             // The axis starts or ends midway if any run does.
-            omitted_start: unaligned.iter().find_map(|diagram| diagram.omitted_start),
-            continues: unaligned.iter().any(ends_midway),
+            totals_before_start: unaligned.iter().find_map(|diagram| diagram.totals_before_start),
+            ends_midway: unaligned.iter().any(|diagram| diagram.ends_midway),
             ..Diagram::default()
         };
         let runs =
@@ -105,8 +105,8 @@ impl Aligned {
 /// Lays out a short run in full, and a long run only around `now`.
 ///
 /// For example, 20 rows make a screenful of 40 events, so a run of up to 80 events is short. If 130 events of a long
-/// run have happened, the events 80..136 are laid out: 6 after the clock, and a screenful before it (90), rounded down
-/// to a multiple of 40.
+/// run have happened, the layout starts a screenful earlier, at 130 - 40 = 90. That is rounded down to 80, a multiple
+/// of 40, so that the picture does not shift at every tick. The layout ends just after the clock, at 130 + 6.
 fn lay_out_alone(trace: &Trace, options: RowOptions, height: usize, now: Time) -> Diagram {
     let input = LayoutInput { trace, until: trace.end(), options, hidden_panes: &[], is_side_by_side: true };
     let event_count = trace.event_count();
@@ -122,20 +122,15 @@ fn lay_out_alone(trace: &Trace, options: RowOptions, height: usize, now: Time) -
     Builder::build(input, around_now.start..around_now.end.min(lookahead_end))
 }
 
-/// Whether the diagram omits the start of its run. `omitted_start` then counts the omitted attempts and effects.
 const fn starts_midway(diagram: &Diagram) -> bool {
-    diagram.omitted_start.is_some()
-}
-
-const fn ends_midway(diagram: &Diagram) -> bool {
-    diagram.continues
+    diagram.totals_before_start.is_some()
 }
 
 /// The period in which no diagram omits anything. A run that is simply over sooner than the others does not limit it.
 fn common_period(diagrams: &[Diagram]) -> RangeInclusive<Time> {
     let first_rows =
         diagrams.iter().filter(|diagram| starts_midway(diagram)).filter_map(|diagram| diagram.rows.first());
-    let last_rows = diagrams.iter().filter(|diagram| ends_midway(diagram)).filter_map(|diagram| diagram.rows.last());
+    let last_rows = diagrams.iter().filter(|diagram| diagram.ends_midway).filter_map(|diagram| diagram.rows.last());
     let end_of_time = Time::from_ms(u64::MAX);
     let start = first_rows.map(|row| row.at).max().unwrap_or(Time::ZERO);
     let end = last_rows.map(|row| row.at).min().unwrap_or(end_of_time);
@@ -166,7 +161,7 @@ fn is_kept(trace: &Trace, diagram: &Diagram, row: &Row, detail: Detail) -> bool 
         (Some(AgentEntry::Received(id)), Some(Arrow::Whole(_))) => {
             !matches!(trace.message(id).payload, Payload::Finding { .. })
         }
-        (None, Some(Arrow::Whole(id))) if diagram.unread_messages.contains(&id) => detail == Detail::All,
+        (None, Some(Arrow::Whole(id))) if diagram.unread_messages.contains(&id) => detail == Detail::Usual,
         _ => true,
     }
 }
@@ -249,9 +244,10 @@ fn move_onto_axis(mut diagram: Diagram, shown: &[usize], axis: &Diagram, period:
         lane.landing_row = lane.landing_row.and_then(|old_index| new_indices[old_index]);
     }
 
-    // The attempts and effects before the period have lost their rows, so they join the counts in `omitted_start`.
-    let omitted_start = diagram.totals_above_row(diagram.rows.partition_point(|row| row.at < *period.start()));
-    Diagram { rows, spacing: axis.spacing, omitted_start, ..diagram }
+    // The attempts and effects before the period have lost their rows, so they join the counts in
+    // `totals_before_start`.
+    let totals_before_start = diagram.totals_above_row(diagram.rows.partition_point(|row| row.at < *period.start()));
+    Diagram { rows, spacing: axis.spacing, totals_before_start, ..diagram }
 }
 
 fn is_outside_period(lane: &Lane, rows: &[Row], period: &RangeInclusive<Time>) -> bool {

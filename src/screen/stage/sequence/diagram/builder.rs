@@ -62,10 +62,9 @@ impl<'a> Builder<'a> {
         let trace = input.trace;
         let time_of = |index| trace.event(index).map(|event| event.at);
         let start = if range.start == 0 { Time::ZERO } else { time_of(range.start).unwrap_or(input.until) };
-        // If events between the range and `input.until` are left out, the run *continues* below the diagram, and the
-        // diagram ends with the range's last event.
-        let continues = time_of(range.end).is_some_and(|next| next <= input.until);
-        let end = if continues { time_of(range.end - 1).unwrap_or(start) } else { input.until };
+        // If events between the range and `input.until` are left out, the diagram ends with the range's last event.
+        let ends_midway = time_of(range.end).is_some_and(|next| next <= input.until);
+        let end = if ends_midway { time_of(range.end - 1).unwrap_or(start) } else { input.until };
 
         let mut builder = Self {
             input,
@@ -77,7 +76,7 @@ impl<'a> Builder<'a> {
             service_changes: service_changes(trace, start, end),
             unread_messages: BTreeSet::new(),
         };
-        let omitted_start = if range.start > 0 { Some(builder.resume(start)) } else { None };
+        let totals_before_start = if range.start > 0 { Some(builder.resume(start)) } else { None };
 
         // Before each event, add everything from the other sources that precedes it.
         for (event, index) in trace.during(start, end).iter().zip(range.clone()) {
@@ -94,8 +93,13 @@ impl<'a> Builder<'a> {
         }
         builder.add_service_changes(end);
 
-        Diagram { omitted_start, continues, unread_messages: builder.unread_messages, ..builder.rows.finish(end) }
-            .without_panes(input.hidden_panes)
+        Diagram {
+            totals_before_start,
+            ends_midway,
+            unread_messages: builder.unread_messages,
+            ..builder.rows.finish(end)
+        }
+        .without_panes(input.hidden_panes)
     }
 
     /// For a diagram that starts midway through a long run: takes over the messages in flight and each agent's activity
@@ -171,7 +175,8 @@ impl<'a> Builder<'a> {
             EventKind::Reported(report) => self.add_report(cell, report),
             // The end gets a row only if some messages had yet to arrive.
             EventKind::Ended { never_landed: 0 } => {}
-            // These events go in the Ledger column.
+            // These go in the Ledger column. `Stood` is an effect from before the run, `Held` is a request that waits
+            // for another with its key, and `Unheard` is a message that arrives during an outage.
             any_event!(Stood | Committed | Replayed | Refused | Began | Held | Failed | ServiceCrashed | Unheard)
             | any_event!(Read | ReadFailed | Ended) => self.add_service_event(event),
         }
@@ -264,7 +269,9 @@ impl<'a> Builder<'a> {
         self.rows.push_ledger(cell, event.what.message());
 
         let has_second_line = match event.what {
+            // The second line reads `no new charge`.
             EventKind::Replayed { charge, .. } => charge.is_some(),
+            // The second line has the key, or a duplicate's time:
             // ch_1 acme $49  00:02    or    ch_2 $49 DUPLICATE
             // with key 25D8                 at 00:33
             EventKind::Committed { charge, key, .. } => {

@@ -27,11 +27,11 @@ const SCALES_MS: [u64; 33] = [
 ];
 /// From this scale on, the axis shows the time of every row of a wait.
 const ALL_LABELLED_FROM_MS: u64 = 10 * SECOND;
-/// Labels at these intervals would crowd the axis.
+/// The axis skips these intervals for the next sparser one, such as 5 s. The choice is a matter of looks.
 const CROWDED_LABEL_INTERVALS_MS: [u64; 3] = [200, 2 * SECOND, 3 * SECOND];
 /// A scale finer than a second is used only if no wait is longer than this.
 const FRACTIONAL_WAIT_MAX: SimDuration = SimDuration::secs(3);
-/// The rows that the longest wait gets before any row is left blank.
+/// This many rows for the longest wait take priority over all blank rows.
 const BASIC_WAIT_ROWS: usize = 3;
 /// The height from which a stage counts as tall, and has more blank rows.
 const TALL_HEIGHT_MIN: usize = 18;
@@ -159,7 +159,7 @@ impl Spacing {
     }
 
     /// The number of multiples of the scale that are sure to lie inside a wait of this length, without its two ends.
-    /// At 10 s, that is 2 for a wait of 30 s: one from 00:02 contains three, but one from 00:00 only 00:10 and 00:20.
+    /// A 30 s wait from 00:02 contains three multiples of 10 s, but from 00:00 only two.
     /// Taking the lower count gives equal waits equal heights. It is 0 if there is no scale.
     fn rows_to_scale(self, duration: SimDuration) -> u64 {
         self.scale_ms.map_or(0, |scale_ms| duration.as_ms().div_ceil(scale_ms).saturating_sub(1))

@@ -39,7 +39,7 @@ impl Diagram {
     /// Spreads a diagram that has only the rows of its events.
     pub(super) fn spread(&self, input: LayoutInput<'_>, spacing: Spacing) -> Self {
         let start = match self.rows.first() {
-            Some(first) if self.omitted_start.is_some() => first.at,
+            Some(first) if self.totals_before_start.is_some() => first.at,
             _ => Time::ZERO,
         };
         let mut spreader = Spreader {

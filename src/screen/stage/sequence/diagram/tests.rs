@@ -65,7 +65,8 @@ fn input(trace: &Trace) -> LayoutInput<'_> {
     LayoutInput { trace, until: trace.end(), options: RowOptions::default(), hidden_panes: &[], is_side_by_side: false }
 }
 
-/// The diagrams of the whole run, from the most compact to a very spacious one.
+/// The diagrams of the whole run, from the most compact to a very spacious one. For each height, `Spacing::filling`
+/// chooses a spacing, and `spread` inserts its waits and blank rows.
 fn diagrams_of(input: LayoutInput<'_>) -> impl Iterator<Item = Diagram> {
     let unspaced = Builder::build(input, 0..input.trace.event_count());
     [0, 12, 20, 40, 120].into_iter().map(move |height| {
@@ -179,7 +180,8 @@ proptest! {
                     let record = [RecordRow::Top(key), RecordRow::Saved(args), RecordRow::Bottom];
                     prop_assert!((index - 3..index).map(entry).eq(record.map(|row| Some(AgentEntry::Record(row)))));
                 } else {
-                    // A resend lists the saved arguments in the next row, which must therefore be free.
+                    // A resend lists the saved arguments in the next row, which must not cover an entry or
+                    // `waits 30 s`.
                     prop_assert_eq!(entry(index + 1), None);
                     prop_assert!(!diagram.rows[index + 1].has_wait_label());
                 }
@@ -218,10 +220,10 @@ fn a_window_of_a_long_run_has_the_rows_of_the_whole_run() {
 
         // The last screenful of rows before the clock, and the counts of the attempts and effects above it.
         let on_screen = |diagram: &Diagram| {
-            let first_unfinished_row = diagram.first_unfinished_row(now);
-            let top = first_unfinished_row.saturating_sub(height);
+            let rows_before_clock = diagram.first_unfinished_row(now);
+            let top = rows_before_clock.saturating_sub(height);
             let rows: Vec<_> =
-                diagram.rows[top..first_unfinished_row].iter().map(|row| (row.at, row.agent, row.ledger)).collect();
+                diagram.rows[top..rows_before_clock].iter().map(|row| (row.at, row.agent, row.ledger)).collect();
             (rows, diagram.totals_above_row(top))
         };
         assert_eq!(on_screen(&part), on_screen(&whole), "at {now}");

@@ -51,18 +51,19 @@ impl Values {
     /// The values that fit in `columns`, with spaces between them.
     ///
     /// The operation's `first_call` decides which values are shown. A duplicate therefore lists the same arguments as
-    /// its original, even if a retry has made one of them longer.
+    /// its original, even if a retry has made one of them longer. If the first call has room only for `acme $49.00`,
+    /// the duplicate omits its description too, however short that is.
     pub(super) fn fitted_like(mut self, mut first_call: Self, columns: u16) -> String {
         // The whole name says more than a shortened name and one more value.
-        if first_call.fits_whole_name_and_amount(columns) && self.fits_whole_name_and_amount(columns) {
+        if first_call.fits_with_whole_name(columns) && self.fits_with_whole_name(columns) {
             first_call.keep_name_whole();
             self.keep_name_whole();
         }
 
-        if !first_call.fits_name_and_amount(columns) {
+        if !first_call.fits_identifying_values(columns) {
             self.reduce_to_cut_name_and_amount(columns);
         } else if self.list.len() == first_call.list.len() {
-            // Values are matched by position, so the lists must be equally long. Otherwise these are fitted alone.
+            // Values are matched by position, so `first_call` can decide only if both lists are equally long.
             let mut is_shown_in_first_call = first_call.label().shown_in(columns).into_iter();
             self.list.retain(|_| is_shown_in_first_call.next() == Some(true));
         }
@@ -70,15 +71,15 @@ impl Values {
     }
 
     /// Whether the name and the amount both fit in their shortest forms. A value that the effect lacks always fits.
-    pub(super) fn fits_name_and_amount(&self, columns: u16) -> bool {
+    pub(super) fn fits_identifying_values(&self, columns: u16) -> bool {
         let is_shown = self.label().shown_in(columns);
         [self.amount_index(), self.name_index()].into_iter().flatten().all(|index| is_shown[index])
     }
 
-    pub(super) fn fits_whole_name_and_amount(&self, columns: u16) -> bool {
+    pub(super) fn fits_with_whole_name(&self, columns: u16) -> bool {
         let mut values = self.clone();
         values.keep_name_whole();
-        values.fits_name_and_amount(columns)
+        values.fits_identifying_values(columns)
     }
 
     pub(super) fn amount(&self) -> Option<&Value> {

@@ -8,6 +8,7 @@
 //! ```
 //!
 //! A *lane* is the vertical path of a message in flight. An *outbound* message goes from the agent to the service.
+//! A *late copy* is a duplicate of a request that the network makes and delays.
 
 mod arrival;
 mod lanes;
@@ -32,7 +33,7 @@ const PADDED_FROM: u16 = 15;
 /// If a row's text area is narrower than this, its words may run into the right padding.
 const WORDS_USE_PADDING_BELOW: u16 = 19;
 /// The distance to the words from the rightmost lane, or from the agent's symbol in a row without lanes.
-const WORDS_OFFSET: u16 = 2;
+const LANE_TO_WORDS_COLUMNS: u16 = 2;
 
 /// The blank columns between each border and the text: one if the area `inside` the borders is wide enough.
 pub(super) fn padding(inside: Rect) -> u16 {
@@ -42,9 +43,9 @@ pub(super) fn padding(inside: Rect) -> u16 {
 /// The parts of one row.
 struct RowAreas {
     /// The row without its padding.
-    text: Rect,
+    whole_row: Rect,
     /// The part to the right of the lanes. It includes the padding if room is short.
-    words: Rect,
+    after_lanes: Rect,
     /// The row's index in the diagram.
     index: usize,
 }
@@ -72,8 +73,8 @@ impl Stage<'_> {
             if !has_drawn_event {
                 self.draw_name_of_late_copy(frame, &areas, &lanes_in_row);
             }
-            self.draw_narrow_wait(frame, areas.text, index);
-            self.draw_narrow_lanes(frame, &areas, past_event, &lanes_in_row);
+            self.draw_narrow_wait(frame, areas.whole_row, index);
+            self.draw_narrow_lanes(frame, &areas, past_event.is_some(), &lanes_in_row);
         }
         self.draw_note_on_end(frame, &visible_lanes);
     }
@@ -82,9 +83,13 @@ impl Stage<'_> {
         let inside = self.columns.rows();
         let line = self.line_of(inside, index);
         let text = line.inner(Margin::new(padding(inside), 0));
-        let words_x = lanes_in_row.iter().map(|visible| visible.x).fold(text.x, u16::max) + WORDS_OFFSET;
+        let words_x = lanes_in_row.iter().map(|visible| visible.x).fold(text.x, u16::max) + LANE_TO_WORDS_COLUMNS;
         let words_right = if text.width < WORDS_USE_PADDING_BELOW { line.right() } else { text.right() };
-        RowAreas { text, words: Rect { x: words_x, width: words_right.saturating_sub(words_x), ..line }, index }
+        RowAreas {
+            whole_row: text,
+            after_lanes: Rect { x: words_x, width: words_right.saturating_sub(words_x), ..line },
+            index,
+        }
     }
 
     /// Draws a row's arrow and words. Returns `false` if there is nothing to draw.
@@ -105,20 +110,27 @@ impl Stage<'_> {
             // A slow message leaves the service, and runs left to its lane.
             (Some(message), Some(lane)) if !message.is_outbound() && is_departure => {
                 let (role, stroke) = self.lane_style(lane);
-                self.draw_arrow_shaft(frame, areas.text, self.narrow_lane_x(lane)..areas.text.right(), role, stroke);
+                self.draw_arrow_shaft(
+                    frame,
+                    areas.whole_row,
+                    self.narrow_lane_x(lane)..areas.whole_row.right(),
+                    role,
+                    stroke,
+                );
             }
             // The row has a ledger entry without a message, as when a key expires.
             (None, _) if row.ledger.is_some() => {
-                self.draw_narrow_ledger_entry(frame, areas, row, areas.words.x - WORDS_OFFSET);
+                self.draw_narrow_ledger_entry(frame, areas, row, areas.after_lanes.x - LANE_TO_WORDS_COLUMNS);
             }
             // Anything else is on the agent's side. A line joins the agent's symbol to the lane of its message.
             _ => {
                 let Some(side) = self.agent_side(row, message) else { return false };
                 if let Some(lane) = lane {
                     let (role, stroke) = self.lane_style(lane);
+                    // A request and its copies can leave together. The line then reaches the last of their lanes.
                     let end =
                         if is_departure { self.rightmost_x_departing_with(lane) } else { self.narrow_lane_x(lane) };
-                    self.draw_arrow_shaft(frame, areas.text, areas.text.x..end, role, stroke);
+                    self.draw_arrow_shaft(frame, areas.whole_row, areas.whole_row.x..end, role, stroke);
                 }
                 self.draw_agent_side(frame, areas, side);
             }
@@ -128,17 +140,18 @@ impl Stage<'_> {
 
     fn draw_agent_side(&self, frame: &mut Frame<'_>, areas: &RowAreas, side: AgentSide) {
         let AgentSide { symbol, role, label } = if self.is_row_in_focus(areas.index) { side } else { side.faded() };
-        put(frame, (areas.text.x, areas.text.y), symbol, 1, self.scene.appearance.line_style(role));
+        put(frame, (areas.whole_row.x, areas.whole_row.y), symbol, 1, self.scene.appearance.line_style(role));
 
         // A key on a solid background starts with a space of its own, so it may use the gap after the lanes.
         let label = label.whole_or_nothing();
-        let area_with_gap = Rect { x: areas.words.x - 1, width: areas.words.width + 1, ..areas.words };
+        let area_with_gap =
+            Rect { x: areas.after_lanes.x - 1, width: areas.after_lanes.width + 1, ..areas.after_lanes };
         let wider_line = label.clone().fit(area_with_gap.width).line();
         let starts_with_padded_key = wider_line.spans.first().is_some_and(|span| span.content.starts_with(' '));
         if starts_with_padded_key {
             write(frame, area_with_gap, &wider_line);
         } else {
-            write(frame, areas.words, &label.fit(areas.words.width).line());
+            write(frame, areas.after_lanes, &label.fit(areas.after_lanes.width).line());
         }
     }
 
@@ -156,7 +169,8 @@ impl Stage<'_> {
         }
     }
 
-    /// Says when the run ended, if its attempts and effects have all scrolled out of view.
+    /// Says when the run ended, if its attempts and effects have all scrolled out of view. The note starts in the first
+    /// free row, and is left out if a lane crosses that row.
     fn draw_note_on_end(&self, frame: &mut Frame<'_>, visible_lanes: &[VisibleLane<'_>]) {
         let Scene { trace, snapshot, appearance, .. } = self.scene;
         if !snapshot.ended || self.rows_in_view().any(|(_, row)| row.agent.is_some() || row.effect().is_some()) {

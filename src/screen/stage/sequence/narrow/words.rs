@@ -1,7 +1,8 @@
 //! The words of a narrow run, such as `◷ timed out` on the agent's side and `ch_2 DUP` on the ledger's.
 //!
 //! A *narrow run* is one of several that are drawn side by side. [`narrow`](super) has a sketch. Each text is a
-//! [`Label`] with several *forms*, of which the longest that fits is drawn.
+//! [`Label`] with several *forms*, of which the longest that fits is drawn. Optional parts are dropped from a narrow
+//! run, lowest [`Rank`] first.
 
 use std::cmp::Reverse;
 
@@ -24,7 +25,7 @@ use crate::theme::{Glyph, StyleRole};
 use crate::widgets::outcome::{OutcomeStyle, report_style};
 
 /// The width inside the borders from which a request's name fits beside its key.
-const NAMED_FROM: u16 = 28;
+const NAME_AND_KEY_COLUMNS_MIN: u16 = 28;
 
 /// The agent's side of a row: a symbol at the left edge, and words to the right of the lanes, which are the vertical
 /// lines of slow messages.
@@ -63,7 +64,9 @@ impl Stage<'_> {
                 };
                 self.side_with(label, glyph, StyleRole::Title, &forms)
             }
+            // `sends new words`
             (Some(AgentEntry::Wording(sent)), _) => self.sent_arguments_side(label, agent, sent),
+            // An action of the harness, such as blocking a repeat
             (Some(AgentEntry::Step(step)), _) => {
                 self.side_with(label, Glyph::More, StyleRole::Other, step_words(step.what))
             }
@@ -71,16 +74,9 @@ impl Stage<'_> {
                 let symbol = self.scene.appearance.glyph(Glyph::More);
                 AgentSide { symbol, role: person::ROLE, label: person::with_action(label, self.scene.trace, entry) }
             }
+            // `key 8daa`
             (Some(AgentEntry::Attempt { key, .. }), _) => self.request_side(label, message, key),
-            (Some(AgentEntry::Sent(_)) | None, Some(sent)) if sent.is_outbound() => match sent.payload {
-                Payload::Request { copy_of: Some(_), .. } => {
-                    self.side_with(label, Glyph::More, StyleRole::Late, &names::of_message(sent.payload).forms())
-                }
-                Payload::Request { key, .. } => self.request_side(label, message, key),
-                _ => {
-                    self.side_with(label, Glyph::OnItsWay, StyleRole::Request, &names::of_message(sent.payload).forms())
-                }
-            },
+            (Some(AgentEntry::Sent(_)) | None, Some(sent)) if sent.is_outbound() => self.outbound_side(label, sent),
             (Some(AgentEntry::Received(_)), Some(received)) => self.response_side(label, received),
             (Some(AgentEntry::Event(event)), _) => {
                 // If an agent runs its whole turn again, the trace records a crash, but `crashes` would mislead.
@@ -108,7 +104,7 @@ impl Stage<'_> {
         let is_new = *trace.args(sent.args) != trace.task_of(agent).args;
         let (role, verb, age) =
             if is_new { (StyleRole::Title, "sends", "new") } else { (StyleRole::Other, "resends", "old") };
-        // A lesson page can supply a text for each attempt. Old arguments are quoted with that of the first.
+        // A lesson page can supply a text for each attempt. To quote the old arguments, use the text of attempt 1.
         let call = if is_new { sent } else { ModelCall { attempt: 1, ..sent } };
 
         let mut forms = Vec::new();
@@ -123,10 +119,21 @@ impl Stage<'_> {
         AgentSide { symbol: " ", role, label: label.with(role, forms) }
     }
 
+    /// A message to the service that starts no attempt, such as the network's copy, an SDK's retry or a lookup.
+    fn outbound_side(&self, label: Label, sent: &Message) -> AgentSide {
+        match sent.payload {
+            Payload::Request { copy_of: Some(_), .. } => {
+                self.side_with(label, Glyph::COPY, StyleRole::Late, &names::of_message(sent.payload).forms())
+            }
+            Payload::Request { key, .. } => self.request_side(label, Some(sent), key),
+            _ => self.side_with(label, Glyph::OnItsWay, StyleRole::Request, &names::of_message(sent.payload).forms()),
+        }
+    }
+
     /// A request that leaves: `key 8daa`, `no key`, or `sends` if the lesson has not introduced keys yet.
     fn request_side(&self, label: Label, request: Option<&Message>, key: Option<Key>) -> AgentSide {
         let trace = self.scene.trace;
-        let has_room = self.columns.rows().width >= NAMED_FROM;
+        let has_room = self.columns.rows().width >= NAME_AND_KEY_COLUMNS_MIN;
         // Only a slow request is named here. A request that is on time is named in the next row, where it lands.
         let name = request
             .filter(|request| has_room && !trace.is_on_time(request))

@@ -25,7 +25,7 @@ const EDGE_INDENT: u16 = 1;
 
 impl Stage<'_> {
     /// Draws the diagram's row `index` if it is part of the box, and returns whether it is.
-    pub(in crate::stage::sequence) fn draw_record_row(
+    pub(in crate::stage::sequence) fn try_draw_record_row(
         &self,
         frame: &mut Frame<'_>,
         index: usize,

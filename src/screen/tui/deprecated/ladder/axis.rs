@@ -25,7 +25,8 @@ use super::scale::{Scale, UNITS_PER_COLUMN, label_distance, mul_div};
 
 /// Maps times to horizontal positions. A dot is half a column.
 ///
-/// Up to one column of rounding, a longer message, attempt, lookup, wait or gap is never narrower than a shorter one.
+/// A longer period, such as an attempt or a wait, is never drawn narrower than a shorter one, apart from one column of
+/// rounding.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Axis {
     scale: Scale,
@@ -170,7 +171,7 @@ impl Axis {
 /// The end of an axis that covers a run and at least `min_duration`.
 fn axis_end(idle: &IdlePeriods, min_duration: SimDuration) -> Time {
     match idle.last().max(Time::ZERO + min_duration) {
-        // A run that takes no time still needs an axis of some length.
+        // A run that takes no time still needs an axis of some length. `WHOLE_MIN` is 10 s.
         Time::ZERO => Time::ZERO + WHOLE_MIN,
         end => end,
     }

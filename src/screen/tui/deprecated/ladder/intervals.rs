@@ -36,7 +36,7 @@ pub(super) struct Intervals {
     pub(super) typical_gap: SimDuration,
     /// The long gaps between events, in time order.
     pub(super) foldable: Vec<Interval>,
-    /// Shortest first. The axis must never draw a later one narrower than an earlier one.
+    /// Shortest first. The axis must never draw a longer one narrower than a shorter one.
     /// No interval starts or ends inside a foldable gap.
     pub(super) drawn: Vec<Interval>,
     /// Whether a reported status needs room after the last instant.
@@ -108,7 +108,8 @@ fn append_intervals(run: &Trace, drawn: &mut Vec<Interval>) {
     for event in run.events() {
         add(previous_event_at, event.at);
         previous_event_at = event.at;
-        // An event such as a pause says when it ends. An attempt can end before its deadline, so it is added below.
+        // A sent message says when it arrives, and a pause when it ends. An attempt can end before its deadline, so it
+        // is added below.
         if let Some(until) = event.what.until()
             && !matches!(event.what, EventKind::AttemptStarted { .. })
         {
@@ -143,7 +144,7 @@ fn gaps_between_endpoints(drawn: &[Interval], end: Time) -> Vec<Interval> {
 fn typical_duration(gaps: &[Interval]) -> SimDuration {
     let mut durations: Vec<SimDuration> = gaps.iter().map(|gap| gap.duration()).collect();
     durations.sort_unstable_by_key(|duration| std::cmp::Reverse(*duration));
-    // The exact fraction is a heuristic.
+    // The longest comes first, so an index past the middle is below the median. The exact fraction is a heuristic.
     let just_below_median = durations.len() * 11 / 20;
     durations.get(just_below_median).copied().unwrap_or(SimDuration::ms(1))
 }

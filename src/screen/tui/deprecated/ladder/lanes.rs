@@ -8,7 +8,8 @@
 //! ledger   ---ch_1=============ch_2===========
 //! ```
 //!
-//! Each lane shows the run up to the time `until`. In a long run, [`Axis::thinned`] picks a few items for each column.
+//! Each lane shows the run up to the time `until`. In a long run, [`Axis::thinned`] picks a few items for each column,
+//! and returns their indices. It takes the number of items, and a closure that counts those up to a given time.
 
 mod placement;
 
@@ -106,13 +107,14 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
             EventKind::HarnessResumed { .. } => mark(Glyph::Resumed, StyleRole::Title),
             EventKind::Resending { .. } => mark(Glyph::More, StyleRole::Late),
             EventKind::NothingToRead { .. } => mark(Glyph::Lookup, StyleRole::Lost),
+            // The agent finds a saved success, and sends nothing: `•`.
             EventKind::Remembered => mark(Glyph::Fresh, StyleRole::Good),
             attempt_event!() | wire_event!() | ledger_event!() | service_event!() | EventKind::Ended { .. } => {}
         }
     }
 
-    for action in &shown {
-        let ActionSubject::Attempt(index) = action.done else { continue };
+    for subject in shown.iter().map(|action| action.done) {
+        let ActionSubject::Attempt(index) = subject else { continue };
         let attempt = snapshot.attempt(index);
         let end = attempt.ended.map(|(at, _)| at).or(attempt.times_out_at).unwrap_or(until);
         lane.add_stretch(attempt.started_at, end, Glyph::Holding, role);
@@ -128,8 +130,8 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
         });
     }
 
-    for action in &shown {
-        let ActionSubject::Lookup(index) = action.done else { continue };
+    for subject in shown.iter().map(|action| action.done) {
+        let ActionSubject::Lookup(index) = subject else { continue };
         let lookup = snapshot.lookup(index);
         let end = lookup.ended.map_or(until, |(at, _)| at);
         lane.add_stretch(lookup.asked_at, end, Glyph::Holding, StyleRole::Lookup);
@@ -182,10 +184,12 @@ pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
             EventKind::Replayed { charge: Some(charge), .. } => {
                 word(format!("={}", trace.effect_id(charge)), StyleRole::Response)
             }
+            // The service replays a success, although a crash left the key without an effect.
             EventKind::Replayed { charge: None, .. } => word("=0".to_owned(), StyleRole::Bad),
             EventKind::Refused { .. } => symbol(Glyph::Trouble, StyleRole::Bad),
             EventKind::Failed { .. } | EventKind::ReadFailed { .. } => symbol(Glyph::Trouble, StyleRole::Lost),
             EventKind::ServiceCrashed { .. } => symbol(Glyph::Crashed, StyleRole::Bad),
+            // The service is down, and drops a message.
             EventKind::Unheard { .. } => symbol(Glyph::Lost, StyleRole::Lost),
             EventKind::Read { .. } => symbol(Glyph::Lookup, StyleRole::Lookup),
             attempt_event!() | agent_event!() | wire_event!() | EventKind::Ended { .. } => continue,
@@ -214,6 +218,7 @@ fn ledger_stretches(trace: &Trace, axis: &Axis, until: Time) -> Vec<Stretch> {
         if status.empty {
             continue;
         }
+        // These two roles are used only for their colours.
         let role = if status.duplicate { StyleRole::Lost } else { StyleRole::Response };
         let next_change = statuses.get(index + 1).map(|(at, _)| *at);
         stretches.push(Stretch { from, until: next_change.or(lane_end), glyph: Glyph::Holding, role });

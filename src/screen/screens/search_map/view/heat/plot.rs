@@ -38,7 +38,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, areas: &MapAreas, appearance: Appearan
     draw_x_axis(frame, areas.x_axis, appearance, heat, map);
 }
 
-/// A cell's index into [`symbols`]. The last entry is for runs without a verdict.
+/// A run's index into [`symbols`]. `None`, a run without a verdict, gets the last symbol.
 fn outcome_index(run: Option<map::Cell>) -> usize {
     run.map_or(OutcomeKind::ALL.len(), |run| run.kind as usize)
 }
@@ -49,7 +49,7 @@ fn symbols() -> impl Iterator<Item = (Glyph, StyleRole)> {
     kinds.chain([(WITH_CAVEAT.glyph, StyleRole::Dim)])
 }
 
-/// Renders each cell as a glyph on its outcome's colour.
+/// Renders each run as a glyph on its outcome's colour.
 fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
     // Looked up once, and not for each of ten thousand cells.
     let symbols: Vec<_> =
@@ -62,6 +62,7 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &
         let screen_cells = &mut screen_cells[..runs.len().min(usize::from(area.width))];
         for (cell, run) in screen_cells.iter_mut().zip(runs) {
             let (symbol, style) = symbols[outcome_index(*run)];
+            // The diff option declares the width of a non-ASCII symbol, which saves ratatui a lookup.
             cell.set_symbol(symbol).set_style(style).set_diff_option(diff_option(appearance.ascii));
         }
 
@@ -84,7 +85,7 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &
     }
 }
 
-/// Renders two map cells per terminal cell, as coloured half blocks. A correct outcome has no fill, and two of them
+/// Renders two runs per terminal cell, as coloured half blocks. A correct outcome has no fill, and two of them
 /// share a check mark.
 fn draw_half_height_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
     let colours: Vec<_> = symbols()
@@ -102,6 +103,7 @@ fn draw_half_height_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appeara
 
     for (row, (runs, row_area)) in map.cells.chunks(2 * columns).zip(area.rows()).enumerate() {
         for (column, cell) in lines::row_cells(frame.buffer_mut(), row_area).iter_mut().enumerate().take(columns) {
+            // If `runs` ends early, the rest of the map is not computed yet.
             let Some(&run_above) = runs.get(column) else { return };
             let run_below = runs.get(column + columns).copied().flatten();
             let above = colours[outcome_index(run_above)];

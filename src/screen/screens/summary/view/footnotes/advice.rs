@@ -54,6 +54,7 @@ fn add_next_step(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, sc
         Some(lesson) if lesson.has_recipe() => return,
         // A tall window keeps blank rows around the table. This line must not take them, so it has the lowest priority.
         None if screen_rows >= HEIGHT_FOR_BLANK_ROWS => Priority::Spacing,
+        // A short window has no such rows to protect, and a lesson without a recipe page names the command here.
         _ => Priority::Required,
     };
     text.add(priority, prose(input.view.appearance, StyleRole::Text, recipe::NEXT_STEP, columns));
@@ -65,7 +66,7 @@ fn is_key_enough(grid: &Grid) -> bool {
         return false;
     }
 
-    // A duplicate counts against the service only if the strategy reuses its key. `PerIntent` covers all such
+    // One strategy that reuses its key and never duplicates is proof that keys work. `PerIntent` covers all such
     // strategies, including the pinned and the hashed key.
     let mut with_fixed_key =
         (0..grid.strategies.len()).filter(|index| grid.strategies[*index].key == KeyPolicy::PerIntent).peekable();

@@ -1,7 +1,8 @@
 //! Draws the summary's table, which has a column per strategy and a row per fault. [`Table`] gives the positions.
 //!
 //! Two kinds of cell get an outline. The *cursor* is the cell that the user has selected. A cell is *marked* if a
-//! lesson page points to it, or if its strategy is the only one that survives every fault.
+//! lesson page points to it. Outside a lesson, the pinned key's column is marked if no other strategy survives every
+//! fault.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;

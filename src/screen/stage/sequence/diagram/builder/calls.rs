@@ -40,7 +40,7 @@ pub(super) struct CallState {
 
 /// How much the diagram has to say about the call on which the harness acts.
 #[derive(Clone, Copy)]
-enum Call {
+enum CallDisplay {
     /// Its words explain the run, as those of a reworded retry do, so they are shown.
     Quoted { call: ModelCall, previous: Option<ArgsId> },
     /// Its words do not matter.
@@ -67,6 +67,7 @@ impl Builder<'_> {
 
     fn add_step(&mut self, step: &HarnessStep) {
         let state = &mut self.call_states[step.agent.index()];
+        // Every step ends a wait. `Waits` sets the flag again.
         let was_waiting = std::mem::take(&mut state.is_waiting);
         match step.what {
             StepKind::Called(args) => state.pending_args = Some(args),
@@ -119,18 +120,18 @@ impl Builder<'_> {
 
         let call_entries: &[AgentEntry] = match self.take_pending_call(agent, attempt) {
             // `model rewords`, in one of several narrow runs
-            Call::Quoted { call, previous } if is_side_by_side => &[AgentEntry::Call { call, previous }],
+            CallDisplay::Quoted { call, previous } if is_side_by_side => &[AgentEntry::Call { call, previous }],
             // `model rewords it as "Bill for March"`, in a run that draws its saved record
-            Call::Quoted { call, .. } if self.input.options.draws_record_box => {
+            CallDisplay::Quoted { call, .. } if self.input.options.draws_record_box => {
                 &[AgentEntry::Record(RecordRow::Call(call))]
             }
             // `model retries in other words`, and below it `description: "Bill for March"`
-            Call::Quoted { call, previous } => &[AgentEntry::Call { call, previous }, AgentEntry::Wording(call)],
+            CallDisplay::Quoted { call, previous } => &[AgentEntry::Call { call, previous }, AgentEntry::Wording(call)],
             // A crowded picture leaves the call out.
-            Call::Unquoted if is_side_by_side || self.trace.agents().len() > 1 => &[],
+            CallDisplay::Unquoted if is_side_by_side || self.trace.agents().len() > 1 => &[],
             // `model asks again`
-            Call::Unquoted => &[AgentEntry::Asks { is_repeat: true }],
-            Call::AlreadyShown => &[],
+            CallDisplay::Unquoted => &[AgentEntry::Asks { is_repeat: true }],
+            CallDisplay::AlreadyShown => &[],
         };
         let entries = call_entries.iter().copied().chain([AgentEntry::Step(*step)]);
         self.rows.start_exchange_with_rows(entries.map(|entry| Cell { at, agent, entry }));
@@ -146,7 +147,7 @@ impl Builder<'_> {
         state.attempt = number;
 
         let rows_before = self.rows.count();
-        let text = if let Some(args) = sent_args {
+        let attempt_text = if let Some(args) = sent_args {
             // Without a pinned key, the model wrote what was sent.
             if self.trace.spec().key_of(agent).pin().is_none() {
                 state.pending_args.get_or_insert(args);
@@ -158,7 +159,7 @@ impl Builder<'_> {
             AttemptText::Numbered
         };
 
-        let cell = Cell { at, agent, entry: AgentEntry::Attempt { number, key, text } };
+        let cell = Cell { at, agent, entry: AgentEntry::Attempt { number, key, text: attempt_text } };
         let call_has_rows = self.rows.count() > rows_before;
         if call_has_rows {
             self.rows.continue_exchange(cell);
@@ -166,16 +167,16 @@ impl Builder<'_> {
             self.rows.start_exchange(cell);
         }
         // `harness resends` is followed by the words of the first call.
-        if let (AttemptText::ResendsCall, Some(args)) = (text, sent_args) {
+        if let (AttemptText::ResendsCall, Some(args)) = (attempt_text, sent_args) {
             self.rows.continue_exchange(Cell { entry: AgentEntry::Wording(ModelCall { attempt: 1, args }), ..cell });
         }
         self.rows.set_activity(agent, Activity::Waiting { since: at });
     }
 
     /// Makes the agent's pending call its latest one, and decides whether to quote it.
-    fn take_pending_call(&mut self, agent: AgentId, attempt: u32) -> Call {
+    fn take_pending_call(&mut self, agent: AgentId, attempt: u32) -> CallDisplay {
         let state = &mut self.call_states[agent.index()];
-        let Some(args) = state.pending_args.take() else { return Call::AlreadyShown };
+        let Some(args) = state.pending_args.take() else { return CallDisplay::AlreadyShown };
         let previous = state.last_args.replace(args);
 
         // A lesson page can supply the text of the first agent's first few calls. Those are always quoted.
@@ -186,9 +187,9 @@ impl Builder<'_> {
         let has_new_args = previous != Some(args);
 
         if is_scripted || (can_change && has_new_args) {
-            Call::Quoted { call: ModelCall { attempt, args }, previous }
+            CallDisplay::Quoted { call: ModelCall { attempt, args }, previous }
         } else {
-            Call::Unquoted
+            CallDisplay::Unquoted
         }
     }
 }

@@ -170,7 +170,7 @@ impl<'a> Rows<'a> {
                 self.crossing_last_row = Some(message.id);
                 self.set_last_arrow(Arrow::Whole(message.id));
             }
-            // A lost message has no arrival to wait for.
+            // `Whole` means drawn in one row. A lost message stays so, because it has no arrival to wait for.
             None => {
                 self.crossing_last_row = None;
                 self.set_last_arrow(Arrow::Whole(message.id));
@@ -189,9 +189,14 @@ impl<'a> Rows<'a> {
         }
     }
 
-    /// Routes a copy that the network makes of a request. A copy that arrives soon after its original gets a row on
-    /// arrival. A later copy takes a lane, which branches off from the original's arrow if that is in the last row.
-    /// Side by side, even a quick copy branches off like that, because quick requests take lanes there too.
+    /// Routes a copy that the network makes of a request. The first case that applies decides:
+    ///
+    /// | Case | The copy |
+    /// |---|---|
+    /// | Side by side, and the original has just left | Takes a lane that branches off the original's arrow |
+    /// | It arrives soon after the original | Gets a row when it arrives |
+    /// | The original is still crossing the last row | Takes a lane that branches off the original's arrow |
+    /// | Otherwise | Takes a lane from a new row |
     pub(super) fn send_copy(&mut self, copy: &Message, original: MessageId) {
         let Some(travel) = travel_time(copy) else { return self.push_lost(copy) };
         let last_row = self.diagram.rows.last().filter(|row| row.at == copy.sent_at);

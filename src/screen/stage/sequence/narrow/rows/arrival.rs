@@ -25,7 +25,6 @@ use crate::widgets::lines::{LineBuilder, capped_u16, put, replacing_modifiers, w
 const ENTRY_COLUMNS: u16 = 14;
 
 impl Stage<'_> {
-    /// `areas.text` is the whole row, and `areas.words` starts one blank column after the rightmost lane.
     pub(super) fn draw_arrival(
         &self,
         frame: &mut Frame<'_>,
@@ -35,29 +34,30 @@ impl Stage<'_> {
         lane: Option<&Lane>,
     ) {
         let appearance = self.scene.appearance;
-        let y = areas.text.y;
+        let y = areas.whole_row.y;
 
         if let Some(lane) = lane {
-            // The ledger's entry may take all of `words`, because the arrow's tip fits in the blank column.
-            let blank_x = areas.words.x - 1;
-            let entry_x = self.draw_narrow_ledger_entry(frame, areas, row, areas.words.x);
-            let tip_x = entry_x.saturating_sub(1).max(blank_x);
+            // The ledger's entry may take all of `after_lanes`, because the arrow's tip fits in the blank column before
+            // it.
+            let blank_x = areas.after_lanes.x - 1;
+            let before_entry_x = self.draw_narrow_ledger_entry(frame, areas, row, areas.after_lanes.x);
+            let tip_x = before_entry_x.saturating_sub(1).max(blank_x);
 
             let (role, stroke) = self.lane_style(lane);
-            self.draw_arrow_shaft(frame, areas.text, self.narrow_lane_x(lane)..tip_x, role, stroke);
+            self.draw_arrow_shaft(frame, areas.whole_row, self.narrow_lane_x(lane)..tip_x, role, stroke);
             put(frame, (tip_x, y), appearance.arrowhead(RIGHT), 1, appearance.line_style(role));
-            self.draw_name_on_shaft(frame, areas.text, areas.words.x..tip_x, message, role);
+            self.draw_name_on_shaft(frame, areas.whole_row, areas.after_lanes.x..tip_x, message, role);
         } else {
-            // The ledger's entry leaves two columns of `words`, for the mark and the tip.
-            let mark_x = areas.words.x;
-            let entry_x = self.draw_narrow_ledger_entry(frame, areas, row, mark_x + 2);
-            let tip_x = entry_x.saturating_sub(1).max(mark_x);
+            // The ledger's entry leaves two columns of `after_lanes`, for the mark and the tip.
+            let mark_x = areas.after_lanes.x;
+            let before_entry_x = self.draw_narrow_ledger_entry(frame, areas, row, mark_x + 2);
+            let tip_x = before_entry_x.saturating_sub(1).max(mark_x);
 
             let role = self.message_role(message);
-            self.draw_arrow_shaft(frame, areas.text, mark_x..tip_x, role, Stroke::Light);
+            self.draw_arrow_shaft(frame, areas.whole_row, mark_x..tip_x, role, Stroke::Light);
             put(frame, (tip_x, y), appearance.arrowhead(RIGHT), 1, appearance.line_style(role));
-            put(frame, (mark_x, y), appearance.glyph(Glyph::More), 1, appearance.line_style(role));
-            self.draw_name_on_shaft(frame, areas.text, mark_x + 1..tip_x, message, role);
+            put(frame, (mark_x, y), appearance.glyph(Glyph::COPY), 1, appearance.line_style(role));
+            self.draw_name_on_shaft(frame, areas.whole_row, mark_x + 1..tip_x, message, role);
         }
     }
 
@@ -91,7 +91,7 @@ impl Stage<'_> {
         row: &Row,
         leftmost: u16,
     ) -> u16 {
-        let right = areas.text.right();
+        let right = areas.whole_row.right();
         let room = right.saturating_sub(leftmost + 1);
         let is_beside_arrow = row.arrow.is_some();
         let Some(label) = self.ledger_side(row).map(|label| self.grey_unless_in_focus(label, areas.index)) else {
@@ -100,9 +100,9 @@ impl Stage<'_> {
 
         let words = label.fit(if is_beside_arrow { room.min(ENTRY_COLUMNS) } else { room }).line();
         let start = right - capped_u16(words.width()).min(room);
-        write(frame, Rect { x: start, width: right - start, ..areas.text }, &words);
+        write(frame, Rect { x: start, width: right - start, ..areas.whole_row }, &words);
         if self.is_duplicate(row) {
-            let area = Rect { x: start - 1, width: right + 1 - start, ..areas.text };
+            let area = Rect { x: start - 1, width: right + 1 - start, ..areas.whole_row };
             frame.buffer_mut().set_style(area, replacing_modifiers(self.scene.appearance.style(StyleRole::Alarm)));
         }
         start - 1

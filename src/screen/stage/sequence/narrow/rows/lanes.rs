@@ -10,10 +10,10 @@
 use ratatui::Frame;
 use retryscope_core::internal::names;
 
-use super::{RowAreas, WORDS_OFFSET, padding};
+use super::{LANE_TO_WORDS_COLUMNS, RowAreas, padding};
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::arrows::VisibleLane;
-use crate::stage::sequence::diagram::{Lane, Row};
+use crate::stage::sequence::diagram::Lane;
 use crate::stage::sequence::messages::is_network_copy;
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, UP};
@@ -25,12 +25,12 @@ const WORD_COLUMNS: u16 = 8;
 const LANES_MIN: u16 = 2;
 
 impl Stage<'_> {
-    /// Draws one row of the lanes. `past_event` is that row, if it has an event that the clock has reached.
+    /// Draws one row of the lanes.
     pub(super) fn draw_narrow_lanes(
         &self,
         frame: &mut Frame<'_>,
         areas: &RowAreas,
-        past_event: Option<&Row>,
+        has_clock_reached_event: bool,
         lanes_in_row: &[&VisibleLane<'_>],
     ) {
         let appearance = self.scene.appearance;
@@ -48,7 +48,7 @@ impl Stage<'_> {
                 // If several lanes start in one row, the rightmost has the corner, and the others branch off the line.
                 let is_branch = Some(visible.x) != rightmost_departure_x;
                 if is_branch { appearance.branch(stroke) } else { appearance.line_symbol(stroke, DOWN | sender) }
-            } else if visible.lane.landing_row == Some(index) && past_event.is_some() {
+            } else if visible.lane.landing_row == Some(index) && has_clock_reached_event {
                 // The lane turns towards its receiver only once the clock has reached this row.
                 appearance.line_symbol(stroke, UP | receiver)
             } else if index == visible.end {
@@ -57,7 +57,7 @@ impl Stage<'_> {
             } else {
                 appearance.line_symbol(stroke, UP | DOWN)
             };
-            put(frame, (visible.x, areas.text.y), symbol, 1, appearance.line_style(role));
+            put(frame, (visible.x, areas.whole_row.y), symbol, 1, appearance.line_style(role));
         }
     }
 
@@ -68,22 +68,23 @@ impl Stage<'_> {
         areas: &RowAreas,
         lanes_in_row: &[&VisibleLane<'_>],
     ) {
-        let has_late_copy_just_left = lanes_in_row.iter().any(|VisibleLane { lane, .. }| {
+        let has_late_copy_just_departed = lanes_in_row.iter().any(|VisibleLane { lane, .. }| {
             let is_late_copy = lane.is_delayed && is_network_copy(self.scene.trace.message(lane.message));
             is_late_copy && lane.row_below_departure() == areas.index
         });
-        if has_late_copy_just_left {
+        if has_late_copy_just_departed {
             let label = self.empty_label().with(StyleRole::Late, [names::COPY.short]).whole_or_nothing();
-            write(frame, areas.words, &label.fit(areas.words.width).line());
+            write(frame, areas.after_lanes, &label.fit(areas.after_lanes.width).line());
         }
     }
 
     /// The lanes follow the agent's symbol at equal distances.
     pub(super) fn narrow_lane_x(&self, lane: &Lane) -> u16 {
-        let inside = self.columns.rows();
-        let symbol_x = inside.x + padding(inside);
-        let distance = 1 + padding(inside);
-        let lane_columns = inside.width.saturating_sub(padding(inside) + WORDS_OFFSET + WORD_COLUMNS);
+        let content_area = self.columns.rows();
+        let symbol_x = content_area.x + padding(content_area);
+        let distance = 1 + padding(content_area);
+        let lane_columns =
+            content_area.width.saturating_sub(padding(content_area) + LANE_TO_WORDS_COLUMNS + WORD_COLUMNS);
         let lanes_that_fit = (lane_columns / distance).max(LANES_MIN);
         symbol_x + distance * (capped_u16(lane.position) + 1).min(lanes_that_fit)
     }

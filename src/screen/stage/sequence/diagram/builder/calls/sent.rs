@@ -24,7 +24,7 @@ use retryscope_core::internal::spec::{HasSpec as _, Pin};
 use retryscope_core::model::{AgentId, ArgsId, Time};
 use retryscope_core::trace::{Key, Trace};
 
-use super::{Builder, Call};
+use super::{Builder, CallDisplay};
 use crate::stage::sequence::diagram::{AgentEntry, AttemptText, Cell, ModelCall, RecordRow};
 
 /// What the harness sends for a call.
@@ -46,20 +46,26 @@ impl Request {
 }
 
 impl Builder<'_> {
-    pub(super) fn add_rows_above_attempt(&mut self, call: Call, request: Request) -> AttemptText {
+    pub(super) fn add_rows_above_attempt(&mut self, display: CallDisplay, request: Request) -> AttemptText {
         let has_pinned_key = self.trace.spec().key_of(request.agent).pin().is_some();
         let has_box = has_pinned_key && self.input.options.draws_record_box;
 
-        let text = if self.input.is_side_by_side {
-            self.add_side_by_side_quote(call, request)
-        } else {
-            match call {
-                Call::Quoted { call, .. } if has_box => return self.add_quote_and_box(Some(call), request),
-                Call::Quoted { call, previous } => self.add_usual_quote(call, previous, request),
+        let is_side_by_side = self.input.is_side_by_side;
+        if has_box && !is_side_by_side {
+            match display {
+                CallDisplay::Quoted { call, .. } => return self.add_quote_and_box(Some(call), request),
                 // This call got its rows earlier, when the harness made it wait for an attempt in flight.
-                Call::AlreadyShown if has_box => return self.add_quote_and_box(None, request),
-                Call::Unquoted | Call::AlreadyShown => self.add_unquoted_call(request),
+                CallDisplay::AlreadyShown => return self.add_quote_and_box(None, request),
+                CallDisplay::Unquoted => {}
             }
+        }
+
+        let text = if is_side_by_side {
+            self.add_side_by_side_quote(display, request)
+        } else if let CallDisplay::Quoted { call, previous } = display {
+            self.add_usual_quote(call, previous, request)
+        } else {
+            self.add_unquoted_call(request)
         };
 
         // No box shows the record. If it matters, the attempt's row mentions it instead: `harness saves and sends`.
@@ -103,9 +109,10 @@ impl Builder<'_> {
         AttemptText::SendsBoxedRecord { args, is_new: is_record_new }
     }
 
-    /// Runs side by side have room to quote only a simulated model's retry or rewording.
-    fn add_side_by_side_quote(&mut self, call: Call, request: Request) -> AttemptText {
-        let Call::Quoted { call, previous } = call else { return AttemptText::Numbered };
+    /// Runs side by side have room to quote only a simulated model's retry or rewording. Their attempt's row shows its
+    /// key, whichever text is returned.
+    fn add_side_by_side_quote(&mut self, display: CallDisplay, request: Request) -> AttemptText {
+        let CallDisplay::Quoted { call, previous } = display else { return AttemptText::Numbered };
         let is_original_call =
             call.attempt <= 1 && *self.trace.args(call.args) == self.trace.task_of(request.agent).args;
         let is_real_client = self.trace.observed().is_some();
@@ -119,10 +126,11 @@ impl Builder<'_> {
         AttemptText::SendsCall
     }
 
-    /// Usually adds nothing. But if a harness sends only once, and its agent acts alone, a blocked repeat will read
+    /// Usually adds nothing. But if a harness sends only once, a blocked repeat will read
     /// `model asks again`. The first call then gets the matching row, `model wants a charge`.
     fn add_unquoted_call(&mut self, request: Request) -> AttemptText {
         let sends_once = self.trace.spec().key_of(request.agent).pin().is_some_and(Pin::sends_once);
+        // With several agents or a person, `model asks again` is left out, so there is nothing to match.
         let acts_alone = self.trace.agents().len() == 1 && !self.input.options.has_person;
         if sends_once && acts_alone && request.is_record_new {
             self.rows.start_exchange(request.cell(AgentEntry::Asks { is_repeat: false }));
