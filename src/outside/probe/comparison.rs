@@ -1,17 +1,18 @@
-//! Decides whether two responses describe the same result.
+//! `retryscope probe` has sent an order twice, and got two responses. Do they describe one order or two?
 //!
-//! Field names are a poor guide: `order_number` identifies a result and `response_id` does not. So the probe measures
-//! it. A field is an *identifier* if it differs between separate operations and stays the same on a retry.
+//! Comparing whole bodies would not do, because some fields change in every response. So the probe first sends separate
+//! orders and a retry, and learns what each field does:
 //!
 //! | Field | Three separate orders | One order and its retry | So the field is |
 //! |---|---|---|---|
-//! | `order_number` | 7, 8, 9 | 7, 7 | an identifier |
-//! | `response_id` | a, b, c | a, d | *volatile* |
+//! | `order_number` | 7, 8, 9 | 7, 7 | *distinguishing* |
+//! | `served_by` | a, b, c | a, d | *volatile* |
 //! | `currency` | EUR, EUR, EUR | EUR, EUR | neither |
 //!
-//! Names still count in two ways. A different top-level `id` usually decides at once. And a response's *named id*, a
-//! field that is named like an id or else its `Location`, decides if it is unique and equal, or if the identifiers do
-//! not. `Reply::names_same_object` and `Reply::names_other_object` compare named ids.
+//! From then on, two responses with the same `order_number` describe the same result.
+//!
+//! A second clue needs no learning. A response's *object id* is a field that is named like an id, or else its
+//! `Location` header. [`Comparison::relation`] weighs the two clues, by rules that are heuristics.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,16 +25,18 @@ use crate::evidence::{Fingerprint, fields};
 /// Bounds the memory that one response takes.
 const FIELDS_MAX: usize = 5_000;
 const NAME_CHARS_MAX: usize = 64;
-/// The separate operations that it takes to find an identifier. With only two, a clock that ticked would look like one.
+/// The separate operations that it takes to find a distinguishing field. With only two, a clock that ticked would look
+/// like one.
 pub(super) const SAMPLES_MIN: usize = 3;
-/// The path of the first word of a top-level `id`. The path of a nested `id` ends with it.
-const ID_PATH: &str = "/id#0";
 
 /// A fingerprint of each word of a response, by JSON pointer and position in the value.
 ///
 /// For example, `{"note": "order 7"}` has "order" at the path `/note#0`, and "7" at `/note#1`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Fields(BTreeMap<String, Fingerprint>);
+
+/// The path of `7` in `{"id": 7}`. The path of a nested `id`, such as `/order/id#0`, ends with it.
+const ID_PATH: &str = "/id#0";
 
 impl Fields {
     pub(super) fn new(body: &Value, location: Option<&str>) -> Self {
@@ -100,13 +103,13 @@ pub(super) enum Relation {
 /// The roles of the fields in one service's responses.
 #[derive(Debug, Default)]
 pub(super) struct Comparison {
-    identifiers: BTreeSet<String>,
-    /// Fields that change on a retry.
+    /// The paths of the fields that change with each operation, and stay the same on a retry.
+    distinguishing: BTreeSet<String>,
+    /// The paths of the fields that change on a retry.
     volatile: BTreeSet<String>,
-    /// Whether the named id differs between separate operations.
-    has_unique_ids: bool,
-    /// Whether the named id stays the same on a retry.
-    has_stable_ids: bool,
+    /// Whether the object id differs between separate operations.
+    has_unique_object_ids: bool,
+    retry_changes_object_id: bool,
 }
 
 impl Comparison {
@@ -122,66 +125,67 @@ impl Comparison {
             }
         }
 
-        // Any other field is an identifier if every new operation changes it.
-        let mut identifiers = BTreeSet::new();
+        // Any other field is distinguishing if every new operation changes it.
+        let mut distinguishing = BTreeSet::new();
         if separate.len() >= SAMPLES_MIN {
             for path in separate[0].fields.paths() {
                 let always_differs = neighbours(separate).all(|(one, next)| one.fields.differs_at(&next.fields, path));
                 if always_differs && !volatile.contains(path) {
-                    identifiers.insert(path.clone());
+                    distinguishing.insert(path.clone());
                 }
             }
         }
 
-        let has_unique_ids = separate.len() > 1 && neighbours(separate).all(|(one, next)| one.names_other_object(next));
-        let has_stable_ids = !neighbours(repeated).any(|(one, next)| one.names_other_object(next));
-        Self { identifiers, volatile, has_unique_ids, has_stable_ids }
+        // `names_other_object` means that both responses have an object id, and the two differ.
+        let has_unique_object_ids =
+            separate.len() > 1 && neighbours(separate).all(|(one, next)| one.names_other_object(next));
+        let retry_changes_object_id = neighbours(repeated).any(|(one, next)| one.names_other_object(next));
+        Self { distinguishing, volatile, has_unique_object_ids, retry_changes_object_id }
     }
 
-    /// Whether a result can be recognised by its named id. An id that the request supplied does not qualify.
-    pub(super) const fn has_unique_ids(&self) -> bool {
-        self.has_unique_ids
+    /// Whether each operation gets an object id of its own. An id that the request supplied does not qualify.
+    pub(super) const fn has_unique_object_ids(&self) -> bool {
+        self.has_unique_object_ids
     }
 
-    /// Whether any field tells results apart, whatever its name.
-    pub(super) fn has_identifiers(&self) -> bool {
-        self.has_unique_ids || !self.identifiers.is_empty()
+    pub(super) fn can_tell_results_apart(&self) -> bool {
+        self.has_unique_object_ids || !self.distinguishing.is_empty()
     }
 
+    /// The first rule that applies decides.
     pub(super) fn relation(&self, one: &Reply, other: &Reply) -> Relation {
-        // Another top-level `id` means another result, unless the result has an `id` of its own further down. In
-        // `{"id": "msg_2", "order": {"id": 7}}`, the outer one only numbers the response.
-        let has_nested_id = self.identifiers.iter().any(|path| path.ends_with(ID_PATH) && path != ID_PATH);
-        if !has_nested_id && one.fields.differs_at(&other.fields, ID_PATH) {
+        // 1. `{"id": 7}` and `{"id": 8}` are two results. The exception is a service that wraps its results, as in
+        //    `{"id": "msg_2", "order": {"id": 7}}`, because its outer `id` only numbers the response.
+        let wraps_results = self.distinguishing.iter().any(|path| path.ends_with(ID_PATH) && path != ID_PATH);
+        if !wraps_results && one.fields.differs_at(&other.fields, ID_PATH) {
             return Relation::Different;
         }
 
-        let some_agree = self.identifiers.iter().any(|path| one.fields.agrees_at(&other.fields, path));
-        let some_differ = self.identifiers.iter().any(|path| one.fields.differs_at(&other.fields, path));
-        match (some_agree, some_differ) {
-            (true, false) => Relation::Same,
-            // An equal named id outweighs differing identifiers.
-            (false, true) if self.share_unique_id(one, other) => Relation::Same,
-            (false, true) => Relation::Different,
-            // The identifiers contradict each other. The named id can break the tie only if it survives a retry.
-            (true, true) if self.has_stable_ids => self.relation_by_named_id(one, other),
-            (true, true) => Relation::Unclear,
-            // No identifier is in both responses.
-            (false, false) => self.relation_by_named_id(one, other),
-        }
-    }
-
-    fn relation_by_named_id(&self, one: &Reply, other: &Reply) -> Relation {
-        if self.share_unique_id(one, other) {
+        // 2. The distinguishing fields agree, as when both responses have the `order_number` 7.
+        let some_agree = self.distinguishing.iter().any(|path| one.fields.agrees_at(&other.fields, path));
+        let some_differ = self.distinguishing.iter().any(|path| one.fields.differs_at(&other.fields, path));
+        if some_agree && !some_differ {
             return Relation::Same;
         }
-        // An id that changes even on a retry is weak evidence, and counts only if the service has no identifiers.
-        let trusts_named_id = self.has_stable_ids || self.identifiers.is_empty();
-        if trusts_named_id && one.names_other_object(other) { Relation::Different } else { Relation::Unclear }
-    }
 
-    fn share_unique_id(&self, one: &Reply, other: &Reply) -> bool {
-        self.has_unique_ids && one.names_same_object(other)
+        // 3. Those fields contradict each other. An object id that changes even on a retry cannot break the tie.
+        if some_agree && some_differ && self.retry_changes_object_id {
+            return Relation::Unclear;
+        }
+
+        // 4. Separate orders never shared an object id, so an equal one outweighs any fields that differ.
+        if self.has_unique_object_ids && one.names_same_object(other) {
+            return Relation::Same;
+        }
+
+        // 5. The distinguishing fields differ, as with the `order_number` 7 and 8.
+        if some_differ && !some_agree {
+            return Relation::Different;
+        }
+
+        // 6. The object ids differ. If they do so even on a retry, that counts only for lack of a better clue.
+        let trusts_object_id = !self.retry_changes_object_id || self.distinguishing.is_empty();
+        if trusts_object_id && one.names_other_object(other) { Relation::Different } else { Relation::Unclear }
     }
 
     /// Whether two responses are equal, apart from the fields that change on every retry.

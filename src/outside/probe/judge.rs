@@ -15,6 +15,7 @@ mod duplicate;
 mod history;
 mod one_effect;
 mod repeat;
+mod replay;
 mod retry_response;
 mod separate;
 

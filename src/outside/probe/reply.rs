@@ -38,9 +38,9 @@ pub(super) struct Reply {
     pub(super) is_marked_replay: bool,
     /// Whether the body has words such as "in progress".
     pub(super) says_in_progress: bool,
-    /// Whether it is a 409 or a tool error that does not say that the first request has finished. In the IETF
-    /// `Idempotency-Key` draft, 409 only means "still in progress".
-    pub(super) may_be_lock: bool,
+    /// Whether it may mean that the first request is still running, and holds the key. That is all that a 409 means in
+    /// the IETF `Idempotency-Key` draft. So this holds for a 409 or a tool's response, unless it reports completion.
+    pub(super) may_mean_in_progress: bool,
     pub(super) retry_after: Option<Duration>,
     /// The `Location` header without its query, masked for display.
     pub(super) location: Option<String>,
@@ -98,7 +98,7 @@ impl Reply {
             is_tool_result,
             is_marked_replay: has_replay_header || has_replay_meta,
             says_in_progress: reader::says_in_progress(comparable_text),
-            may_be_lock: (status == 409 || is_tool_result) && !reader::reports_completion(comparable_text),
+            may_mean_in_progress: (status == 409 || is_tool_result) && !reader::reports_completion(comparable_text),
             retry_after: retry_after(response.headers()),
             location: location_without_query.map(|location| redactor.text(location)),
             excerpt: redactor.body(shown_body),
@@ -163,12 +163,18 @@ impl Reply {
         self.evidence.same_object(&other.evidence) == Some(false)
     }
 
+    /// Whether the ids differ. Without ids, whether the words are the same and the numbers differ, as in "order 1" and
+    /// "order 2".
+    pub(super) fn has_other_id_or_numbers(&self, other: &Self) -> bool {
+        self.evidence.is_distinct_from(&other.evidence)
+    }
+
     /// Whether this is the same kind of response, possibly about another object, like "409, order 1 exists" and
     /// "409, order 2 exists". Other words, as in "409, in progress", make another kind.
     pub(super) fn resembles(&self, other: &Self) -> bool {
         self.status == other.status
             && self.failure == other.failure
-            && (self.has_same_content(other) || self.evidence.is_distinct_from(&other.evidence))
+            && (self.has_same_content(other) || self.has_other_id_or_numbers(other))
     }
 
     /// The kind of response, for use in a sentence.

@@ -80,7 +80,7 @@ pub(crate) struct Judgement {
     /// The latest refusal of a key by the mock's contract.
     pub key_refusal: Option<Refusal>,
     /// Whether the client sent the key of a completed operation with its next one.
-    pub has_stuck_key: bool,
+    pub has_reused_completed_key: bool,
 
     // How the client ended.
     /// Whether the client has received a success for every task.

@@ -247,7 +247,7 @@ impl Problem {
             Self::SharedKey
         } else if result.refused.requests > 0 {
             Self::RefusedByLab
-        } else if judgement.has_stuck_key {
+        } else if judgement.has_reused_completed_key {
             Self::StuckKey
         } else if judgement.is_fully_acknowledged {
             if has_request_without_effect(live) { Self::SuccessWithoutEffect } else { Self::TooFewWrites }

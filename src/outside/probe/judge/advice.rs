@@ -34,10 +34,10 @@ pub(in crate::probe) enum Cause {
     ResponseNeverStored,
     ResponseIncomplete,
     ClaimNotAtomic,
-    /// Either `ClaimNotAtomic` or `RefusalChangesKey`.
+    /// Either `ClaimNotAtomic` or `RefusalFreesOrOverwritesKey`.
     ClaimOrRefusal,
     GapInLock,
-    RefusalChangesKey,
+    RefusalFreesOrOverwritesKey,
     HangUpReleasesKey,
     LockNotReleased,
     IncompleteBody,
@@ -65,7 +65,7 @@ impl Cause {
             (_, Check::SecondInstance) => Self::LocalKeys,
             (Defect::StuckKey, Check::Replay) => Self::ResponseNeverStored,
             (Defect::StuckKey, Check::Disconnect | Check::AfterError) => Self::LockNotReleased,
-            (Defect::StuckKey, Check::Concurrent) => Self::RefusalChangesKey,
+            (Defect::StuckKey, Check::Concurrent) => Self::RefusalFreesOrOverwritesKey,
             (Defect::LostWrite, _) => Self::RecordedBeforeCommit,
             (Defect::RefusedWrite, _) => Self::HandlerRunsOnRefusal,
 
@@ -114,7 +114,7 @@ impl Cause {
                 "Either the claim of the key is not atomic, or a refused copy releases it. The probe could not tell which."
             }
             Self::GapInLock => "For a part of the handler's time, the key is neither locked nor stored.",
-            Self::RefusalChangesKey => {
+            Self::RefusalFreesOrOverwritesKey => {
                 "A refused request releases or overwrites a key that belongs to another request."
             }
             Self::HangUpReleasesKey => {
@@ -167,7 +167,9 @@ impl Cause {
                 "Claim the key atomically (a unique index, or SET NX), and let only the request that claimed it release it."
             }
             Self::GapInLock => "Hold the key from before the handler until its response is stored.",
-            Self::RefusalChangesKey => "Let only the request that claimed a key release it or store its response.",
+            Self::RefusalFreesOrOverwritesKey => {
+                "Let only the request that claimed a key release it or store its response."
+            }
             Self::HangUpReleasesKey => {
                 "Hold the key until the handler ends, and store the response even if the client has gone."
             }

@@ -1,10 +1,18 @@
-//! Looks for a duplicate among requests that share one key.
+//! `retryscope probe` has sent one order several times under one key. Did the service carry it out more than once?
 //!
-//! The count of effects decides, if the probe has a reliable one. Otherwise two different *results* show two effects. A
-//! result is a success that reports the finished operation, such as "201, order 7".
+//! A reliable `--count` answers that. Without one, the probe compares the *results*, which are the successful responses
+//! that report a finished order.
 //!
-//! `Comparison::relation` compares two results by the fields that identify an operation at this service. It says `Same`
-//! or `Different`, or `Unclear` if it finds no such field that decides.
+//! | Effects counted | First result | Second result | Finding |
+//! |---|---|---|---|
+//! | 2 | any | any | A duplicate |
+//! | 1 | `{"id": 7}` | `{"id": 8}` | No duplicate, but the id has changed |
+//! | No count | `{"id": 7}` | `{"id": 8}` | A duplicate |
+//! | No count | "Created order 7" | "Created order 8" | A duplicate |
+//! | No count | `{"id": 7}` | `{"id": 7}` | None |
+//!
+//! `self.comparison` says whether two results are the `Same`, `Different` or `Unclear`. It has learned from the probe's
+//! very first request and its retries to disregard the parts of a response that change on a retry.
 
 use super::{Defect, Judge, OrFinding, fail};
 use crate::evidence;
@@ -36,26 +44,32 @@ impl Judge<'_> {
         self.any_two_results(|one, other| self.comparison.relation(one, other) == Relation::Different)
     }
 
-    /// A service that ignores keys may say "Created order 1", and then "Created order 2" to the retry. The comparison
-    /// has learned to disregard whatever changes on a retry, and would miss that duplicate. So fall back on the
-    /// heuristic of `evidence`: another id, or the same words with other numbers, means another object.
+    /// Whether the results show a duplicate that the comparison is blind to.
+    ///
+    /// Suppose that the service ignores keys. The very first request got "Created order 1", and its retry got "Created
+    /// order 2". The comparison has thus learned to disregard the order number, and calls all such results `Unclear`.
+    /// So those results are compared again, by a fixed rule that has learned nothing.
     fn unclear_results_show_two_effects(&self) -> bool {
-        // The estimate leaves out responses that prove no effect of their own, such as a marked replay.
+        // A response with `Idempotent-Replayed: true` is no new effect, whatever it says. The estimate allows for that.
         let responses = self.observations.results(self.trial).map(|reply| &reply.evidence);
-        let proven_effects = evidence::estimate(responses).min;
-        proven_effects > 1
-            && self.any_two_results(|one, other| {
-                self.comparison.relation(one, other) == Relation::Unclear
-                    && one.evidence.is_distinct_from(&other.evidence)
-            })
+        let fewest_possible_effects = evidence::estimate(responses).min;
+        if fewest_possible_effects < 2 {
+            return false;
+        }
+
+        self.any_two_results(|one, other| {
+            self.comparison.relation(one, other) == Relation::Unclear && one.has_other_id_or_numbers(other)
+        })
     }
 
-    /// Text is compared word by word, so "Created order 7" and "Already have order 7" can be `Different` although the
-    /// id has only moved. So the difference must be in an id field, or between texts that differ only in their numbers.
+    /// Whether two results give different ids for the order.
     fn is_id_changed(&self, one: &Reply, other: &Reply) -> bool {
+        // The comparison reads text word by word. It can call "Created order 7" and "We already have order 7"
+        // `Different`, only because the 7 has moved from the third word to the fifth. So believe it only in two cases:
+        // an id field differs, or the texts line up, as "Created order 7" and "Created order 8" do.
         let id_field_differs = one.names_other_object(other);
-        let has_same_words = one.evidence.same_wording(&other.evidence);
-        (id_field_differs || has_same_words) && self.comparison.relation(one, other) == Relation::Different
+        let texts_line_up = one.evidence.same_wording(&other.evidence);
+        (id_field_differs || texts_line_up) && self.comparison.relation(one, other) == Relation::Different
     }
 
     fn any_two_results(&self, predicate: impl Fn(&Reply, &Reply) -> bool) -> bool {

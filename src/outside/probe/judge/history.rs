@@ -109,7 +109,7 @@ impl Judge<'_> {
 
     /// Whether two operations got the same result.
     fn shares_a_result(&self, operations: &[Trial]) -> bool {
-        if !self.comparison.has_identifiers() {
+        if !self.comparison.can_tell_results_apart() {
             return false;
         }
 
@@ -138,7 +138,7 @@ impl Judge<'_> {
             return if defect == Defect::Duplicate { Cause::KeysEvicted } else { Cause::SharedState };
         }
         if has_changed_body {
-            return if has_hang_up { Cause::Unidentified } else { Cause::RefusalChangesKey };
+            return if has_hang_up { Cause::Unidentified } else { Cause::RefusalFreesOrOverwritesKey };
         }
 
         match defect {

@@ -17,7 +17,7 @@ impl Judge<'_> {
 
         // `None` means that the two have no id or `Location` to compare.
         let has_lost_id = retry.evidence.same_object(&original.evidence).is_none();
-        if has_lost_id && self.comparison.has_unique_ids() {
+        if has_lost_id && self.comparison.has_unique_object_ids() {
             return Err(fail(Defect::OtherResult, "1 effect, but the retry's response lost the id of the result"));
         }
         Ok(())

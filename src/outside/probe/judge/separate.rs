@@ -31,7 +31,7 @@ impl Judge<'_> {
         let reply = second.success().ok_or_else(|| self.not_accepted_finding())?;
 
         // The ids differ or, without ids, only the numbers in the bodies do, as in "order 1" and "order 2".
-        let are_results_distinct = reply.evidence.is_distinct_from(&original.evidence);
+        let are_results_distinct = reply.has_other_id_or_numbers(original);
 
         // A service that deduplicates by payload writes only once for all requests with this payload. The count then
         // stops rising and is considered unreliable, so the evidence of a replay is that both responses have one id.

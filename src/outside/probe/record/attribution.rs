@@ -78,7 +78,7 @@ fn is_new_result(exchange: &Exchange, earlier: &[Exchange]) -> bool {
         .iter()
         .filter(|other| task_of(other) == task_of(exchange) && !other.is_marked_replay())
         .filter_map(Exchange::success)
-        .all(|other| reply.evidence.is_distinct_from(&other.evidence))
+        .all(|other| reply.has_other_id_or_numbers(other))
 }
 
 /// Whether the exchange at `index`, or another of the same task, has been given an effect.

@@ -85,7 +85,7 @@ impl Suspicions {
     }
 
     /// The calls that are known to be defective retries, and the one whose defect the report names.
-    pub(in crate::lab::engine) fn defective_calls(&self, effects: RunEffects<'_>) -> HashSet<usize> {
+    pub(in crate::lab::engine) fn defective_retry_calls(&self, effects: RunEffects<'_>) -> HashSet<usize> {
         self.conclusive().chain(self.reported(effects)).filter_map(|suspicion| suspicion.retry_call).collect()
     }
 

@@ -1,5 +1,16 @@
-//! The first step in judging a run: asks the [`Ledger`], which groups the write requests (*calls*) into tasks and
-//! counts each task's effects. `live` is the simulator that injects the faults and runs the mock service.
+//! The user has run a client under `retryscope lab`. How many effects did it have, and which tasks went untested?
+//!
+//! The [`Ledger`] answers that. It groups the client's write requests (*calls*) into tasks, and counts their effects.
+//! Suppose that the lab loses one response, and `--count` reads the number of orders:
+//!
+//! | Call | Request | What happens | The ledger finds |
+//! |---|---|---|---|
+//! | 1 | Order a book | The response is lost. | A task with one effect |
+//! | 2 | Order the book again | The service replays. | A retry of that task |
+//! | 3 | Order a lamp | It succeeds. | An *untested* task: no fault touched it. |
+//!
+//! [`Evidence::facts`] collects these findings for the lab's report. It first brings the ledger up to date from `live`,
+//! the simulator that injects the faults and runs the mock service.
 
 use std::collections::HashSet;
 
@@ -25,33 +36,37 @@ pub(in crate::lab::engine) struct Evidence {
     pub ledger: Ledger,
     /// How many of the mock's charges the ledger has been given.
     synced_charges: usize,
-    /// Set when the run ends.
+    /// The facts as they were when the run ended. `None` while it runs.
     pub(super) final_facts: Option<LedgerFacts>,
 }
 
-/// The ledger's part of a [`super::Judgement`], which documents these fields.
+/// What the ledger has found.
 #[derive(Clone)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct LedgerFacts {
+    /// The verdict by the number of effects, and any doubts about it.
     pub assessment: Assessment,
+    /// How many effects the run should have, as stated by `--expect 2`.
     pub expectation: Option<Expectation>,
     pub warnings: Vec<String>,
+    /// Two effects of one task, by which the report explains a duplicate.
     pub repeated_effect: Option<RepeatedEffect>,
+    /// A description of each task that no fault touched.
     pub untested_tasks: Vec<String>,
+    /// A description of each task whose route, such as `POST /login`, never changed the count.
     pub uncounted_tasks: Vec<String>,
+    /// `Some(100)` if the count stays at 100, probably because it reads only the first page of a list.
     pub count_stuck_at_page_size: Option<u64>,
+    /// Whether some task has more than one call.
     pub has_resent_task: bool,
+    /// Like `has_resent_task`, but also true if a new task followed a failure, since that may be a reworded retry.
     pub may_have_retry: bool,
-    pub has_stuck_key: bool,
+    /// Whether the client sent the key of a completed task with its next task.
+    pub has_reused_completed_key: bool,
+    /// Whether the client has received a success for every task.
     pub is_fully_acknowledged: bool,
     /// Whether a task neither succeeded for the client nor took effect.
     has_abandoned_task: bool,
-}
-
-impl LedgerFacts {
-    pub(super) const fn effects<'a>(&self, live: &'a Live) -> RunEffects<'a> {
-        RunEffects { verdict: self.assessment.verdict, has_abandoned_task: self.has_abandoned_task, live }
-    }
 }
 
 impl Evidence {
@@ -59,26 +74,7 @@ impl Evidence {
         Self { ledger, ..Self::default() }
     }
 
-    /// Gives the ledger the charges that the mock has made since the last time.
-    pub(in crate::lab::engine) fn sync_mock_effects(&mut self, live: &Live) {
-        if is_mock(live) {
-            for entry in &live.charges()[self.synced_charges..] {
-                self.ledger.record_effect(ledger_index(entry.call));
-            }
-            self.synced_charges = live.charges().len();
-        }
-    }
-
-    fn update_ledger(&mut self, live: &Live) {
-        self.sync_mock_effects(live);
-        for call in live.faulted_calls() {
-            self.ledger.mark_tested(ledger_index(call));
-        }
-        if live.report_so_far().is_some_and(|(_, report)| report != Report::Completed) {
-            self.ledger.mark_client_failed();
-        }
-    }
-
+    /// `attempts` has compared each of the client's HTTP requests with the failed ones before it.
     pub(super) fn facts(&mut self, live: &Live, attempts: &Attempts, setup: &Setup, options: &Options) -> LedgerFacts {
         if let Some(facts) = &self.final_facts {
             return facts.clone();
@@ -87,18 +83,22 @@ impl Evidence {
         let assessment = self.ledger.assess();
         let has_abandoned_task = self.ledger.has_abandoned_task();
 
-        // The ledger may take a retry for a new task, if it was reworded or has lost a part of its request.
+        // The ledger can mistake two kinds of retry for a new task. The first is a reworded repeat, such as "Invoice
+        // for March" after "March invoice".
         let repeats = Repeats::find(&self.ledger, &assessment, live);
+        // The second is a *defective retry*, which lacks something: `{item}` after a failed `{item, address}`. That
+        // could also be a correct second order, so the run's effects help to decide.
         let effects = RunEffects { verdict: assessment.verdict, has_abandoned_task, live };
-        let defective_retries = attempts.suspicions.defective_calls(effects);
+        let defective_retries = attempts.suspicions.defective_retry_calls(effects);
 
-        // A task is *untested* if no fault touched it. The list has each task's first call, so remove those retries.
+        // The assessment lists each task by its first call. A retry that was mistaken for a new task would be listed as
+        // untested, because the fault hit only the attempt before it. So remove those retries.
         let has_fault = !setup.scenario.fault.plan.is_empty() || live.faulted_calls().next().is_some();
         let mut untested = if has_fault { assessment.untested.clone() } else { Vec::new() };
         untested.retain(|call| !repeats.calls.contains(call) && !defective_retries.contains(call));
         let untested_tasks = describe_calls(live, &untested);
 
-        // A task is *uncounted* if its route never changed the number that `--count` reads. Report no call twice.
+        // A call that is untested or defective needs no second warning that it was not counted.
         let already_reported: HashSet<&usize> = untested.iter().chain(&defective_retries).collect();
         let mut uncounted = assessment.uncounted.clone();
         uncounted.retain(|call| !already_reported.contains(call));
@@ -114,10 +114,38 @@ impl Evidence {
             count_stuck_at_page_size: self.ledger.count_stuck_at_page_size(),
             has_resent_task: self.ledger.has_resent_task(),
             may_have_retry: self.ledger.may_have_retry(),
-            has_stuck_key: self.ledger.has_stuck_key(),
+            has_reused_completed_key: self.ledger.has_stuck_key(),
             is_fully_acknowledged: self.ledger.is_fully_acknowledged(),
             has_abandoned_task,
         }
+    }
+
+    /// Tells the ledger what only the simulator knows: the mock's effects, the faults and the client's status.
+    fn update_ledger(&mut self, live: &Live) {
+        self.sync_mock_effects(live);
+        for call in live.faulted_calls() {
+            self.ledger.mark_tested(ledger_index(call));
+        }
+        if live.report_so_far().is_some_and(|(_, report)| report != Report::Completed) {
+            self.ledger.mark_client_failed();
+        }
+    }
+
+    /// Gives the ledger the charges that the mock has made since the last time.
+    pub(in crate::lab::engine) fn sync_mock_effects(&mut self, live: &Live) {
+        if is_mock(live) {
+            for entry in &live.charges()[self.synced_charges..] {
+                self.ledger.record_effect(ledger_index(entry.call));
+            }
+            self.synced_charges = live.charges().len();
+        }
+    }
+}
+
+impl LedgerFacts {
+    /// The facts that help to decide whether a request is a defective retry.
+    pub(super) const fn effects<'a>(&self, live: &'a Live) -> RunEffects<'a> {
+        RunEffects { verdict: self.assessment.verdict, has_abandoned_task: self.has_abandoned_task, live }
     }
 }
 

@@ -41,7 +41,7 @@ pub(super) fn classify_repeats(observations: &Observations) -> Option<Repeats> {
     // Without a count, the responses must tell a run from a replay. `{"ok": true}` every time does not.
     let comparison = observations.comparison();
     let has_count = observations.effects(trial).is_some();
-    let shows_which_ran = has_count || comparison.has_identifiers() || has_two_results(trial, &comparison);
+    let shows_which_ran = has_count || comparison.can_tell_results_apart() || has_two_results(trial, &comparison);
     if !shows_which_ran {
         return None;
     }
@@ -140,12 +140,12 @@ fn are_different_results(comparison: &Comparison, one: &Reply, other: &Reply) ->
     match comparison.relation(one, other) {
         Relation::Same => false,
         Relation::Different => true,
-        Relation::Unclear => one.evidence.is_distinct_from(&other.evidence),
+        Relation::Unclear => one.has_other_id_or_numbers(other),
     }
 }
 
 /// The cause of a duplicate among simultaneous copies. Either two copies both found the key free (`ClaimNotAtomic`), or
-/// refusing one copy freed the key for the next (`RefusalChangesKey`). `ClaimOrRefusal` leaves that open.
+/// refusing one copy freed the key for the next (`RefusalFreesOrOverwritesKey`). `ClaimOrRefusal` leaves that open.
 pub(super) fn race_cause(race: &Trial, observations: &Observations) -> Cause {
     // If no copy was refused, no refusal can have freed the key.
     if !race.with_role(Role::Copy).any(was_turned_away) {
@@ -177,7 +177,7 @@ fn staggered_cause(trial: &Trial, observations: &Observations) -> Option<Cause> 
         return original_was_running.then_some(Cause::ClaimNotAtomic);
     }
     // The key was held for the first copy. If the second copy ran, the refusal in between has freed the key.
-    has_duplicate.then_some(Cause::RefusalChangesKey)
+    has_duplicate.then_some(Cause::RefusalFreesOrOverwritesKey)
 }
 
 /// Whether the service's own code turned a request away. A rate limit usually comes before that code.

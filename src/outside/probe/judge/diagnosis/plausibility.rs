@@ -20,7 +20,7 @@ impl Diagnosis<'_> {
         let retry_got_response = trial.last().reply().is_some();
         match cause {
             // A refusal can be blamed only if there was one.
-            Cause::RefusalChangesKey => {
+            Cause::RefusalFreesOrOverwritesKey => {
                 trial.exchanges.iter().filter_map(Exchange::reply).any(|reply| !reply.is_success())
             }
             Cause::HandlerRunsOnRefusal => trial.last().is_refused(),
@@ -69,7 +69,7 @@ impl Repeats {
             | Cause::VolatileFingerprint
             | Cause::RawFingerprint
             | Cause::LocalKeys
-            | Cause::RefusalChangesKey => defect == Defect::Duplicate && self.some_ran_again(),
+            | Cause::RefusalFreesOrOverwritesKey => defect == Defect::Duplicate && self.some_ran_again(),
             _ => false,
         }
     }

@@ -124,7 +124,7 @@ impl Judge<'_> {
 /// "Sent to Bob" after "Sent to Ann" is a new result. But "Sent at 12" after "Sent at 11" may be a replay with a new
 /// time, so a changed number does not count.
 fn has_other_words(reply: &Reply, original: &Reply) -> bool {
-    let is_renumbered = reply.evidence.is_distinct_from(&original.evidence);
+    let is_renumbered = reply.has_other_id_or_numbers(original);
     !reply.has_same_content(original) && !is_renumbered
 }
 

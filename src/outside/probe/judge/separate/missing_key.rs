@@ -1,6 +1,17 @@
 //! Judges the `missing-key` check. A service may require a key or do without one, but it must not lose a write.
 //!
-//! `self.effects` is the number of effects of the keyless requests, or `None` without a reliable `--count`.
+//! The probe orders a book without a key. If that succeeds and the user has passed `--other-data`, say an order for a
+//! lamp, it sends that without a key too. A faulty service stores both under the key "", and so loses the lamp.
+//!
+//! | The book gets | The lamp gets | Effects | Finding |
+//! |---|---|---|---|
+//! | 400 | (not sent) | 0 | Pass: a key is required. |
+//! | Order 7 | Order 8 | 2 | Pass: a key is optional. |
+//! | Order 7 | Order 7 | 1 | Fail: the lamp was lost. |
+//! | Order 7 | 409 | 1 | Warning: the lamp was refused, but the client knows that. |
+//!
+//! `self.trial` has the keyless requests. `self.effects` is their number of effects, or `None` without a reliable
+//! `--count`.
 
 use super::TOO_MANY_EFFECTS;
 use super::handling::Handling;
@@ -14,7 +25,7 @@ const SECOND_WAS_LOST: &str =
     "a second, different request without a key got a success response, but was not carried out";
 
 impl Judge<'_> {
-    /// The check sends one request without a key, and expects a success, or a 400 without an effect.
+    /// Only the book was sent. It should get a success, or a 400 without an effect.
     pub(in crate::probe::judge) fn missing_key(&self) -> Finding {
         let request = self.trial.first();
         let status = request.describe_status();
@@ -39,13 +50,13 @@ impl Judge<'_> {
         }
     }
 
-    /// The check sends two payloads without a key, and expects both to be carried out. A faulty service treats a
-    /// missing key as the key "", and so replays the first response to the second request.
+    /// Both the book and the lamp were sent, and both should be carried out.
     ///
-    /// `control` sends the second payload, `--other-data`, under a new key, to show whether it is valid at all.
-    /// `Err` is a finding too, so that `?` can return it early.
+    /// `control` sends the lamp again under a new key, to show whether it is valid at all. `Err` is a finding too, so
+    /// that `?` can return it early.
     pub(in crate::probe::judge) fn two_missing_keys(&self, control: Option<&Trial>) -> OrFinding<Finding> {
-        // The first request need not have an effect, because an earlier probe may have stored the empty key already.
+        // An earlier run of the probe may have stored the key "" already, so that even the book gets a replay. So
+        // require a success here, but no effect.
         let original = self.trial.first().success().ok_or_else(|| self.not_accepted_finding())?;
         let second = self.trial.last();
         if self.counted_more_than(2) {
@@ -65,26 +76,45 @@ impl Judge<'_> {
         }
 
         Ok(match self.handling_of_second(original, "--other-data", control)? {
-            // An earlier check sent `--other-data` too, and got order 5. A service that deduplicates by payload now
-            // replays order 5. That is the right result for this payload, so no write was lost.
-            Handling::Replayed if self.second_has_own_result(original) => match self.effects {
-                None => pass("a key is optional: two requests without one got their own results"),
-                // A success with two effects returned above, so here the count and the responses disagree.
-                Some(_) => unknown(NO_EFFECT),
-            },
-            Handling::Replayed if second.success().is_some() => fail(Defect::WrongReplay, SECOND_WAS_LOST),
-            _ if self.effects == Some(0) => unknown(NO_EFFECT),
+            Handling::Executed if self.effects == Some(0) => unknown(NO_EFFECT),
             Handling::Executed => pass(BOTH_KEYLESS_RAN),
-            // The second request got an error.
-            Handling::Replayed | Handling::Refused | Handling::Failed => {
-                warn(format!("one request without a key was accepted, but a different one then got {status}"))
-            }
+            Handling::Replayed => self.judge_apparent_replay(original),
+            Handling::Refused | Handling::Failed => self.judge_unsuccessful_second(),
         })
     }
 
-    fn second_has_own_result(&self, original: &Reply) -> bool {
+    /// The lamp's response looks like a replay: a header says so, or it repeats the book's `original` response, or it
+    /// is a success without a second effect. That usually means that the lamp was lost.
+    fn judge_apparent_replay(&self, original: &Reply) -> Finding {
         let second = self.trial.last();
-        second.raised_count()
-            || second.success().is_some_and(|reply| self.comparison.relation(reply, original) == Relation::Different)
+
+        // Two signs speak against a loss. First, the response may name another order than the book's: an earlier check
+        // ordered the lamp too, and a service that deduplicates by payload replays that order. Second, the count may
+        // have risen after the lamp's request, so that the missing effect is the book's.
+        let has_own_result =
+            second.success().is_some_and(|reply| self.comparison.relation(reply, original) == Relation::Different);
+        if has_own_result || second.raised_count() {
+            return match self.effects {
+                None => pass("a key is optional: two requests without one got their own results"),
+                // With a count, a pass takes two successes and two effects, and the caller has found fewer.
+                Some(_) => unknown(NO_EFFECT),
+            };
+        }
+
+        if second.success().is_some() {
+            fail(Defect::WrongReplay, SECOND_WAS_LOST)
+        } else {
+            // For example, the lamp got a 409 that quotes the book's order.
+            self.judge_unsuccessful_second()
+        }
+    }
+
+    /// The book got a success, and the lamp an error.
+    fn judge_unsuccessful_second(&self) -> Finding {
+        if self.effects == Some(0) {
+            return unknown(NO_EFFECT);
+        }
+        let status = self.trial.last().describe_status();
+        warn(format!("one request without a key was accepted, but a different one then got {status}"))
     }
 }
