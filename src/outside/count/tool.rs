@@ -79,7 +79,7 @@ impl CountTool {
             return Err(ToolError::Failed(problem));
         }
 
-        // The structured content, or else the text, parsed if it is JSON.
+        // The structured content, or else the text (parsed if it is JSON), or else the list of content blocks.
         let output = response.output();
         // If the output is just the list of content blocks, its length is not a reliable count. Two blocks may be two
         // rows, or a heading and a table.
@@ -88,6 +88,7 @@ impl CountTool {
             return Err(ToolError::SeveralBlocks);
         }
 
+        // `output` has unwrapped `{"result": 4}` to `4`, but the user's pointer may be `/result`. So try both forms.
         let count_in = |value: &Value| parse_count(value.to_string().as_bytes(), pointer);
         count_in(&result["structuredContent"]).or_else(|_| count_in(&output)).map_err(ToolError::Output)
     }

@@ -2,7 +2,8 @@
 //!
 //! A model may *reword* a call when it retries: its prose changes, but its ids and amounts do not. "Order 17 has
 //! shipped" may become "Order 17 is on its way", but not "Order 18 has shipped". A *label* is an attribute that helps
-//! to identify a task, such as `order.id`.
+//! to identify a task, such as `order.id`. The functions at the end recognise the fields and values that may change
+//! with each attempt.
 
 mod rewording;
 

@@ -4,7 +4,7 @@
 fn normalized(name: &str) -> String {
     let name = name.strip_prefix("x-").or_else(|| name.strip_prefix("X-")).unwrap_or(name);
     let mut letters = name.to_ascii_lowercase();
-    // This test is only a fast path.
+    // Most names need no filtering.
     if !letters.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
         letters.retain(char::is_alphanumeric);
     }
@@ -17,7 +17,7 @@ pub fn is_key(name: &str) -> bool {
 }
 
 /// Whether a service may deduplicate by this field: an idempotency key, or an ID that the caller makes up for each
-/// request.
+/// request. `request_id` is also volatile, because some clients keep it for a retry and others renew it.
 pub(crate) fn may_identify_request(name: &str) -> bool {
     const REQUEST_WORDS: [&str; 10] = [
         "request",

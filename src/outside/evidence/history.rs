@@ -6,7 +6,7 @@
 //! For example, call 0 times out, call 1 has the same key and times out too, and call 2 is a rewording without the key.
 //! All three are one task. Only calls 0 and 1 certainly belong together, so the task has two *parts*.
 //!
-//! [`group`] looks for certain links before uncertain ones, except in its last resort. It takes linear time.
+//! [`group`] applies the most reliable rules first, in time that is linear in the number of calls.
 
 mod across_scopes;
 mod comparison;

@@ -5,7 +5,7 @@
 //!
 //! | Fingerprint | Covers | Ignores volatile fields, and also |
 //! |---|---|---|
-//! | `payload.stable` | Payload | |
+//! | `payload.stable` | Payload | Nothing else |
 //! | `payload.essential` | Payload | Free text |
 //! | `outline.content` | Route and payload | The current time, in any field |
 //! | `outline.without_run_ids` | Route and payload | The current time, and UUIDs in fields such as `run_id` |
@@ -102,7 +102,8 @@ impl Identity {
         Self { name: value.map(|value| TaskName::Field(Fingerprint::of(value))).or(self.name), ..self }
     }
 
-    /// Makes all of a customer's requests one task, unless `--key` names the task.
+    /// Makes all of a customer's requests one task, unless `--key` names the task. Tasks are grouped per caller, so the
+    /// customer replaces the caller too.
     pub fn with_customer(self, customer: Option<&str>) -> Self {
         let Some(customer) = customer.map(|customer| Fingerprint::of(customer.to_lowercase())) else { return self };
         Self { caller: Some(customer), name: self.name.or(Some(TaskName::Customer(customer))), ..self }

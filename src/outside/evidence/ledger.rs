@@ -97,6 +97,7 @@ pub struct Effect {
 pub struct Ledger {
     counting: Counting,
     tasks: Tasks,
+    /// Pairs of tasks in which the second is probably a retry with a changed payload.
     changed_retries: ChangedRetries,
     /// The deliveries and effects of each task, under the same index as in `tasks`.
     accounts: Vec<Account>,
@@ -124,13 +125,14 @@ pub struct Ledger {
     earlier_run_tasks: HashSet<Fingerprint>,
 
     expectation: Option<Expectation>,
+    /// How the lab itself may have kept a write from taking effect.
     interference: Interference,
     /// Whether the client's final report was anything but "completed".
     has_client_failed: bool,
     /// Whether the time of `--settle` has passed, so that no further effects are expected.
     is_settled: bool,
 
-    /// The effects that have been credited, but not yet returned to the ledger's caller.
+    /// The effects that have been credited, but not yet returned to the lab's engine.
     new_effects: Vec<Effect>,
     doubts: BTreeSet<Doubt>,
     remarks: BTreeSet<Remark>,
@@ -171,6 +173,7 @@ impl Ledger {
 
     /// Adds the next call and returns the index of its task. `identity` has the hashes of its route, key and payload.
     pub fn add_call(&mut self, identity: &Identity) -> usize {
+        // If the lab refused the previous write as invalid, this call may be its correction.
         self.interference.forget_invalid_write();
         let task = self.tasks.add_call(identity);
         let is_new_task = task == self.accounts.len();
@@ -201,26 +204,26 @@ impl Ledger {
         self.is_settled = true;
     }
 
-    const fn task_indices(&self) -> Range<usize> {
+    const fn task_indices(&self) -> Range<TaskId> {
         0..self.accounts.len()
     }
 
     /// The identity of a task's first call.
-    fn identity(&self, task: usize) -> &Identity {
+    fn identity(&self, task: TaskId) -> &Identity {
         &self.tasks.all[task].identity
     }
 
-    fn has_effect(&self, task: usize) -> bool {
+    fn has_effect(&self, task: TaskId) -> bool {
         self.accounts[task].effects > 0
     }
 
     /// Whether the client has received no success for a task. The task may have taken effect all the same.
-    fn failed_for_client(&self, task: usize) -> bool {
+    fn failed_for_client(&self, task: TaskId) -> bool {
         !self.tasks.all[task].is_acknowledged()
     }
 
     /// Whether the service sent a success for a task, or the client received one.
-    fn got_success(&self, task: usize) -> bool {
+    fn got_success(&self, task: TaskId) -> bool {
         self.accounts[task].first_success.is_some() || self.tasks.all[task].is_acknowledged()
     }
 
@@ -228,7 +231,7 @@ impl Ledger {
         self.accounts.iter().any(|account| account.is_duplicated)
     }
 
-    fn deliveries_of(&self, task: usize) -> impl Iterator<Item = &Delivery> {
+    fn deliveries_of(&self, task: TaskId) -> impl Iterator<Item = &Delivery> {
         self.accounts[task].deliveries.iter().map(|id| &self.deliveries[*id])
     }
 
@@ -238,21 +241,21 @@ impl Ledger {
     }
 
     /// Whether the same request took effect in an earlier run against the same service.
-    fn took_effect_in_earlier_run(&self, task: usize) -> bool {
+    fn took_effect_in_earlier_run(&self, task: TaskId) -> bool {
         self.earlier_run_tasks.contains(&fingerprint_across_runs(self.identity(task)))
     }
 
     /// The length of the longest list in a task's payload. A bulk request may have that many effects.
-    fn longest_list_len(&self, task: usize) -> usize {
+    fn longest_list_len(&self, task: TaskId) -> usize {
         self.identity(task).outline.longest_list_len
     }
 
     /// Whether any request to a task's endpoint has been credited with an effect.
-    fn endpoint_has_effect(&self, task: usize) -> bool {
+    fn endpoint_has_effect(&self, task: TaskId) -> bool {
         self.endpoints_with_effect.contains(&self.endpoint(task))
     }
 
-    fn endpoint(&self, task: usize) -> Fingerprint {
+    fn endpoint(&self, task: TaskId) -> Fingerprint {
         self.identity(task).endpoint
     }
 }

@@ -1,4 +1,5 @@
-//! Parses request and response bodies, even with broken Unicode, and fingerprints, searches and compares them.
+//! Parses, fingerprints, searches and compares request and response bodies. A caller that expects broken Unicode must
+//! call [`repair_unicode`] first.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -132,6 +133,7 @@ fn hash_value(value: &Value, hashers: &mut [DefaultHasher]) {
                     Role::FreeText if field.is_string() => EXACT_AND_STABLE,
                     Role::FreeText | Role::Argument => ALL,
                 };
+                // A fingerprint that ignores a field also ignores everything inside it.
                 let hasher_count = hasher_count.min(hashers.len());
                 feed(name, &mut hashers[..hasher_count]);
                 hash_value(field, &mut hashers[..hasher_count]);
@@ -200,6 +202,7 @@ pub fn find_field(payload: &Value, name: &str) -> Option<String> {
         if let Some(field) = field_or_item(value, name) {
             return Some(field);
         }
+        // `find_outermost` already looks inside lists for the first step.
         later_steps.iter().copied().try_fold(field_or_item(value, first_step)?, field_through_lists)
     });
     field.map(unquoted_text)

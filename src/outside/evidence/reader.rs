@@ -125,7 +125,7 @@ impl From<Rule> for Reading {
 /// Why a response counts as an ambiguous error. Every other kind of reading has the basis `Report`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Basis {
-    /// The words may be stored data, such as an issue's title, or an error hides its cause.
+    /// Either the words may be stored data, such as an issue's title, or the error hides its cause.
     Guess,
     /// The protocol flags an error, the text starts like one, or the JSON has a failure at the top level.
     Report,
@@ -175,7 +175,7 @@ pub(crate) enum Rule {
     KeyInUse,
 
     // `Kind::Rejection`.
-    /// An HTTP status that is defined as a refusal or a redirection.
+    /// An HTTP status that is defined as a refusal, or as a request to resend elsewhere, such as 307.
     RefusalStatus(u16),
     /// A JSON-RPC code or an SDK's own wording for a request that never reached the tool.
     InvalidRequest,
@@ -192,6 +192,7 @@ pub(crate) enum Rule {
     InternalError,
     /// Worded like a refusal, by code that may have had an effect first.
     WordedRefusal,
+    /// A text such as "rate limit exceeded". Unlike status 429, it may come from a later step of the tool.
     RateLimit,
     /// A program that a tool ran did not start.
     NotStarted,
@@ -205,7 +206,8 @@ pub(crate) enum Rule {
     // `Kind::AmbiguousError`.
     /// A wrapper has replaced the real error, which may have been a timeout.
     HiddenCause,
-    /// The client may take it for a success, but it proves none: an undecodable body, 301 or 302.
+    /// The client may take it for a success, but it proves none: an undecodable body, or a 301 or 302, which may lead
+    /// to the result or to a login page.
     Unreadable,
     /// It is too deep or too long to be read whole.
     OverLimit,

@@ -35,7 +35,8 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// The policy of the lab and the probe: any error but a rejection may have had an effect.
+    /// The policy of the lab and the probe: any error but a rejection may have had an effect. A `Reading` classifies a
+    /// response: `kind` is its class, and `rule` the reason.
     pub(crate) const fn of(reading: Reading) -> Self {
         match (reading.kind, reading.rule) {
             (_, Rule::InputRequired) => Self::Interim,
@@ -65,7 +66,8 @@ pub struct Response {
     id: Option<Fingerprint>,
     location: Option<Fingerprint>,
     body: Option<BodyFingerprints>,
-    /// Whether each success without an idempotency key is a new effect, even if the results are identical.
+    /// Whether each success without an idempotency key is a new effect, even if the results are identical. The lab's
+    /// ledger uses this, and [`estimate`] does not.
     pub(super) counts_every_success: bool,
     /// Whether it seems to say that the key is in use, as status 409 does. Its outcome is then `Rejected`, which is
     /// only right if another request may really hold that key.

@@ -79,7 +79,7 @@ impl Task {
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct Call {
     pub task: usize,
-    /// Its idempotency key, or else the user's name for its task.
+    /// Its idempotency key, or else its task's name from `--key`.
     pub deduplication_key: Option<Fingerprint>,
     pub bond: Bond,
     /// Whether it carries the idempotency key of its task's first call.
@@ -101,12 +101,13 @@ pub(super) struct Tasks {
     /// and the payload of its task.
     pub is_inferred: bool,
     /// Whether the user has said that there are several tasks. They may then be identical, or for one customer, so only
-    /// a key, the user's name or a failure joins calls.
+    /// a key, a name from `--key` or a failure joins calls.
     pub are_several_expected: bool,
     /// The number of tasks that are waiting for a retry.
     awaiting_retry_count: usize,
     /// The index of a task, by the hash of the parts that one of the four rules compares.
     task_by_hash: HashMap<Fingerprint, usize>,
+    /// Indexed by `deduplication_key()`, which is the idempotency key if a call has one.
     keys: HashMap<Fingerprint, KeyUse>,
 }
 
@@ -179,8 +180,8 @@ impl Tasks {
         let new_task = self.all.len();
         let Identity { caller, route, endpoint, key, name, payload, .. } = identity;
 
-        // Rule 1. A name that is not the user's is the mock's customer. With `--expect 2`, one customer may place both
-        // orders, so the customer no longer identifies a task.
+        // Rule 1. A name that is not from `--key` is the mock's customer. With `--expect 2`, one customer may place
+        // both orders, so the customer no longer identifies a task.
         if identity.is_named_by_user() || (name.is_some() && !self.are_several_expected) {
             return *self.task_by_hash.entry(Fingerprint::of(("name", caller, endpoint, name))).or_insert(new_task);
         }

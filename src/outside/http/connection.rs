@@ -1,5 +1,5 @@
 //! A client's connection, with two things that hyper's server lacks: interim responses, and telling a half-close from a
-//! disconnect. It can also wait for a [`Flush`], in order to send half a body and then fail.
+//! disconnect. It can also wait for a [`Flush`], for the injected fault that breaks off a body halfway.
 //!
 //! An *interim* response has a 1xx status. In a *half-close*, a client shuts down its sending side after the request,
 //! and still waits for the response.
@@ -125,12 +125,12 @@ impl Connection {
             () = poll_fn(|context| self.poll_end_of_file(context)) => {}
         }
 
-        let may_be_waiting = self.0.lock().probe_for_half_close();
+        let client_may_be_waiting = self.0.lock().probe_for_half_close();
         // A request that arrived just before the end of file must still reach its handler.
         if let Poll::Ready(output) = poll_until_idle(&mut http) {
             return Some(output);
         }
-        if !may_be_waiting {
+        if !client_may_be_waiting {
             return None;
         }
         tokio::select! {

@@ -38,7 +38,8 @@ impl CheckResult {
     /// Checks a run. With `strict`, warnings are failures.
     ///
     /// A request that is still in flight when the simulation stops (its *horizon*) fails the check if it would change
-    /// the verdict. It is only a warning if the scenario has an `expect`, or another horizon than the default.
+    /// the verdict. It is only a warning if the scenario has an `expect`, or another horizon than the default, because
+    /// its author may then have meant to stop there.
     pub fn of(file: Text, run: Trace, strict: bool) -> Self {
         let has_explicit_horizon = run.scenario().horizon != Scenario::HORIZON;
         Self::of_file(file, run, CheckOptions { strict, has_explicit_horizon })
@@ -204,6 +205,14 @@ fn may_need_fix(checked: &CheckResult) -> bool {
     !checked.passed() && !expects_harm && checked.run.unknown_verdict_reason().is_none()
 }
 
+/// ```text
+/// Cause: …                      the setting to blame (the culprit), if there is one
+/// It wrongly assumes that …
+/// Setup: …
+///
+/// …                             the run's events, and then the fix
+/// That corrects this run.       the sufficiency remark
+/// ```
 fn add_run_and_fix(report: &mut Outline, run: &Trace) {
     let spec = run.spec();
     if let Some(culprit) = assumption::Culprit::of(run, run.worst()) {

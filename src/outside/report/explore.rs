@@ -5,6 +5,7 @@
 //!
 //! The search tries every *plan*, such as a lost response and then a late request, within *bounds* such as 4 calls and
 //! 3 faults. It also makes *extra runs*, each with one *trigger*, such as a crash or an *ordinary event* like a 503.
+//! A *witness* is an extra run that tests an assumption of the policy.
 //!
 //! An outcome is *wrong* if it is a duplicate or a false report, and otherwise *honest*.
 
@@ -128,7 +129,8 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
     if !is_complete(search) {
         report.line(format!("UNKNOWN {subject}: no plan so far ends in {forbidden}, but the search is incomplete."));
     } else if assumed.never_works() {
-        // The service refuses this client's requests, but no run has failed the search.
+        // The service refuses this client's requests. That normally fails the search above, but passes if `--forbid`
+        // allows duplicates or false successes.
         report.line(format!("pass {subject}: no plan ends in {forbidden}, but {NEVER_WORKS}."));
     } else {
         let claim = format!("pass {subject}: within the bounds below, no plan ends in {forbidden}");
@@ -140,7 +142,7 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
     }
 }
 
-/// A *witness* is an extra run that tests an assumption of the policy. It normally fails the search by a wrong outcome.
+/// A witness normally fails the search by a wrong outcome.
 /// If it fails with an honest one, it has shown that the operation never takes effect, even without a fault.
 fn never_takes_effect(failure: &Failure) -> bool {
     failure.trigger == Trigger::Witness && !is_wrong(failure.counterexample.kind)
@@ -181,6 +183,7 @@ fn add_bounds(report: &mut Outline, search: &Exploration<'_>) {
     if findings.too_long > 0 {
         left_out.push(format!("{} plans whose runs have too many events", thousands(findings.too_long)));
     }
+    // This is reported, but is no `Gap`: the certificate counts only plans.
     if extra.is_partial() {
         left_out.push("extra runs that have too many events".to_owned());
     }

@@ -35,14 +35,15 @@ pub(super) enum ClientFix {
 pub(super) fn add_changes(report: &mut Outline, changes: &Changes, remarks: Vec<String>) -> ClientFix {
     add_snippet(report, changes);
 
+    let material_remark = changes.material_remark();
     let mut lines = changes.client_lines();
     let has_client_steps = lines.iter().any(|line| matches!(line, FixLine::Step(_)));
     if has_client_steps {
-        lines.extend(changes.material_remark());
+        lines.extend(material_remark.clone());
         lines.extend(remarks.into_iter().map(FixLine::Remark));
     }
     lines.extend(changes.service_lines());
-    add_instructions(report, lines, Some(changes));
+    add_instructions(report, lines, material_remark.as_ref());
 
     if has_client_steps { ClientFix::Needed } else { ClientFix::NotNeeded }
 }
@@ -65,12 +66,12 @@ pub(super) fn add_snippet(report: &mut Outline, changes: &Changes) {
 }
 
 /// Adds headings, steps and remarks as a list, or as paragraphs if the report is too long.
-pub(super) fn add_instructions(report: &mut Outline, mut lines: Vec<FixLine>, changes: Option<&Changes>) {
+/// `material_remark` is the one of `lines` that lists the material arguments, such as the amount.
+pub(super) fn add_instructions(report: &mut Outline, mut lines: Vec<FixLine>, material_remark: Option<&FixLine>) {
     let part = report.lines(with_bullet(&lines, "- "));
 
     // A short report does not list the material arguments, because the snippet shows them too.
-    let material_remark = changes.and_then(Changes::material_remark);
-    lines.retain(|line| Some(line) != material_remark.as_ref());
+    lines.retain(|line| Some(line) != material_remark);
     part.or_after_cut(Cut::Details, with_bullet(&lines, "- "));
 
     // Each heading or remark starts a paragraph, which the steps after it join.

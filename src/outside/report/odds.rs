@@ -113,42 +113,42 @@ fn key_and_lookup(key: &Value, strategy: &Strategy) -> String {
 /// Above this error bound, a million samples are more accurate than enumeration.
 const SAMPLING_ERROR: f64 = 0.002;
 
-pub fn text(odds: &OddsReport<'_>) -> String {
-    text_with_setup(odds, None)
+pub fn text(report: &OddsReport<'_>) -> String {
+    text_with_setup(report, None)
 }
 
 /// Like [`text`]. If the odds are for a scenario file, `setup` describes its key, service and circumstances.
-pub(crate) fn text_with_setup(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String {
+pub(crate) fn text_with_setup(report: &OddsReport<'_>, setup: Option<&Setup>) -> String {
     let contract = match setup {
-        Some(setup) => format!("{} ({setup})", truncated_name(odds.contract)),
-        None => contract_label(odds.contract),
+        Some(setup) => format!("{} ({setup})", truncated_name(report.contract)),
+        None => contract_label(report.contract),
     };
     build_string(|out| {
-        if let Some(file) = odds.file {
+        if let Some(file) = report.file {
             write!(out, "{file}: ")?;
         }
         writeln!(out, "Contract {contract}, with these fault probabilities:")?;
-        for line in odds.chances.describe().lines() {
+        for line in report.chances.describe().lines() {
             writeln!(out, "  {line}")?;
         }
-        if odds.assumed {
+        if report.assumed {
             writeln!(out, "These are assumptions, not measurements. Supply your own with --odds FILE.")?;
         }
         // The circumstances that could not be simulated.
         for clause in setup.iter().flat_map(|setup| &setup.left_out) {
             writeln!(out, "PARTIAL: {clause}.")?;
         }
-        if odds.partial {
+        if report.partial {
             writeln!(out, "PARTIAL: interrupted.")?;
         }
 
-        for row in odds.rows {
+        for row in report.rows {
             writeln!(out)?;
             write_row(out, row)?;
         }
 
-        write_legend(out, odds.rows)?;
-        if odds.rows.iter().any(|row| row.error.is_some_and(|error| error > SAMPLING_ERROR)) {
+        write_legend(out, report.rows)?;
+        if report.rows.iter().any(|row| row.error.is_some_and(|error| error > SAMPLING_ERROR)) {
             writeln!(out, "\nThere are too many combinations to enumerate. --samples 1000000 is more accurate.")?;
         }
         Ok(())
@@ -213,26 +213,27 @@ fn write_legend(out: &mut String, rows: &[Row]) -> std::fmt::Result {
 }
 
 /// The result as JSON. Each outcome has a probability with lower and upper bounds.
-pub fn json(odds: &OddsReport<'_>) -> String {
-    json_with_setup(odds, None)
+pub fn json(report: &OddsReport<'_>) -> String {
+    json_with_setup(report, None)
 }
 
-pub(crate) fn json_with_setup(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String {
+pub(crate) fn json_with_setup(report: &OddsReport<'_>, setup: Option<&Setup>) -> String {
+    // `likely` lists the faults with a probability above zero, either of lookups or of calls.
     let possible_faults = |of_lookup| {
-        odds.chances.likely(of_lookup).map(|(kind, probability)| (kind.name(), probability)).collect::<Value>()
+        report.chances.likely(of_lookup).map(|(kind, probability)| (kind.name(), probability)).collect::<Value>()
     };
     let call_faults = possible_faults(false);
     let lookup_faults = possible_faults(true);
     let mut document = json!({
-        "contract": odds.contract,
+        "contract": report.contract,
         "chances": {
-            "calls": call_faults, "lookups": lookup_faults, "lateness": odds.chances.lateness.describe(),
-            "copiesApart": odds.chances.copies_apart,
+            "calls": call_faults, "lookups": lookup_faults, "lateness": report.chances.lateness.describe(),
+            "copiesApart": report.chances.copies_apart,
         },
-        "complete": !odds.partial,
-        "strategies": odds.rows.iter().map(row_json).collect::<Vec<_>>(),
+        "complete": !report.partial,
+        "strategies": report.rows.iter().map(row_json).collect::<Vec<_>>(),
     });
-    if let Some(file) = odds.file {
+    if let Some(file) = report.file {
         document["file"] = file.into();
     }
     if let Some(setup) = setup {

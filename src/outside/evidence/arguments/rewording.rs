@@ -23,8 +23,8 @@ const LONG_TEXT_WORDS: usize = 25;
 pub(super) fn may_be_rewording(first: &Map<String, Value>, second: &Map<String, Value>) -> bool {
     let mut comparison = Comparison::default();
     comparison.compare_objects(first, second);
-    // Long payloads are shortened before they get here. If two then look equal, a dropped field may hide a conflict. So
-    // a visible change is required.
+    // Long payloads are shortened before they get here, so two that look equal may differ in a part that was cut. A
+    // visible change is therefore required.
     comparison.has_change && comparison.has_match && !comparison.has_conflict
 }
 
@@ -112,11 +112,11 @@ fn may_change_in_retry(name: &str, first: &Value, second: &Value) -> bool {
     let names_existing_object =
         || matches!(LabelKind::from_attribute_name(name), Some(LabelKind::Object | LabelKind::Detail));
     let is_generated = first != second && [first, second].into_iter().all(is_uuid_or_ulid) && !names_existing_object();
-    // The roles other than `Argument` are idempotency keys, volatile fields such as `timestamp`, and free text.
+    // The roles other than `Argument` are idempotency keys, and fields with names such as `timestamp` and `note`.
     is_generated || is_retry_setting(name) || fields::role(name) != fields::Role::Argument
 }
 
-/// A title names its object, so a retry keeps at least a third of its words.
+/// A title names its object, so a retry shares at least a third of the shorter title's words.
 fn is_other_title(first: &Value, second: &Value) -> bool {
     let [first, second] = [first, second].map(|title| vocabulary(&unquoted_text(title)));
     3 * first.intersection(&second).count() < first.len().min(second.len())

@@ -27,8 +27,8 @@ impl Ledger {
 
     /// Whether a missing effect can be blamed on a client that kept a completed task's key for its next task.
     pub(crate) fn has_stuck_key(&self) -> bool {
-        // Two identical orders under one key look like one task with two successes. So does a client that was run
-        // twice, so this sign counts only if there is no failed task to explain the missing effect.
+        // Two identical orders under one key look like one task with two successes. That can also be harmless, as when
+        // a client is run twice. So blame the key only if no failed task explains the missing effect.
         if self.is_fully_acknowledged() && self.tasks.has_repeated_success_under_key() {
             return true;
         }
@@ -72,10 +72,10 @@ impl Ledger {
     fn name_in_place_of_key(&self, call: usize) -> Option<Fingerprint> {
         let call = &self.tasks.calls[call];
         let task_identity = self.identity(call.task);
-        // A call's `deduplication_key` is its idempotency key, or else its name. If the task's first call had only a
-        // name, a different value means that this call has added a key.
-        let has_key = task_identity.key.is_some() || call.deduplication_key != task_identity.deduplication_key();
-        if has_key { None } else { call.deduplication_key }
+        let first_call_has_key = task_identity.key.is_some();
+        // A `deduplication_key` is the idempotency key, or else the name, which all calls of a task share.
+        let has_added_key = call.deduplication_key != task_identity.deduplication_key();
+        if first_call_has_key || has_added_key { None } else { call.deduplication_key }
     }
 
     pub(crate) fn have_same_caller(&self, calls: [usize; 2]) -> bool {

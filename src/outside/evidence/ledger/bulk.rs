@@ -4,8 +4,10 @@
 //! But one request with `{"items": ["book", "lamp"]}` may write two rows, and a count does not say which *delivery*
 //! (arrival of a request at the service) wrote which. The rules here are heuristics.
 //!
-//! If the row may be an item, the lab asks the user for the intended number of rows, `--expect N`. Two weak signs only
-//! serve to ask that question, so they are ignored once the user has answered it.
+//! If the row may be an item, the lab asks the user for the intended number of rows, `--expect N`. Each `has_weak_sign`
+//! below only serves to ask that question, so it is ignored once the user has answered.
+//!
+//! A *batch* is no bulk request, but a group of overlapping deliveries that the lab could only count together.
 
 use super::{Counting, Delivery, DeliveryId, Ledger, ReturnedObject};
 use crate::evidence::{Expectation, Outcome};

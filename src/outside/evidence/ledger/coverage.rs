@@ -73,7 +73,7 @@ impl Judge<'_> {
             return false;
         }
         // Even if nothing has changed the count, the field of `--key` shows which requests are the writes.
-        let only_others_have_names = self.has_named_task && !ledger.identity(task).is_named_by_user();
+        let only_others_have_names = self.run_has_named_task && !ledger.identity(task).is_named_by_user();
         let other_requests_write = !ledger.endpoints_with_effect.is_empty() || only_others_have_names;
         other_requests_write && self.successful_endpoints.contains(&ledger.endpoint(task))
     }

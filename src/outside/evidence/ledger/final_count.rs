@@ -1,4 +1,4 @@
-//! Tells the lab whether its count of the service's effects may be incomplete.
+//! The client under test has finished, and the lab counts the service's effects once more. Could that count be too low?
 //!
 //! A *delivery* (an arrival of a request at the service) may still be writing, or the count may cover only one page of
 //! a paginated list.

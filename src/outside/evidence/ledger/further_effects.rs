@@ -1,4 +1,5 @@
-//! Checks whether a task that took effect may have had more effects than the lab knows of.
+//! In a lab run, a task took effect. Could it have had more effects than the lab knows of? For example, its two
+//! attempts returned orders 1 and 2, but the service's count rose by only one.
 //!
 //! The evidence is the responses to its *deliveries*, which are the arrivals of its requests at the service.
 

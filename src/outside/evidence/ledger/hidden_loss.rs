@@ -1,4 +1,4 @@
-//! The last check before the right total of effects passes: could a duplicate have made up for a lost order?
+//! A lab run has the expected number of effects. Before it passes: could a duplicate have made up for a lost order?
 //!
 //! A client intends orders A and B, and the service counts two. A loss can still hide in two ways.
 //!
@@ -34,7 +34,7 @@ impl Judge<'_> {
         }
         if self.retry_may_hide_loss(may_have_duplicate) {
             // These differ in their advice. `IdenticalTasks` asks for `--key`, which only helps if there are no names.
-            return Some(if self.has_named_task { Doubt::HiddenLoss } else { Doubt::IdenticalTasks });
+            return Some(if self.run_has_named_task { Doubt::HiddenLoss } else { Doubt::IdenticalTasks });
         }
         None
     }
@@ -45,8 +45,10 @@ impl Judge<'_> {
         if attribution.service_writes_late {
             return false;
         }
-        let has_late_effect = accounts.iter().any(|task| task.had_success_without_effect && task.has_guessed_effect);
-        // There must also be a sign that A was carried out twice.
+        let has_late_effect =
+            accounts.iter().any(|account| account.had_success_without_effect && account.has_guessed_effect);
+        // There must also be a sign that A was carried out twice. Two effects in one task are only a sign here, because
+        // under `--expect 2` they may be two intended orders.
         has_late_effect && (self.has_task_that_wrote_twice() || self.may_be_misattributed())
     }
 
@@ -68,6 +70,7 @@ impl Judge<'_> {
 
         // If call 2 is rejected, its retry would be call 3 or later. But only calls 0 and 1 took effect.
         let task = &self.ledger.tasks.all[index];
+        // This is `None` if the task has never failed.
         let Some(first_possible_retry) = task.first_possible_retry else { return false };
         let only_earlier_calls_took_effect = last_call_with_effect.is_some_and(|last| last < first_possible_retry);
         !task.is_acknowledged() && only_earlier_calls_took_effect

@@ -1,4 +1,5 @@
-//! Remembers how the lab itself may have kept a write from taking effect, so that the client is not blamed for it.
+//! The lab stands between a client and a service, and can itself keep a write from taking effect, as when a body
+//! exceeds the lab's size limit. This file remembers that, so that the client is not blamed for the missing effect.
 
 use super::Ledger;
 use crate::evidence::Doubt;
@@ -11,7 +12,6 @@ pub(super) struct Interference {
 }
 
 impl Interference {
-    /// Called for each new request, because that request may be the invalid write's correction.
     pub(super) const fn forget_invalid_write(&mut self) {
         self.has_invalid_write = false;
     }

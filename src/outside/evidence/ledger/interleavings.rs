@@ -1,4 +1,5 @@
-//! Runs two concurrent tasks in many interleavings, and compares the lab's verdict with the service's own count.
+//! A test that runs two concurrent tasks in many interleavings, and compares the lab's verdict with the service's own
+//! count.
 //!
 //! The tasks share an idempotency key, and reword each retry. The first call is delivered four times. The service
 //! always has two effects, so its total does not show whether one task has both:
@@ -111,12 +112,14 @@ impl Run {
         }
 
         run.ledger.record_count(run.service.total());
+        // Tell the ledger that no late effects will follow, and which call the fault hit.
         run.ledger.mark_settled();
         run.ledger.mark_tested(FAULTED_CALL);
         run
     }
 
     fn schedule(&mut self, step: Step) {
+        // Every scheduled step is either taken or due, so this sum grows by one each time.
         let draw_number = (self.taken.len() + self.due.len()) as u64;
         let bits = draw::bits(self.seed, Stream::Request, draw_number);
         let random_24_bits = bits >> 40;
@@ -185,13 +188,13 @@ impl Client {
 }
 
 /// Checks every run of a client, and that the seeds lead both to a duplicate and to one effect for each task.
-fn check_runs(client: &Client, is_right: impl Fn(Verdict, &Assessment) -> bool) {
+fn check_runs(client: &Client, is_acceptable: impl Fn(Verdict, &Assessment) -> bool) {
     let mut truths = BTreeSet::new();
     for seed in 0..SEEDS {
         let run = Run::complete(seed, client);
         let truth = run.service.effects.into_iter().map(Verdict::of).max().expect("a task");
         let assessment = run.ledger.assess();
-        assert!(is_right(truth, &assessment), "seed {seed} is {truth:?}: {assessment:?}\n{:?}", run.taken);
+        assert!(is_acceptable(truth, &assessment), "seed {seed} is {truth:?}: {assessment:?}\n{:?}", run.taken);
         truths.insert(truth);
     }
     assert_eq!(truths, [Verdict::ExactlyOnce, Verdict::Duplicate].into());
@@ -204,6 +207,7 @@ fn no_interleaving_lets_a_duplicate_pass() {
         check_runs(&Client::new(|_| None, retried_statuses), |truth, assessment| match assessment.verdict {
             // This doubt asks for `--key`.
             None => assessment.doubts == [Doubt::IdenticalTasks].into(),
+            // This verdict fails the run, so it lets no duplicate pass.
             Some(Verdict::Missing) => true,
             Some(verdict) => verdict == truth,
         });

@@ -1,4 +1,4 @@
-//! The facts about a whole run that several rules of the verdict need. Each is computed once per assessment.
+//! A run of `retryscope lab` needs its verdict. This file computes, once, the facts that several rules need.
 //!
 //! A *task* here is a group of requests that look alike, so a changed repeat becomes a second task. One such repeat is
 //! a *rerun*: a job runs again, and sends the same request with a new key and the new time.
@@ -13,7 +13,9 @@ use crate::evidence::{Expectation, Fingerprint, Identity, Outcome};
 /// Sibling modules add the rules as methods, and `judgement` applies them.
 pub(super) struct Judge<'a> {
     pub ledger: &'a Ledger,
+    /// Finds the tasks that may be attempts at a failed task.
     pub links: Links<'a>,
+    /// Which kinds of request the service's count of effects covers.
     pub coverage: Coverage,
     /// The endpoints, such as `PUT /orders/ID`, that succeeded at least once.
     pub successful_endpoints: HashSet<Fingerprint>,
@@ -24,7 +26,7 @@ pub(super) struct Judge<'a> {
     /// Whether any request got a success that was not marked as a replay.
     pub run_has_fresh_success: bool,
     /// Whether any request had the field that `--key` selects, such as an order number.
-    pub has_named_task: bool,
+    pub run_has_named_task: bool,
     /// The tasks that no fault touched, and that may have caused an effect that was credited to another task.
     pub unfaulted_possible_writers: HashSet<TaskId>,
 }
@@ -43,7 +45,7 @@ impl<'a> Judge<'a> {
             rerun_fingerprints_with_effect: with_effect.clone().map(Identity::rerun_fingerprint).collect(),
             keyed_payloads_with_effect: with_effect.filter_map(Identity::keyed_payload).collect(),
             run_has_fresh_success: ledger.deliveries.iter().any(|it| it.response.outcome == Outcome::Success),
-            has_named_task: ledger.has_named_task(),
+            run_has_named_task: ledger.has_named_task(),
             unfaulted_possible_writers: ledger.unfaulted_possible_writers(),
         }
     }
@@ -54,30 +56,31 @@ impl<'a> Judge<'a> {
     }
 
     /// The arrivals of a task's requests at the service.
-    pub(super) fn deliveries(&self, task: usize) -> impl Iterator<Item = &'a Delivery> + use<'a> {
+    pub(super) fn deliveries(&self, task: TaskId) -> impl Iterator<Item = &'a Delivery> + use<'a> {
         self.ledger.deliveries_of(task)
     }
 
-    pub(super) fn has_outcome(&self, task: usize, outcome: Outcome) -> bool {
+    pub(super) fn has_outcome(&self, task: TaskId, outcome: Outcome) -> bool {
         self.deliveries(task).any(|delivery| delivery.response.outcome == outcome)
     }
 
-    pub(super) fn got_other_tasks_response(&self, task: usize) -> bool {
+    pub(super) fn got_other_tasks_response(&self, task: TaskId) -> bool {
         self.deliveries(task).any(|delivery| delivery.returned_object == ReturnedObject::OfOtherTask)
     }
 
-    pub(super) fn was_asked_for_credentials_or_input(&self, task: usize) -> bool {
+    pub(super) fn was_asked_for_credentials_or_input(&self, task: TaskId) -> bool {
         self.deliveries(task).last().is_some_and(|last| {
+            // An MCP tool that asks the user a question gives an `Interim` response.
             last.response.outcome == Outcome::Interim || matches!(last.response.status, Some(401 | 403))
         })
     }
 
-    pub(super) fn tasks_with_effect(&self) -> impl Iterator<Item = usize> {
+    pub(super) fn tasks_with_effect(&self) -> impl Iterator<Item = TaskId> {
         self.ledger.task_indices().filter(|task| self.ledger.has_effect(*task))
     }
 
     /// The tasks that took effect, although their client received no success.
-    pub(super) fn failed_tasks_with_effect(&self) -> impl Iterator<Item = usize> {
+    pub(super) fn failed_tasks_with_effect(&self) -> impl Iterator<Item = TaskId> {
         self.tasks_with_effect().filter(|task| self.ledger.failed_for_client(*task))
     }
 
@@ -92,7 +95,7 @@ impl<'a> Judge<'a> {
         self.rerun_fingerprints_with_effect.len() < self.tasks_with_effect().count()
     }
 
-    pub(super) fn is_rerun_of_task_with_effect(&self, task: usize) -> bool {
+    pub(super) fn is_rerun_of_task_with_effect(&self, task: TaskId) -> bool {
         self.rerun_fingerprints_with_effect.contains(&self.ledger.identity(task).rerun_fingerprint())
     }
 }

@@ -69,8 +69,8 @@ impl Judge<'_> {
             untested: Vec::new(),
             has_tested_effect: false,
             uncounted: Vec::new(),
-            // `--key` named the tasks, as by an order number, but none has an idempotency key.
-            has_task_names_but_no_keys: self.has_named_task
+            // `--key` selects a field that names each task, such as an order number. That is no idempotency key.
+            has_task_names_but_no_keys: self.run_has_named_task
                 && ledger.tasks.all.iter().all(|task| task.identity.key.is_none()),
             identity: if are_tasks_inferred { Source::Inferred } else { Source::Observed },
             effects: if ledger.counting == Counting::Responses { Source::Inferred } else { Source::Observed },
@@ -90,14 +90,15 @@ impl Judge<'_> {
         if self.is_tested(index) {
             // A run passes only if a fault hit a real write. Suppose that the fault hit a login, and an order ran
             // beside it. If the login was credited with the order's effect by a guess, no write was tested.
-            let may_be_effect_of_untested_task = has_guessed_effect && !self.unfaulted_possible_writers.is_empty();
-            assessment.has_tested_effect |= !may_be_effect_of_untested_task;
+            let faults_hit_every_possible_writer = self.unfaulted_possible_writers.is_empty();
+            assessment.has_tested_effect |= !has_guessed_effect || faults_hit_every_possible_writer;
         } else {
             assessment.untested.push(task.first_call);
         }
     }
 
-    /// Such a task is not always missing. It may need no effect, like a login, or its retry may have the effect.
+    /// A task without an effect is not always missing. It may need no effect, like a login, or its retry may have the
+    /// effect.
     fn assess_task_without_effect(&self, task: usize, assessment: &mut Assessment) {
         let first_call = self.ledger.tasks.all[task].first_call;
         let absence = self.explain_absence(task);

@@ -13,6 +13,8 @@ use crate::evidence::{Fingerprint, Identity};
 
 /// What two tasks must have in common to be linked. An empty cell may differ.
 ///
+/// The *stable* payload omits fields such as `timestamp`. The *essential* payload also omits free text such as `note`.
+///
 /// | Link | Caller | Route | Key | Name | Payload |
 /// |---|---|---|---|---|---|
 /// | `AnyTask` | | | | | |
@@ -25,8 +27,6 @@ use crate::evidence::{Fingerprint, Identity};
 /// | `SameKeyAndPayload` | | same | same | same, if any | essential |
 /// | `SameExceptRoute` | same | | same | | stable |
 /// | `SameCallerAndKey` | same | same endpoint, as in `PUT /orders/ID` | same | same, if any | |
-///
-/// The *stable* payload omits fields such as `timestamp`. The *essential* payload also omits free text such as `note`.
 #[derive(Clone, Copy, Hash)]
 pub(super) enum Link {
     AnyTask,
@@ -63,8 +63,10 @@ impl Link {
             Self::SameRouteAndPayload => identity.route_and_essential_payload(),
             Self::SameRouteAndWording => Fingerprint::of((identity.route, identity.payload.stable)),
             Self::SameCallerAndPayload => Fingerprint::of((identity.caller, identity.route_and_essential_payload())),
+            // The outline covers both the route and the payload.
             Self::SameExceptUuids => Fingerprint::of((identity.caller, identity.outline.without_uuids)),
-            // In these two links, the value that `--key` selects stands in for a missing idempotency key.
+            // In `SameKeyAndPayload` and `SameExceptRoute`, the value that `--key` selects stands in for a missing
+            // idempotency key.
             Self::SameKeyAndPayload => {
                 Fingerprint::of((identity.deduplication_key()?, identity.name, identity.route_and_essential_payload()))
             }

@@ -16,6 +16,7 @@ impl Judge<'_> {
         let tasks = &self.ledger.tasks;
         let calls_of_tasks_with_one_effect =
             tasks.calls.iter().filter(|call| self.ledger.accounts[call.task].effects == 1);
+        // The client charged 20, received a success, and then charged 35 in what the lab took for the same task.
         if calls_of_tasks_with_one_effect.clone().any(|call| tasks.has_changed_payload_despite_success(call)) {
             return Some(Doubt::ChangedPayload);
         }
@@ -24,10 +25,13 @@ impl Judge<'_> {
         for call in calls_of_tasks_with_one_effect {
             // The bond is what the call has in common with the first call of its task.
             let may_be_other_operation = match call.bond {
+                // The same key and the same payload, say.
                 Bond::Firm => false,
                 // A key proves nothing if the client uses it for several tasks.
                 Bond::OnlyKey => self.caller_and_key(call.task).is_some_and(|key| shared_keys.contains(&key)),
-                // This is the example above. A client that has received a success has no reason to retry.
+                // The two books above, or charges of 20 and 35 that share only the field that `--key` selects. The
+                // later call is trusted as a retry only if the client had no success yet, and the service saw both
+                // calls and chose to write once.
                 Bond::OnlyPayload | Bond::OnlyName => {
                     call.follows_success || !self.service_handled_first_call(call.task)
                 }

@@ -5,7 +5,8 @@
 //! is a duplicate.
 //!
 //! The first task has *failed*: its client received no success. The second `follows_failure`: it began while a failed
-//! task was waiting for a retry. A task may also have a *name*, such as the order number under `--key order_id`.
+//! task was waiting for a retry. A task may also have a *name*, such as the order number under `--key order_id`. The
+//! mock payment API also names tasks, by their customer.
 
 use std::collections::{HashMap, HashSet};
 
@@ -93,7 +94,8 @@ impl Judge<'_> {
     /// | 2 | `POST /orders`, key k1 | A | Succeeds, so A no longer counts as failed |
     ///
     /// A kept its key between attempts, so B is only suspect if it has that key too. If A had changed its key, or had
-    /// none, B would be suspect under any key.
+    /// none, B would be suspect under any key. The routes are not compared: it is enough that equal payloads became
+    /// separate tasks.
     fn has_rerouted_request_between_attempts(&self) -> bool {
         let tasks = &self.ledger.tasks;
         // The last call of each earlier task, by what its retry would look like.

@@ -1,4 +1,5 @@
-//! The facts that are passed down while the nested parts of a response are read.
+//! A response is read from the outside in. In `{"isError": true, "content": [{"text": "busy"}]}`, the code that reads
+//! "busy" must know that it is inside an error. A [`Context`] carries such facts down.
 
 use super::arguments::Arguments;
 use super::{Reading, Rule};

@@ -1,7 +1,7 @@
 //! Walks a JSON response to find out whether its call has failed.
 //!
-//! Each part gives a [`Reading`]. Readings sort from a success, through a plain error, to an unknown outcome such as a
-//! timeout, so `max` keeps the worst.
+//! Each part gives a [`Reading`], with a `rule` such as `Timeout`, and a coarser `kind`. Readings sort from a success,
+//! through a plain error, to an unknown outcome such as a timeout, so `max` keeps the worst.
 //!
 //! A successful call may return stored data about some other timeout. If that is possible, the timeout is either
 //! ignored or marked as a *guess*, for which the guard only warns:
@@ -27,6 +27,7 @@ const REPORT_LEVEL_MAX: usize = 3;
 
 /// Reads a value whose protocol wrappers have been removed.
 pub(super) fn read(value: &Value, context: Context<'_>) -> Reading {
+    // Under a flag such as `"isError": true`, even an empty value is an error, so no value is read as less.
     let reading = read_at_level(value, 0, context).max(context.read_empty_part());
     match reading.rule {
         // In `{"id": 7, "status": "pending"}`, the call has finished: it made an object that is pending.
@@ -36,7 +37,7 @@ pub(super) fn read(value: &Value, context: Context<'_>) -> Reading {
     }
 }
 
-/// `level` counts the objects around the value.
+/// `level` counts the objects around the value. `descend` enforces a separate limit on all nesting, including lists.
 fn read_at_level(value: &Value, level: usize, context: Context<'_>) -> Reading {
     if level > REPORT_LEVEL_MAX {
         return Rule::NoError.into();
@@ -62,7 +63,7 @@ fn read_items(items: &[Value], level: usize, context: Context<'_>) -> Reading {
     let mut worst = Reading::from(Rule::NoError);
     for item in items {
         // In `{"jobs": [{"id": 1, "status": "failed"}]}`, an old job has failed, and not this call.
-        let is_stored_object = level > 0 && item.as_object().is_some_and(has_id) && !has_false_success_flag(item);
+        let is_stored_object = level > 0 && item.as_object().is_some_and(has_own_id) && !has_false_success_flag(item);
         if is_stored_object {
             continue;
         }
@@ -93,7 +94,7 @@ fn read_object(object: &Map<String, Value>, level: usize, context: Context<'_>) 
     }
 
     // An id or `"ok": true` confirms the call. The other members then only describe its result.
-    if has_id(object) || members.iter().any(Member::is_true_success_flag) {
+    if has_own_id(object) || members.iter().any(Member::is_true_success_flag) {
         return stated.worst.max(Rule::Confirmed.into());
     }
 
@@ -137,7 +138,8 @@ fn error_code_beside_message(members: &[Member<'_>]) -> Option<Rule> {
     if has_message { http::read_status_in_json(code.value) } else { None }
 }
 
-fn has_id(members: &Map<String, Value>) -> bool {
+/// Unlike `object_id`, this does not look into nested objects.
+fn has_own_id(members: &Map<String, Value>) -> bool {
     members.iter().any(|(name, value)| is_object_id_field(name) && !value.is_null())
 }
 

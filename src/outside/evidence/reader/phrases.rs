@@ -133,8 +133,10 @@ impl Matches {
     pub(super) fn remove_overlaps(&mut self, stronger: List, weaker: &[List]) {
         if self.has(stronger) {
             let taken: HashSet<usize> = self.ranges(stronger).flatten().collect();
-            self.occurrences
-                .retain(|(list, at)| !weaker.contains(list) || !at.clone().any(|word| taken.contains(&word)));
+            self.occurrences.retain(|(list, at)| {
+                let is_overruled = weaker.contains(list) && at.clone().any(|word| taken.contains(&word));
+                !is_overruled
+            });
         }
     }
 

@@ -1,4 +1,5 @@
-//! JSON-RPC responses to `tools/call`.
+//! Decides from the JSON-RPC response to MCP's `tools/call` whether the tool ran, and how it ended. A [`Rule`] names
+//! the reason, and converts into a [`Reading`].
 //!
 //! Both official SDKs report invalid input and invalid output alike: as -32602, or as a result with `isError`. The
 //! first comes before the tool runs and the second after it, and only the SDK's wording tells them apart. That wording
@@ -65,11 +66,14 @@ fn read_error(error: &Value, context: Context<'_>) -> Reading {
             _ => Rule::InvalidRequest.into(),
         },
         Some(INVALID_PARAMS) if is_input_error(message, context.tool) => Rule::InvalidRequest.into(),
-        // The Python SDK passes on the text of an exception under these codes, and a `TimeoutError` has none.
+        // The Python SDK passes on the text of an exception under these codes, and a `TimeoutError` has no text.
         Some(0 | INTERNAL_ERROR) if message.trim().is_empty() && error["data"].is_null() => Rule::HiddenCause.into(),
         Some(INTERNAL_ERROR) => by_message().max(Rule::InternalError.into()),
         // Some SDKs use an HTTP status as the code.
-        Some(code) => by_message().max(http::read_status_in_json(&code.into()).unwrap_or(Rule::OtherError).into()),
+        Some(code) => {
+            let by_code = http::read_status_in_json(&Value::from(code)).unwrap_or(Rule::OtherError);
+            by_message().max(by_code.into())
+        }
         None => by_message(),
     }
 }

@@ -1,4 +1,5 @@
-//! Each `read_*` helper puts a text into one form of response, and returns the rule by which it is read.
+//! Tests the classifier of responses. Each `read_*` helper puts a text into one form of response, and returns the rule
+//! by which it is read.
 //!
 //! Each rule has a kind, and there are three kinds of error:
 //!
@@ -61,6 +62,7 @@ fn a_status_is_a_rejection_only_if_it_is_defined_as_one() {
         (202, "", Rule::Accepted),
         (202, r#"{"error":"full"}"#, Rule::OtherError),
         (200, r#"{"error":{"code":-32601}}"#, Rule::InvalidRequest),
+        // 302 may lead to a login page, 303 points to the result, and 307 asks the client to resend.
         (302, "", Rule::Unreadable),
         (303, "", Rule::NoError),
         (307, "", Rule::RefusalStatus(307)),
@@ -79,7 +81,7 @@ fn a_status_is_a_rejection_only_if_it_is_defined_as_one() {
 }
 
 #[test]
-fn the_input_errors_of_both_sdks_are_rejections() {
+fn the_input_errors_of_the_typescript_and_python_sdks_are_rejections() {
     for message in [
         "MCP error -32602: Input validation error: Invalid arguments for tool pay: Required at timeout",
         "MCP error -32602: MCP error -32602: Invalid arguments for tool pay: [\n]",
@@ -96,14 +98,16 @@ fn the_input_errors_of_both_sdks_are_rejections() {
 }
 
 #[test]
-fn no_error_that_can_follow_the_tool_is_a_rejection() {
+fn no_error_that_can_occur_after_the_tool_ran_is_a_rejection() {
     for message in [
         "",
         "Invalid params",
         "MCP error -32602: Output validation error: Invalid structured content for tool pay: Required",
+        // `pay` ran, and passed on the error of another tool.
         "MCP error -32602: Input validation error: Invalid arguments for tool send_receipt: Required",
         "Error executing tool pay: 1 validation error for payOutput\nresult",
         "Error executing tool pay: 1 validation error for Receipt\nid",
+        // The prefix shows that the running tool raised this error.
         "Error executing tool pay: Unknown tool: pay",
         "connect ECONNREFUSED 127.0.0.1:25",
         "Request failed with status code 404",
@@ -211,6 +215,7 @@ fn words_from_the_calls_own_arguments_are_only_quoted() {
         ("Filed 12: Login timed out", Unflagged, Kind::Success),
         ("Could not find exact match for edit:\ntry:\n    raise TimeoutError(url)", Flagged, Kind::OrdinaryError),
         ("Could not file Login timed out: socket hang up", Flagged, Kind::AmbiguousError),
+        // If the words are the whole response, they may be a real error.
         ("Login timed out", Unflagged, Kind::AmbiguousError),
     ] {
         let call = Call { arguments: Some(&arguments), ..PAY };
@@ -259,7 +264,7 @@ fn only_the_clients_own_failure_to_connect_is_a_rejection() {
 }
 
 #[test]
-fn a_refusal_of_a_repeat_is_final_only_if_it_says_so() {
+fn a_vague_refusal_of_a_repeat_shows_neither_completion_nor_progress() {
     for body in ["", "Conflict", "busy", "Anfrage läuft", "not completed", "duplicate request, try again later"] {
         assert!(!reports_completion(body), "{body}");
     }

@@ -6,6 +6,8 @@
 //!
 //! An *echo* is a known secret in a place where nothing marks it, such as a password that an error quotes. *Declared*
 //! secrets are those that the user passed in options. Only a *strict* masker has them, and it masks more readily.
+//!
+//! A name's [`Secrecy`] *covers* no value (`city`), only one that looks generated (`stripe_key`), or any (`password`).
 
 use retryscope_core::model::json::unquoted_text;
 use serde_json::{Map, Value};
@@ -193,12 +195,14 @@ impl<'a> Pass<'a> {
         let mut previous = String::new();
         for item in items {
             let word = item.as_str().unwrap_or_default().to_owned();
+            // `-pabc` has an attached password after `mysql`, but not after most other programs.
             options.note_program(&word);
             if let Some(password) = options.attached_password(&word) {
                 if let Some(masked) = self.mask_slices(&word, vec![password]) {
                     *item = masked.into();
                 }
             } else {
+                // `-u ann:abc`.
                 let is_login = names::takes_login(&previous) && word.contains(':');
                 // `["./auth.sh", "start"]` is a command, although it looks like a secret header and its value.
                 let is_script = previous.contains(['/', '\\']) || shapes::is_file_name(&previous);

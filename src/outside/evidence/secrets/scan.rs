@@ -79,7 +79,8 @@ const fn is_word_letter(letter: char) -> bool {
 
 struct Scanner<'a> {
     text: &'a str,
-    /// Which options take a secret. That depends on the program that the text has named, as `-p` does on `mysql`.
+    /// Which options take a secret. That depends on the program that the text has named: `-p` takes a password for
+    /// `mysql`.
     options: CommandOptions,
     /// Whether the current word is in a path that may hold a credential, such as `/hooks/…` or `/reset-password/…`.
     is_in_access_path: bool,
@@ -165,6 +166,7 @@ fn next_argument(after_option: &str) -> Option<&str> {
 fn opens_access_path(before_slash: &str, after_slash: &str) -> bool {
     let word = before_slash.rsplit(|letter| !is_word_letter(letter)).next().unwrap_or_default();
     // Without its host, Slack's webhook is known only by the ids of its team and its bot: `/services/T01/B02/TOKEN`.
+    // The text up to the first lower-case letter includes `T01/B02/`.
     let uppercase_ids = || until(after_slash, char::is_lowercase);
     let is_slack = word == "services" && after_slash.starts_with('T') && uppercase_ids().contains("/B");
     let words = words::split(word);
@@ -216,7 +218,7 @@ fn follows_key_name(before: &str) -> bool {
     before.rsplit(|letter| !is_word_letter(letter)).find(|word| !word.is_empty()).is_some_and(fields::is_key)
 }
 
-/// Some names mean a secret only in a query, and `key` also does after the word `API`.
+/// Some names mean a secret only in a query, as in `?code=abc`, and `key` also does after the word `API`.
 fn is_secret_in_context(before: &str, word: &str) -> bool {
     (before.ends_with(['?', '&']) && names::is_secret_parameter(word)) || (before.ends_with("API ") && word == "key")
 }

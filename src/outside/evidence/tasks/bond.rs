@@ -1,4 +1,5 @@
-//! Says how good the evidence is that a request (a *call*) belongs to the task into which it was grouped.
+//! The lab has grouped a request (a *call*) into an earlier task. How sure is it that the two are one operation? The
+//! same order under the same key is a retry, but under a new key it may be a second order.
 
 use super::Task;
 use crate::evidence::Identity;
@@ -53,6 +54,7 @@ impl Bond {
             (Some(TaskName::Field(_)), Key::Absent) if has_only_incidental_changes(call, first) => Self::Firm,
             (Some(TaskName::Field(_)), Key::Absent | Key::New) => Self::OnlyName,
             (_, Key::Same) => Self::OnlyKey,
+            // Changed requests are grouped only by a key, the `--key` field or the customer, so only the last is left.
             (_, Key::Absent | Key::New) => Self::OnlyCustomer,
         }
     }
@@ -60,7 +62,8 @@ impl Bond {
 
 /// Whether two requests differ only in what changes with every attempt.
 fn has_only_incidental_changes(one: &Identity, other: &Identity) -> bool {
-    // `stable` omits fields with names such as `timestamp`. `content` also omits any value that is the time of sending.
+    // `stable` omits fields with names such as `timestamp`. `outline.content` covers the route and the payload, and
+    // also omits any value that is the time of sending.
     let has_same_stable_payload = one.route == other.route && one.payload.stable == other.payload.stable;
     has_same_stable_payload || one.outline.content == other.outline.content
 }

@@ -10,6 +10,7 @@ use retryscope_core::internal::advise::{
     CiSearch, SpecAdvice, all_questions, answer_index_in, answer_text_in, is_relevant,
 };
 use retryscope_core::internal::recipe;
+use retryscope_core::internal::recipe::fix::Changes;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use serde_json::{Value, json};
 
@@ -45,7 +46,8 @@ pub fn text(advice: &SpecAdvice, file: &str, length: Length) -> String {
     report.lines(ci_caveat(advice, search.as_ref(), file));
 
     let client_fix = if advice.results().is_safe() { ClientFix::NotNeeded } else { ClientFix::Needed };
-    fix::add_footer(&mut report, client_fix, "a checklist, and the answers that describe this setup");
+    let shown_only_with_details = "a checklist, and the answers that describe this setup";
+    fix::add_footer(&mut report, client_fix, shown_only_with_details);
     report.text(length)
 }
 
@@ -71,7 +73,8 @@ fn add_fix(report: &mut Outline, advice: &SpecAdvice) {
     if let Some(changes) = &changes {
         fix::add_snippet(report, changes);
     }
-    fix::add_instructions(report, advice.fix_outline(), changes.as_ref());
+    let material_remark = changes.as_ref().and_then(Changes::material_remark);
+    fix::add_instructions(report, advice.fix_outline(), material_remark.as_ref());
     report.lines(failure.and_then(|failure| failure.hint()));
 }
 
@@ -201,8 +204,8 @@ pub fn json(advice: &SpecAdvice, file: &str, assumed: bool) -> String {
             Remedy::Answers { .. } => "another-answer",
             Remedy::None => "nothing",
         },
-        // "recipe" is the recommended scenario file. "scenario" is the closest plain `Scenario`, which cannot hold a
-        // pinned key's record.
+        // In this JSON format, "recipe" is the recommended scenario file. "scenario" is the closest plain `Scenario`,
+        // which cannot hold a pinned key's record.
         "scenario": advice.recommended_scenario(),
         "recipe": advice.recommended(),
         // The steps of the fix, and then the precautions.

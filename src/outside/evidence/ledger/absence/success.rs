@@ -1,4 +1,4 @@
-//! Explains why a task has no effect, although the service reported success.
+//! In a lab run, the service answered a task with a success, but the lab found no effect for it. This file says why.
 //!
 //! There are four explanations, which are tried in this order:
 //!

@@ -1,7 +1,8 @@
-//! Ranks the *deliveries* (arrivals of requests at the service) that may have caused a rise in the service's total.
+//! The lab has counted the service's effects, and found a new one. This file ranks the *deliveries* (arrivals of
+//! requests at the service) that may have caused it.
 //!
-//! For example, the total rises by one while one order succeeds and another gets a 500. The success has the better
-//! [`Claim`], so it gets the effect. The other stays a candidate, in case the total rises again.
+//! For example, the count rises by one while one order succeeds and another gets a 500. The success has the better
+//! [`Claim`], so it gets the effect. The other stays a candidate, in case the count rises again.
 //!
 //! The current *batch* is the deliveries since the lab last counted with none in flight. A delivery of an earlier batch
 //! can only be the cause if the service wrote after it responded.
@@ -20,9 +21,9 @@ pub(super) enum Claim {
     AmbiguousError,
     /// Its task has an effect, but its response names a second object.
     NewObject,
-    /// Its task has an effect, and it ran while the total grew or the service has queued it.
+    /// Its task has an effect, and it ran while the count grew or the service has queued it.
     Repeat,
-    /// It ran while the total grew, although its response denies an effect.
+    /// It ran while the count grew, although its response denies an effect.
     DeniedByResponse,
     /// It succeeded in an earlier batch and its endpoint has never had an effect, as with a login.
     LikelyRead,
@@ -59,7 +60,8 @@ impl Ledger {
         }
     }
 
-    /// Call this when an endpoint gets an effect. Its candidates then no longer look like reads.
+    /// Call this when an endpoint gets an effect. Its candidates then no longer look like reads. Their old entries stay
+    /// queued, which is harmless, because a claim is checked again when it is taken.
     pub(super) fn rerank_candidates_of(&mut self, endpoint: Fingerprint) {
         for id in self.attribution.candidates.awaiting_endpoint_effect.remove(&endpoint).unwrap_or_default() {
             self.enqueue(id);
@@ -99,7 +101,8 @@ impl Ledger {
         // If task B reuses task A's key and receives A's response, the service has only replayed that response.
         let got_other_tasks_replay =
             delivery.returned_object == ReturnedObject::OfOtherTask && self.tasks.shares_key(delivery.task);
-        if !delivery.may_have_uncredited_effect() || got_other_tasks_replay {
+        let response_denies_effect = !delivery.may_have_uncredited_effect() || got_other_tasks_replay;
+        if response_denies_effect {
             return if is_in_current_batch { Claim::DeniedByResponse } else { Claim::RuledOut };
         }
 

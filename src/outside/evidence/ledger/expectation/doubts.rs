@@ -3,7 +3,7 @@
 //! A [`Doubt`] makes the verdict unknown. "Was this request a retry or a second order?" is settled by the intended
 //! number. "Will queued work still take effect?" is not. A [`Remark`] is only a note beside the verdict.
 //!
-//! The number comes from the user's `--expect`, or from a run without a fault. The user's word settles more.
+//! The number comes from the user's `--expect`, or from a run without a fault. `--expect` removes more doubts.
 
 use crate::evidence::ledger::ReturnedObject;
 use crate::evidence::ledger::judge::Judge;
@@ -22,11 +22,11 @@ impl Judge<'_> {
     }
 
     fn warn_despite_right_total(&self, assessment: &mut Assessment) {
-        // Orders for a book and a lamp overlapped, so their two effects could also be two books.
+        // For example, orders for a book and a lamp overlapped, so their two effects could also be two books.
         if self.ledger.has_expect_option() && assessment.doubts.contains(&Doubt::Attribution) {
             assessment.remarks.insert(Remark::OnlyTotalChecked);
         }
-        // The responses to one task had ids 1 and 2, but only one effect was counted for it.
+        // For example, the responses to one task had ids 1 and 2, but only one effect was counted for it.
         if self.tasks_with_effect().any(|task| self.doubt_about_further_effects(task) == Some(Doubt::CountIncomplete)) {
             assessment.remarks.insert(Remark::SurplusIds);
         }
@@ -85,8 +85,8 @@ impl Judge<'_> {
             return Some(Doubt::StaleKey);
         }
 
-        // A task may get ids 1 and 2 while the count rises by one. Some services give every response a new id, so the
-        // responses are only consulted if the count is unreliable.
+        // A task may get ids 1 and 2 while the count rises by one, which gives `CountIncomplete`. But some services
+        // give every response a new id, so the responses are only consulted if the count is unreliable.
         if self.is_count_reliable() {
             return None;
         }

@@ -1,4 +1,4 @@
-//! Decides whether two of a run's effects may belong to one operation.
+//! A lab run has the intended number of effects. Could two of them belong to one operation?
 //!
 //! The lab may have listed them under two tasks. For example, "book" takes effect but *fails*: its client receives no
 //! success. The retry "one book" looks like a new task, and takes effect too.

@@ -1,4 +1,5 @@
-//! Matches the tasks that have no effect with the effects of other tasks. A matched task is not lost.
+//! A lab run has the intended number of effects, but one task has none. That task is not lost if it matches another
+//! task that did take effect.
 //!
 //! For example, an order takes effect but *fails*: its client receives no success. The client resends it with a
 //! refreshed token, and the service deduplicates it. The lab lists that retry as a second task, without an effect. But
@@ -12,7 +13,8 @@ use crate::evidence::ledger::links::Link;
 impl Judge<'_> {
     /// The tasks that should have written, but have neither an effect nor a match.
     pub(super) fn unmatched_writes_without_effect(&self) -> Vec<usize> {
-        // A heuristic: once two tasks have received the same object, no id is taken as proof of a separate order.
+        // Normally, each task that got an id got a different one. If any task received another task's object, that no
+        // longer holds. As a heuristic, no id in the run then proves a separate order.
         let trusts_ids =
             self.ledger.deliveries.iter().all(|delivery| delivery.returned_object != ReturnedObject::OfOtherTask);
 
@@ -21,6 +23,7 @@ impl Judge<'_> {
 
     fn has_match(&self, task: usize, trusts_ids: bool) -> bool {
         self.effect_may_be_credited_elsewhere(task)
+            // A rerun needs no failure: a job runs again, and sends its request with a new key and time.
             || self.is_rerun_of_task_with_effect(task)
             || self.its_retry_took_effect(task)
             || self.its_first_attempt_took_effect(task, trusts_ids)
@@ -34,6 +37,7 @@ impl Judge<'_> {
         })
     }
 
+    /// This task failed, and its payload later took effect on the same route, or under the same key on another route.
     fn its_retry_took_effect(&self, task: usize) -> bool {
         self.ledger.failed_for_client(task)
             && (self.links.matches_later_task_with_effect(task, Link::SameRouteAndPayload)

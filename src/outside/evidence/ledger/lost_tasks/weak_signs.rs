@@ -1,4 +1,5 @@
-//! Looks for weak signs that a seemingly lost task is only a reworded retry. They turn "missing" into "unknown".
+//! The lab is about to report a task as lost: it has no effect, and no clear sign of being a retry, such as coming
+//! right after a failure. This file looks for weaker signs, which turn "missing" into "unknown".
 //!
 //! For example, a client sends "book", "lamp" and "one book", which the lab lists as tasks 0, 1 and 2. "book" takes
 //! effect but *fails*: the client receives no success. Its retry "one book" has no effect, and seems lost because it
@@ -25,13 +26,14 @@ impl Judge<'_> {
                 return true;
             }
             // If `--key` names the tasks, as by their order numbers, that outweighs the remaining signs.
-            if self.has_named_task {
+            if self.run_has_named_task {
                 return false;
             }
 
             // The client runs its operations side by side, so "lamp" can come between a failure and its retry.
             let follows_concurrent_failure = first_concurrent_failure.is_some_and(|failed| failed < task);
-            // All three share a key. "lamp" has taken it since "book" failed, so the service rejects "one book".
+            // All three share a key. A service that stores a key only on success has stored it for "lamp", and so
+            // rejects "one book".
             let is_rejected_for_key = first_failure.is_some_and(|failed| failed < task)
                 && tasks.all[task].was_rejected()
                 && tasks.reuses_earlier_key(task);

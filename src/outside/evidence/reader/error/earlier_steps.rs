@@ -1,4 +1,5 @@
-//! Heuristics for a tool that has done part of its work before it failed.
+//! The tool `pay` fails with "could not send the receipt". The payment has probably been made, so a retry is unsafe.
+//! These heuristics recognise a tool that did part of its work before it failed.
 //!
 //! [`Matches`] holds the words of a text, and the phrases from each [`List`] of `assets/phrases.txt` among them.
 //! A *clause* is the words between two punctuation marks, and is identified by its number.

@@ -1,4 +1,5 @@
-//! Recognises the errors from which an SDK or a proxy has removed the cause.
+//! A tool times out, but its SDK reports only "Error executing tool pay". That looks like a plain failure, although the
+//! payment may have been made. This file recognises such errors, from which an SDK or a proxy has removed the cause.
 //!
 //! [`Matches`] holds the words of a text, and the phrases from each [`List`] of `assets/phrases.txt` among them.
 

@@ -1,7 +1,8 @@
 //! Heuristics for an error that only hints at a timeout, a broken connection or a 5xx status, as "not responding" and
 //! "Error 502 from upstream" do. Such a failure is *ambiguous*: the call may have succeeded unseen.
 //!
-//! Each [`List`] is a section of `assets/phrases.txt`. A *clause* is the words between two punctuation marks.
+//! A [`Rule`] names the failure. Each [`List`] is a section of `assets/phrases.txt`. A *clause* is the words between
+//! two punctuation marks.
 
 use std::collections::HashSet;
 use std::ops::Range;
@@ -16,7 +17,8 @@ pub(super) fn ambiguous_failure(message: &Message<'_>, explicit: Option<Rule>) -
         None => first_hint(message),
         // The connection was refused. But a client that retried may have timed out on an earlier attempt.
         Some(Rule::RelayedNotSent) => hints_at_timeout(message).then_some(Rule::Timeout),
-        // A 4xx status shows that the failed request was answered.
+        // The only other explicit failure that gets here is a 4xx status, which shows that the failed request was
+        // answered.
         Some(_) => None,
     }
 }
@@ -39,10 +41,12 @@ fn first_hint(message: &Message<'_>) -> Option<Rule> {
 
 fn hints_at_timeout(message: &Message<'_>) -> bool {
     let matches = message.phrases();
+    // `Wait` has phrases such as "gave up waiting".
     matches.has(List::Wait) || (matches.has(List::TimeoutWord) && !rejects_timeout_setting(message))
 }
 
-/// Whether "timeout" is the name of something that was refused, as in "Invalid parameter: timeout".
+/// Whether "timeout" is the name of something that was refused, as in "Invalid parameter: timeout". Words in quotation
+/// marks are no evidence of that, so only the unquoted phrases count.
 fn rejects_timeout_setting(message: &Message<'_>) -> bool {
     // A program that did not start cannot have timed out, as in "timeout: command not found".
     if message.unquoted_phrases.has(List::NotStarted) {
@@ -88,8 +92,9 @@ fn is_amount_or_id(message: &Message<'_>, number: u16, at: usize, phrase: &Range
     let is_gateway_status = (502..=504).contains(&number);
 
     if matches.starts_clause(at) {
-        // "Invalid amount: 500" refuses an amount. But "Error: 503 model is not available" is worded like a refusal
-        // too, so 502 to 504 count as amounts only if the call sent that number.
+        // The number follows punctuation, as in "Invalid amount: 500", which refuses an amount. But "Error: 503 model
+        // is not available" is worded like a refusal too, so 502 to 504 count as amounts only if the call sent that
+        // number.
         return is_refused && (!is_gateway_status || message.arguments.contain_words_of(word));
     }
     // In "Error 502", the first word of the phrase labels the number as a status.

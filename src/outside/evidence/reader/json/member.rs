@@ -49,7 +49,7 @@ impl<'a> StatedOutcome<'a> {
         let mut has_success_or_progress = members.iter().any(Member::is_true_success_flag);
         let mut members_without_failure = Vec::new();
         for member in members {
-            match stated_outcome(member, context) {
+            match read_member(member, context) {
                 Some(failure) if failure.kind.is_error() => worst = worst.max(failure),
                 Some(success_or_progress) => {
                     worst = worst.max(success_or_progress);
@@ -64,7 +64,7 @@ impl<'a> StatedOutcome<'a> {
 }
 
 /// The outcome that a member such as `"ok": false` or `"status": "queued"` states. `None` if it states none.
-fn stated_outcome(member: &Member<'_>, context: Context<'_>) -> Option<Reading> {
+fn read_member(member: &Member<'_>, context: Context<'_>) -> Option<Reading> {
     let value = member.value;
     if member.is(List::ErrorMember) && !means_no_error(value) {
         Some(read_error_value(value, context))
@@ -100,7 +100,8 @@ fn read_status_word(value: &Value, context: Context<'_>) -> Option<Reading> {
     }
 }
 
-/// Reads the value of a member such as `error`. Every string in it describes the error, at any depth.
+/// Reads the value of a member such as `error`. Every string in it describes the error, down to the limit on nesting
+/// that `descend` enforces.
 pub(super) fn read_error_value(value: &Value, context: Context<'_>) -> Reading {
     let context = context.inside_error();
     let unexplained_error = Reading::from(Rule::OtherError);
@@ -121,7 +122,7 @@ fn read_member_of_error(member: &Member<'_>, context: Context<'_>) -> Option<Rea
     match member.value {
         Value::Bool(true) => Some(content::read_text(member.name, context)),
         Value::Number(_) if member.is_numeric_code() => http::read_status_in_json(member.value).map(Reading::from),
-        Value::Number(_) => stated_outcome(member, context),
+        Value::Number(_) => read_member(member, context),
         Value::String(_) if member.is(List::StatusMember) => {
             let failure = read_status_word(member.value, context).filter(|reading| reading.kind.is_error());
             Some(failure.unwrap_or_else(|| read_error_value(member.value, context)))

@@ -1,7 +1,8 @@
 //! Checks `assets/phrases.txt`. Each section of that file is a [`List`], and each line has a phrase and an example.
 //!
 //! `read_flagged` reads an example as the result of the tool `pay` with `"isError": true`, and `read_unflagged` as a
-//! result without that flag. Both return the [`Rule`] that classifies the result.
+//! result without that flag. `read_logged` reads it as a result in a log, and `read_http` as a body. All return the
+//! [`Rule`] that classifies the result.
 
 use super::super::phrases::{self, List};
 use super::*;
@@ -25,7 +26,8 @@ fn every_phrase_occurs_in_its_example_which_is_read_as_its_list_promises() {
 }
 
 fn occurs_in(phrase: &phrases::Phrase, text: &str) -> bool {
-    // The reader matches each name and string of JSON by itself. Colons make each of them a clause here.
+    // The reader matches each name and string of JSON by itself. To separate them here too, `{"ok":false}` becomes
+    // `{:ok::false}`.
     let words = phrases::split(&text.replace('"', ":"));
     (0..words.len()).any(|start| phrase.find_at(&words, start).is_some())
 }
@@ -56,9 +58,11 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         List::NotStarted => flagged == Rule::NotStarted,
         // "Error executing tool pay" gives no cause.
         List::BareWrapper | List::BodyWrapper => flagged == Rule::HiddenCause,
-        // "Could not connect to the bank: connection refused" is about the tool's own step, the payment.
+        // "Could not connect to the bank: connection refused" is about the tool's own step, so the tool relays that the
+        // payment was not sent.
         List::ConnectTimeout | List::NotConnected | List::OwnStep => flagged == Rule::RelayedNotSent,
         // "Could not send the receipt" (`Attempt`) and "after charging" (`Sequence`) place a refusal in a later step.
+        // The payment may have been made, so the error is only worded like a refusal.
         List::Refusal | List::Attempt | List::Sequence => flagged == Rule::WordedRefusal,
         // Only a log can show that the harness did not run a call.
         List::NotRun => read_logged(example, Flagged) == Rule::NotRun && flagged.kind() == Kind::OrdinaryError,
@@ -81,6 +85,7 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         List::EitherState => !says_in_progress(example),
         List::Unfinished => read_http(409, example) == Rule::KeyInUse && !reports_completion(example),
         List::Completed => reports_completion(example),
+        // "Order already exists" is a final conflict, and not a request that is still running.
         List::Settled => read_http(409, example) == Rule::RefusalStatus(409),
 
         // JSON members. Each example of a detail holds a timeout, as in `{"ok":false,"code":"ETIMEDOUT"}`.

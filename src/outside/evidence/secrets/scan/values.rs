@@ -14,23 +14,24 @@ pub(super) fn value_after_name<'a>(before_name: &str, after_name: &'a str) -> Op
     // `name=VALUE`, `name: VALUE`, `name => VALUE`, or the error "Incorrect API key provided: VALUE".
     if let Some(after_separator) = from_separator.trim_start_matches("provided").strip_prefix([':', '=']) {
         let from_value = after_separator.trim_start_matches(['=', '>']).trim_start();
-        // In `-H 'Cookie: a=1; b=2'`, the value ends with the quotation that the name is in.
+        // In `-H 'Cookie: a=1; b=2'`, the value ends with the quotation that the name is in. The colon must follow the
+        // name directly, which excludes `"name": value`.
         if let Some(mark) = before_name.chars().next_back()
             && QUOTES.contains(&mark)
             && after_name.starts_with(':')
         {
-            return Some(until(from_value, |letter| letter == mark || letter == '\n').trim_end_matches('\\'));
+            return Some(until(from_value, |character| character == mark || character == '\n').trim_end_matches('\\'));
         }
         return leading_value(from_value);
     }
     // `name%3DVALUE`, in a URL that is in the query of another URL.
     if let Some(from_value) = from_separator.strip_prefix("%3D") {
-        let value = until(from_value, |letter| !is_word_letter(letter) && letter != '%');
+        let value = until(from_value, |character| !is_word_letter(character) && character != '%');
         return (!value.is_empty()).then_some(value);
     }
     // `<name>VALUE</name>`.
     if before_name.ends_with('<') {
-        return Some(until(from_separator.strip_prefix('>')?, |letter| letter == '<'));
+        return Some(until(from_separator.strip_prefix('>')?, |character| character == '<'));
     }
     // `("name", "VALUE")`.
     if is_enclosed_name {
@@ -54,11 +55,12 @@ fn quoted_value(text: &str) -> Option<&str> {
     // The literals of Python and Bash may have a prefix, as in `f"abc"` and `$'abc'`.
     let inside = leading_quotation(text.strip_prefix(['f', 'b', 'r', '$']).unwrap_or(text))?;
 
-    // A shell joins what directly follows the closing mark, as in `"$USER":password`.
+    // A shell joins what directly follows the closing mark, as in `"$USER":password`. The result is one slice, so it
+    // includes that mark: `$USER":password`.
     let start = offset(text, inside);
     let closing_mark_end = start + inside.len() + "\"".len();
     let after = text.get(closing_mark_end..).unwrap_or_default();
-    if !after.starts_with(|letter: char| letter.is_alphanumeric() || letter == ':') {
+    if !after.starts_with(|character: char| character.is_alphanumeric() || character == ':') {
         return Some(inside);
     }
     let joined = until(after, char::is_whitespace).trim_end_matches(QUOTES);
@@ -71,7 +73,7 @@ fn bracketed_value(text: &str) -> Option<&str> {
         return None;
     }
     let from_inside = text.strip_prefix("$(").or(text.strip_prefix(['(', '[', '{']))?;
-    Some(until(from_inside, |letter| ")]}".contains(letter)))
+    Some(until(from_inside, |character| ")]}".contains(character)))
 }
 
 fn unquoted_value(text: &str) -> Option<&str> {
@@ -94,23 +96,25 @@ fn unquoted_value(text: &str) -> Option<&str> {
 
 /// The unquoted word that a text starts with, without the punctuation after it.
 pub(super) fn leading_word(text: &str) -> &str {
-    let end = text.char_indices().find(|&(at, letter)| ends_word(text, at, letter)).map_or(text.len(), |(at, _)| at);
+    let end =
+        text.char_indices().find(|&(at, character)| ends_word(text, at, character)).map_or(text.len(), |(at, _)| at);
     text[..end].trim_end_matches([',', '.', ')', '}', '\\'])
 }
 
-/// Whether `letter`, which is at the byte `at` of `text`, ends an unquoted word.
-fn ends_word(text: &str, at: usize, letter: char) -> bool {
-    match letter {
+/// Whether `character`, which is at the byte `at` of `text`, ends an unquoted word.
+fn ends_word(text: &str, at: usize, character: char) -> bool {
+    match character {
         // In a shell, `my\ password` is one word.
         ' ' => !text[..at].ends_with('\\'),
         // A password may contain `&`. It only ends before another parameter (`&page=2`) or at a shell's `&&` or `& `.
         '&' => {
             let after = &text[at + 1..];
-            let starts_parameter = until(after, |letter| letter == '&' || letter.is_whitespace()).contains('=');
+            let starts_parameter =
+                until(after, |character| character == '&' || character.is_whitespace()).contains('=');
             starts_parameter || after.starts_with(['&', ' '])
         }
         ';' | '<' => true,
-        _ => letter.is_whitespace() || QUOTES.contains(&letter),
+        _ => character.is_whitespace() || QUOTES.contains(&character),
     }
 }
 
