@@ -14,7 +14,7 @@ pub(super) fn preset_parser<T: Preset + Clone + Send + Sync>() -> impl TypedValu
 /// Accepts every strategy, including `pinned-key` and `hashed-key`.
 ///
 /// Those two are presets only of `Policy`, which is a `Strategy` plus its kind of key. The released options hold a
-/// `Strategy`, so the kind of key is dropped here. [`RunSpec::of_presets`] later recognises the preset and restores it.
+/// `Strategy`, so the kind of key is dropped here. [`spec_from_presets`] later recognises the preset and restores it.
 pub(super) fn strategy_parser() -> impl TypedValueParser<Value = Strategy> {
     preset_parser::<Policy>().map(|policy| policy.strategy)
 }
@@ -47,5 +47,5 @@ pub(super) fn spec_from_presets(
     let fault = fault.or_else(|| Fault::preset("late-commit")).expect("a preset");
     let scenario = Scenario { contract: contract.cloned().unwrap_or_default(), ..Scenario::new(strategy, fault) };
     scenario.check().map_err(|errors| errors.to_string())?;
-    Ok(RunSpec::of_presets(scenario))
+    Ok(RunSpec::from_scenario_restoring_key(scenario))
 }

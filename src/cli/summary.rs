@@ -1,13 +1,14 @@
-//! `summary`: simulates each selected strategy under each selected fault.
+//! `retryscope summary` prints a table of runs, with a column for each strategy and a row for each fault.
 //!
-//! Every cell is a copy of one *base* run, with the strategy of its column and the fault of its row. For example,
-//! `summary mine.json` takes that file as the base, so all cells have its task and its contract.
+//! Every cell is a copy of one *base* run, with another strategy and fault. For example, `summary mine.json` takes that
+//! file as the base, so all cells have its task, its contract and its circumstances. If the file's own strategy or
+//! fault is not among the selected ones, it gets an extra column or row.
 
 use std::fmt::Display;
 
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::model::{Contract, Text};
+use retryscope_core::model::{Contract, Strategy, Text};
 use retryscope_core::sim::key_reuse_under;
 use retryscope_core::trace::Trace;
 use retryscope_outside::internal::summary_json;
@@ -77,36 +78,39 @@ fn columns(selected: &SetOptions, base: &RunSpec) -> Vec<RunSpec> {
         parts.base_scenario.expect = None;
     });
 
-    // Both methods replace the strategy, but only `with_summary_strategy` upgrades it.
-    let with_strategy =
-        if upgrades_pinned_intent_key(&base) { RunSpec::with_summary_strategy } else { RunSpec::with_preset };
-    let mut columns: Vec<RunSpec> =
-        selected.strategies().iter().map(|strategy| with_strategy(&base, strategy)).collect();
+    let mut columns: Vec<RunSpec> = selected.strategies().iter().map(|strategy| column(&base, strategy)).collect();
     if !columns.iter().any(|column| column.policy() == base.policy()) {
         columns.push(base);
     }
     columns
 }
 
-/// Whether the summary runs `pinned-key` in place of the older `pinned-intent-key`, which has no record.
+/// `base` with another strategy.
 ///
-/// It does if the base has a circumstance, such as a reworded retry that needs the record, or if the base's own key is
-/// that of `pinned-key` or `hashed-key`. Any other base keeps the older strategy, as in earlier releases.
-const fn upgrades_pinned_intent_key(base: &RunSpec) -> bool {
-    !base.is_scenario_only()
+/// One strategy has two forms. By itself, `pinned-intent-key` repeats its key, but saves no record. The summary on
+/// screen gives it a record, so that it behaves like `pinned-key`.
+fn column(base: &RunSpec, strategy: &Strategy) -> RunSpec {
+    if fits_earlier_releases(base) {
+        // Add no record, so that the table stays as those releases printed it.
+        base.with_preset(strategy)
+    } else {
+        // Add the record, as on screen. A circumstance may need it: after a rewording, it has the first arguments.
+        base.with_summary_strategy(strategy)
+    }
 }
 
-/// The base if there is no file: a cell of the first row.
+/// Earlier releases could only simulate a bare `Scenario`: a run with no circumstance, and no hashed or pinned key.
+const fn fits_earlier_releases(run: &RunSpec) -> bool {
+    run.is_scenario_only()
+}
+
+/// The base if the user gave no file. It is a cell of the first row, so it adds no extra column or row.
 ///
-/// With `--strategies hashed-key,pinned-intent-key`, the first cell as the base would cause the upgrade above, and the
-/// user would get a column that they did not ask for. So a cell that causes no upgrade is preferred.
+/// With `--strategies hashed-key,pinned-intent-key`, the first cell has a hashed key. With that cell as the base,
+/// [`column()`] would give `pinned-intent-key` a record, only because of the order of the two names. So this prefers
+/// the first cell whose key is neither hashed nor pinned.
 pub(super) fn default_base(selected: &SetOptions, contract: Option<Contract>) -> RunSpec {
-    let first_cell = RunSpec::of_presets(selected.first_scenario(contract));
-    for strategy in selected.strategies() {
-        let cell = first_cell.with_preset(&strategy);
-        if !upgrades_pinned_intent_key(&cell) {
-            return cell;
-        }
-    }
-    first_cell
+    let first_cell = RunSpec::from_scenario_restoring_key(selected.first_scenario(contract));
+    let mut first_row = selected.strategies().into_iter().map(|strategy| first_cell.with_preset(&strategy));
+    first_row.find(fits_earlier_releases).unwrap_or(first_cell)
 }

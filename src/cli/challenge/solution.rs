@@ -41,7 +41,7 @@ fn solve_break(challenge: &ChallengeSpec) -> Result<String, String> {
         None => {
             // `best_moves` does not try the faults in `rules.bestWithout`, which win but do not earn the best mark.
             // So either nothing breaks the strategy, or only those faults do.
-            let has_untried_faults = !challenge.rules().best_without.is_empty();
+            let has_untried_faults = !challenge.rules().discouraged_faults.is_empty();
             match claim_unbreakable(challenge) {
                 Err(_) if has_untried_faults => Err(NO_BEST_MARK.to_owned()),
                 result => result,

@@ -36,9 +36,9 @@ impl ChallengeSpec {
 
         let rewording = CircumstanceKind::Rewording.with_default_options(&challenge.scenario);
         let late_or_copied = vec![Exclusion::LateRequests, Exclusion::Copies];
-        // Faults in `without` do not count as a solution, and those in `best_without` do not earn the best mark.
+        // Faults in `without` do not count as a solution, and those in `discouraged_faults` do not earn the best mark.
         match file_name {
-            "01-naive-retry" => rules.best_without = late_or_copied,
+            "01-naive-retry" => rules.discouraged_faults = late_or_copied,
             "02-verify-then-retry" => rules.without = vec![Exclusion::Copies],
             "03-new-key-each-time" | "16-two-agents" => rules.without = late_or_copied,
             "04-hashed-key" => {

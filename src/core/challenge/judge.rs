@@ -22,7 +22,7 @@ use crate::model::kind::words::words;
 use crate::model::number::counted;
 use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::model::{FaultPlan, Text};
-use crate::search::fix::{SweepResult, is_unsafe};
+use crate::search::fix::is_unsafe;
 use crate::search::safety::Failure;
 use crate::trace::{OutcomeKind, Snapshot, Trace};
 
@@ -75,8 +75,8 @@ impl Grade {
         Self { score: None, at_par: false, told: feedback, counterexample: None }
     }
 
-    fn inconclusive(totals: &SweepResult) -> Self {
-        Self::unsolved(format!("Unknown: {} had too many events to simulate.", counted(totals.too_long, "run")))
+    fn inconclusive(skipped_runs: u64) -> Self {
+        Self::unsolved(format!("Unknown: {} had too many events to simulate.", counted(skipped_runs, "run")))
     }
 }
 
@@ -120,8 +120,8 @@ impl ChallengeSpec {
 
         // The released `Score` counts only faults, while the par also counts circumstances.
         let score = Score::with_cost(plan.len());
-        if self.rules.best_without.iter().any(|exclusion| exclusion.occurs_in(plan)) {
-            let excluded = Exclusion::describe(&self.rules.best_without);
+        if self.rules.discouraged_faults.iter().any(|exclusion| exclusion.occurs_in(plan)) {
+            let excluded = Exclusion::describe(&self.rules.discouraged_faults);
             return Some(Grade::short_of_best(score, format!("For the best mark, do it without {excluded}.")));
         }
         Some(Grade::solved(score, feedback, moves, par()))

@@ -34,8 +34,8 @@ pub struct ChallengeRules {
     pub circumstances: Vec<Circumstance>,
     /// Forbidden faults. A run that uses one is no solution, and a fix is not tested with them.
     pub without: Vec<Exclusion>,
-    /// Discouraged faults. A run that uses one can be a solution, but does not get the best grade.
-    pub best_without: Vec<Exclusion>,
+    /// The file's `bestWithout`. A run that uses one can be a solution, but does not get the best grade.
+    pub discouraged_faults: Vec<Exclusion>,
     /// The lifetimes that a fix can give its pinned key.
     pub key_lifetimes: Vec<SimDuration>,
     /// Whether the best fix does without a lookup by arguments. Only one challenge of version 0.1.1 has this rule.

@@ -74,7 +74,7 @@ impl RulesFile {
             par,
             circumstances,
             without,
-            best_without,
+            discouraged_faults: best_without,
             key_lifetimes,
             ..ChallengeRules::default()
         };

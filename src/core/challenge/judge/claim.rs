@@ -38,13 +38,12 @@ impl ChallengeSpec {
     }
 
     fn judge_claim_by_plans(&self, spec: &RunSpec) -> Grade {
-        let MoveSearch { totals, shortest_failure } = self.search_all_moves(spec);
+        let MoveSearch { run_count, skipped_runs, shortest_failure, .. } = self.search_all_moves(spec);
         if let Some((moves, _outcome)) = shortest_failure {
             return Grade::unsolved(format!("Keep trying: {} can break it.", self.moves_text(moves.count())));
         }
-        let has_skipped_long_runs = totals.too_long > 0;
-        if has_skipped_long_runs {
-            return Grade::inconclusive(&totals);
+        if skipped_runs > 0 {
+            return Grade::inconclusive(skipped_runs);
         }
 
         let scenario = spec.settings();
@@ -58,7 +57,7 @@ impl ChallengeSpec {
             Some(goal) => format!("causes {}", goal.describe()),
             None => "breaks it".to_owned(),
         };
-        let runs = thousands(totals.plans);
+        let runs = thousands(run_count);
         let horizon = scenario.horizon.human();
 
         let mut feedback = format!("None of {runs} simulated runs {does_harm} ({bounds}, delays up to {horizon}).");

@@ -45,7 +45,8 @@ impl ChallengeSpec {
             return Grade::unsolved("The crash is part of the challenge. Restore its timing.".to_owned()).into();
         }
 
-        let MoveSearch { totals, shortest_failure } = self.search_all_moves(spec);
+        let MoveSearch { run_count, skipped_runs, problem_without_moves, shortest_failure } =
+            self.search_all_moves(spec);
         if let Some((moves, outcome)) = shortest_failure {
             let feedback =
                 format!("This run ends in {} ({}).", harm(outcome), moves.describe(&spec.base_scenario().task));
@@ -53,12 +54,11 @@ impl ChallengeSpec {
             let grade = Grade { counterexample: Some(moves.plan.clone()), ..Grade::unsolved(feedback) };
             return GradedSubmission { grade, counterexample: Some(moves), failure: None };
         }
-        let has_skipped_long_runs = totals.too_long > 0;
-        if has_skipped_long_runs {
-            return Grade::inconclusive(&totals).into();
+        if skipped_runs > 0 {
+            return Grade::inconclusive(skipped_runs).into();
         }
-        if let Some(problem_without_faults) = totals.baseline_problem() {
-            return Grade::unsolved(problem_without_faults.to_owned()).into();
+        if let Some(problem) = problem_without_moves {
+            return Grade::unsolved(problem.to_owned()).into();
         }
 
         let exhaustion_failure = match self.crash_or_exhaustion_failure(spec) {
@@ -69,13 +69,12 @@ impl ChallengeSpec {
                 return GradedSubmission { grade, counterexample: None, failure: Some(crash) };
             }
             // Failing every attempt can take more faults than the challenge allows, so this only adds to the feedback.
-            Some(exhaustion) => Some(exhaustion),
-            None => None,
+            exhaustion => exhaustion,
         };
         if !ends_by_asking_person(&spec.settings().strategy) {
             return Grade::unsolved(why_ask_a_person(spec).to_owned()).into();
         }
-        self.grade_correct_fix(spec, totals.plans, exhaustion_failure)
+        self.grade_correct_fix(spec, run_count, exhaustion_failure)
     }
 
     /// If the challenge has a crash, the player must not pass by removing it, or by moving it to a harmless moment.
@@ -132,8 +131,8 @@ impl ChallengeSpec {
         offers_safe_lifetime && lifetime::lacks_margin(policy)
     }
 
-    /// The first wrong run in which an agent crashes, or in which every attempt fails (*exhaustion*). Crashes come
-    /// first, except that a failure which the client can prevent precedes one which it cannot.
+    /// The first wrong run in which an agent crashes, or in which every attempt fails (*exhaustion*). A crash normally
+    /// comes first. But if the client can prevent only the exhaustion, that is returned, and the crash goes unreported.
     fn crash_or_exhaustion_failure(&self, spec: &RunSpec) -> Option<Failure> {
         ExtraRuns::for_challenge(spec, &self.search_bounds()).failure(&any_wrong_outcome())
     }

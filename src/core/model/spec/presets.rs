@@ -1,14 +1,14 @@
-//! The names that `--strategy` and a file's `"strategy"` accept.
+//! The user names a built-in strategy, as in `--strategy hashed-key`. This file finds that *preset*, and puts it into
+//! a run.
 //!
-//! Each names a [`Policy`], which is a [`Strategy`] plus the source of its key. The names are those of `Strategy`'s
-//! presets, plus `pinned-key` (the recipe) and `hashed-key`, whose keys a `Strategy` alone cannot describe. Lists such
-//! as `--strategies all` leave out those two.
+//! A preset is a [`Policy`]: a [`Strategy`], which says when to retry, plus a [`KeySource`]. But the released options
+//! can hold only a `Strategy`, which cannot say that a key is hashed or pinned. So the key is lost and then restored:
 //!
-//! The recipe's older name, `pinned-intent-key`, sends the same key on every attempt, but normally has no record. This
-//! module gives it one in two cases:
-//!
-//! - The model rewords its call, so the first arguments have to be saved.
-//! - It is a column in a comparison, such as the table of 16 runs. Both names of the recipe share that column.
+//! 1. The name `hashed-key` selects a policy whose key is `Hashed`.
+//! 2. The command line keeps only the strategy of that policy, whose `key` field says `PerIntent`.
+//! 3. When the run is built, the strategy is found among the presets again, and gets `Hashed` back.
+
+mod pinned_intent_key;
 
 use std::sync::LazyLock;
 
@@ -22,16 +22,20 @@ static PINNED_KEY: LazyLock<Policy> =
 static HASHED_KEY: LazyLock<Policy> =
     LazyLock::new(|| file::built_in_policy(include_str!("../../assets/presets/hashed-key.json")));
 
-/// The index of `pinned-intent-key` among the presets of `Strategy`.
-const OLDER_NAME_INDEX: usize = 3;
+/// The position of `pinned-intent-key` among the built-in strategies. It follows the talk's first three.
+const PINNED_INTENT_KEY_INDEX: usize = 3;
 
-/// The order is: the talk's first three strategies, `pinned-key`, `hashed-key`, `pinned-intent-key`, and the rest.
+/// The built-in strategies, with the two policies above inserted before `pinned-intent-key`.
 static PRESETS: LazyLock<Vec<Policy>> = LazyLock::new(|| {
     let mut all: Vec<Policy> = Strategy::all().into_iter().map(Policy::of).collect();
-    all.insert(OLDER_NAME_INDEX, PINNED_KEY.clone());
-    all.insert(OLDER_NAME_INDEX + 1, HASHED_KEY.clone());
+    all.insert(PINNED_INTENT_KEY_INDEX, PINNED_KEY.clone());
+    all.insert(PINNED_INTENT_KEY_INDEX + 1, HASHED_KEY.clone());
     all
 });
+
+fn find_preset(strategy: &Strategy) -> Option<&'static Policy> {
+    PRESETS.iter().find(|preset| preset.strategy == *strategy)
+}
 
 impl Preset for Policy {
     /// Follows the names of the presets in an error: "allowed: a, b or …".
@@ -57,83 +61,48 @@ impl Policy {
         HASHED_KEY.clone()
     }
 
-    /// Restores the key of a preset that was passed around as a [`Strategy`]: the strategy of `pinned-key` gets its
-    /// pinned key back. A strategy that equals no preset keeps the key in its own fields.
+    /// Restores the policy from which `strategy` was taken (step 3 above).
     pub fn of_preset(strategy: &Strategy) -> Self {
-        match PRESETS.iter().find(|preset| preset.strategy == *strategy) {
+        match find_preset(strategy) {
             Some(preset) => preset.clone(),
-            None => Self::of(strategy.clone()),
+            // The user wrote or edited this strategy, so its own fields give its key.
+            None => Self { strategy: strategy.clone(), key: KeySource::of_strategy(strategy).clone() },
         }
     }
-
-    /// Whether a strategy is that of the recipe, under either name. A comparison shows it with a record.
-    pub fn stands_for_recipe(strategy: &Strategy) -> bool {
-        *strategy == PINNED_KEY.strategy || strategy == pinned_intent_key()
-    }
-
-    /// Whether a comparison has one column for both strategies.
-    pub fn is_same_column(one: &Strategy, other: &Strategy) -> bool {
-        one == other || (Self::stands_for_recipe(one) && Self::stands_for_recipe(other))
-    }
-
-    /// Whether `name` selects the column of `strategy`, as `pinned-key` selects that of `pinned-intent-key`.
-    pub fn name_selects_column(name: &str, strategy: &Strategy) -> bool {
-        *name == *strategy.name
-            || Self::named(name).is_some_and(|named| Self::is_same_column(&named.strategy, strategy))
-    }
-}
-
-fn pinned_intent_key() -> &'static Strategy {
-    &Strategy::known()[OLDER_NAME_INDEX]
 }
 
 impl RunSpec {
-    /// The run of a scenario whose strategy was chosen by name, as on the command line.
-    pub fn of_presets(scenario: Scenario) -> Self {
-        let strategy = scenario.strategy.clone();
-        Self::from_scenario(scenario).with_preset(&strategy)
+    /// The run of a scenario that was put together from the command line.
+    pub fn from_scenario_restoring_key(scenario: Scenario) -> Self {
+        let policy = Policy::of_preset(&scenario.strategy);
+        Self::from_scenario(scenario).with(|parts| parts.set_key(parts.key_for_this_run(&policy)))
     }
 
-    /// The same run with another preset.
+    /// The same run with another strategy, and with the restored key of that strategy.
     pub fn with_preset(&self, strategy: &Strategy) -> Self {
-        let preset = Policy::of_preset(strategy);
+        let policy = Policy::of_preset(strategy);
         self.with(|parts| {
-            parts.base_scenario.strategy = preset.strategy.clone();
-            parts.set_key(parts.key_of_preset(&preset));
+            parts.base_scenario.strategy = strategy.clone();
+            parts.set_key(parts.key_for_this_run(&policy));
         })
-    }
-
-    /// The same run with a strategy from the summary of 16 runs. The recipe has its record under either name.
-    pub fn with_summary_strategy(&self, strategy: &Strategy) -> Self {
-        let spec = self.with_preset(strategy);
-        if Policy::stands_for_recipe(strategy) { spec.with_intent_key_pinned() } else { spec }
     }
 }
 
+// `Parts` are the editable fields of a `RunSpec`: its scenario, its keys and its circumstances.
 impl Parts {
-    /// A preset's key. A pinned key gets its material arguments from this run's tasks.
-    pub(super) fn key_of_preset(&self, preset: &Policy) -> KeySource {
+    /// A preset's key, ready for use. A pinned key lists its material arguments, such as `amountCents`. A preset cannot
+    /// know their names, so they are taken from this run's tasks.
+    pub(super) fn key_for_this_run(&self, preset: &Policy) -> KeySource {
         match &preset.key {
             KeySource::Pinned(_) => KeySource::Pinned(Pin::for_run(self)),
             key => key.clone(),
         }
     }
 
-    /// The name of the preset that gives an agent exactly its strategy and its key.
+    /// The name that a saved file can use for an agent's strategy and key, if both are exactly those of a preset.
     pub(super) fn preset_name_of(&self, agent: usize) -> Option<&'static str> {
-        let preset = PRESETS.iter().find(|preset| preset.strategy == *self.strategy_of(agent))?;
-        if self.key_of_preset(preset) == *self.key_of(agent) { Some(preset.name()) } else { None }
-    }
-
-    /// Under a rewording, gives `pinned-intent-key` a record, so that it resends its first key and arguments.
-    pub(super) fn upgrade_pinned_intent_key_if_reworded(&mut self) {
-        if self.rewording().is_none() {
-            return;
-        }
-        for agent in self.agents_with_own_policy() {
-            if *self.key_of(agent) == KeySource::PerIntent && self.strategy_of(agent) == pinned_intent_key() {
-                self.set_key_of(agent, self.key_of_preset(&PINNED_KEY));
-            }
-        }
+        let preset = find_preset(self.strategy_of(agent))?;
+        let has_same_key = self.key_for_this_run(preset) == *self.key_of(agent);
+        if has_same_key { Some(preset.name()) } else { None }
     }
 }

@@ -153,7 +153,7 @@ impl ParsedPolicy {
     /// The key for the run that `parts` describes. A preset cannot know the names of a task's arguments, so its pinned
     /// key gets `material` from the run. A strategy object states its own.
     pub(super) fn key_in(&self, parts: &Parts) -> KeySource {
-        if self.is_preset { parts.key_of_preset(&self.policy) } else { self.policy.key.clone() }
+        if self.is_preset { parts.key_for_this_run(&self.policy) } else { self.policy.key.clone() }
     }
 }
 

@@ -1,0 +1,75 @@
+//! A player has fixed the retry policy of a challenge, and the fix is correct. How good is it?
+//!
+//! For example, a policy that sends once and then asks a person never charges twice. But a pinned key with retries is
+//! better, because it asks a person less often. This file gives a policy its [`Score`], and lists the *standard
+//! policies* with whose scores the player's is compared. Each policy is held in a `RunSpec`.
+
+use crate::challenge::Score;
+use crate::challenge::spec::ChallengeSpec;
+use crate::model::SimDuration;
+use crate::model::spec::{KeySource, Policy, RunSpec};
+use crate::search::bounds::{Bounds, Delays};
+use crate::search::fix::{Until, candidates};
+
+impl ChallengeSpec {
+    /// Simulates a policy under every allowed combination of circumstances and faults, and counts the runs in which it
+    /// asks a person (`escalations`). Its `cost` is the most calls in any run without an added circumstance.
+    pub(in crate::challenge) fn score(&self, policy: &RunSpec) -> Score {
+        let mut score = Score { escalations: 0, cost: 0 };
+        for added in self.circumstance_sets() {
+            let run = self.in_circumstances(policy, &added);
+            let bounds =
+                Bounds { delays: self.scoring_delays(), ..self.bounds_for(&run, &added, self.rules.move_limit) };
+            let result = self.simulate_plans(&run, &bounds, Until::End);
+            score.escalations += result.escalations;
+            if added.is_empty() {
+                score.cost = result.calls;
+            }
+        }
+        score
+    }
+
+    /// How long a delayed message takes in the runs that are scored.
+    ///
+    /// A search normally tries every delay that changes the order of events (`Critical`). A policy with one more timer
+    /// has more such delays, so it would get more runs in which to ask a person. One fixed delay is fair to all.
+    fn scoring_delays(&self) -> Delays {
+        // Earlier releases scored with the normal delays, and the grades of their challenges must not change.
+        if self.has_rules_of_earlier_releases() {
+            return Delays::Critical;
+        }
+        let three_timeouts = self.spec.base_scenario().strategy.timeout.scaled(3, 1);
+        Delays::Listed(vec![three_timeouts])
+    }
+
+    /// The challenge's own strategy, varied with each usual key, lookup and number of attempts. A variant with a pinned
+    /// key is also listed once for each key lifetime that the player can choose.
+    pub(in crate::challenge) fn standard_policies(&self) -> Vec<RunSpec> {
+        let initial_run = self.initial_run();
+        // In earlier releases, a run was a bare `Scenario`, with no circumstance and no hashed or pinned key.
+        let fits_earlier_releases = self.has_rules_of_earlier_releases() && initial_run.is_scenario_only();
+
+        let mut policies = Vec::new();
+        for strategy in candidates(initial_run.base_scenario()) {
+            let variant = initial_run.with(|parts| parts.set_policy(Policy::of(strategy)));
+            // A variant with a `PerIntent` key has no record. It could not resend its first arguments after a
+            // rewording, or stop when its key expires. So pin that key, except in an old challenge.
+            let policy = if fits_earlier_releases { variant } else { variant.with_intent_key_pinned() };
+            policies.extend(self.rules.key_lifetimes.iter().filter_map(|lifetime| with_lifetime(&policy, *lifetime)));
+            policies.push(policy);
+        }
+        policies
+    }
+
+    /// A challenge file has no version, so one that uses neither of these two newer rules is treated as old.
+    const fn has_rules_of_earlier_releases(&self) -> bool {
+        !self.rules.offers_circumstances_or_lifetimes()
+    }
+}
+
+/// `None` if the policy does not pin its key.
+fn with_lifetime(policy: &RunSpec, key_lifetime: SimDuration) -> Option<RunSpec> {
+    let mut pin = policy.key().pin()?.clone();
+    pin.key_lifetime = key_lifetime;
+    Some(policy.with(|parts| parts.set_key(KeySource::Pinned(pin))))
+}

@@ -1,0 +1,59 @@
+//! A file or a command line names the strategy `pinned-intent-key`. This file decides when that means `pinned-key`.
+//!
+//! Both are names for the recipe. `pinned-intent-key` is the older one: it sends the same key on every attempt, but
+//! saves no record. It gets a record, and so behaves like `pinned-key`, in two cases:
+//!
+//! - The model rewords "March invoice" as "Invoice for March". Only a record lets the harness resend the first words.
+//! - It is shown in a *summary*, such as the table of 16 runs. There, both names share the column "pinned key".
+
+use super::PINNED_INTENT_KEY_INDEX;
+use crate::model::Strategy;
+use crate::model::by_name::Preset;
+use crate::model::spec::{KeySource, Parts, Pin, Policy, RunSpec};
+
+fn is_pinned_intent_key(strategy: &Strategy) -> bool {
+    *strategy == Strategy::known()[PINNED_INTENT_KEY_INDEX]
+}
+
+// `Parts` are the editable fields of a `RunSpec`: its scenario, its keys and its circumstances.
+impl Parts {
+    /// If the model rewords its call, gives a record to each agent that runs `pinned-intent-key`.
+    pub(in crate::model::spec) fn upgrade_pinned_intent_key_if_reworded(&mut self) {
+        if self.rewording().is_none() {
+            return;
+        }
+        // The other agents share the first agent's strategy and key.
+        for agent in self.agents_with_own_policy() {
+            let has_unchanged_key = *self.key_of(agent) == KeySource::PerIntent;
+            if has_unchanged_key && is_pinned_intent_key(self.strategy_of(agent)) {
+                self.set_key_of(agent, KeySource::Pinned(Pin::for_run(self)));
+            }
+        }
+    }
+}
+
+impl RunSpec {
+    /// The same run with another strategy, as a summary shows it: the recipe has a record under either name.
+    pub fn with_summary_strategy(&self, strategy: &Strategy) -> Self {
+        let run = self.with_preset(strategy);
+        if Policy::stands_for_recipe(strategy) { run.with_intent_key_pinned() } else { run }
+    }
+}
+
+impl Policy {
+    /// Whether a strategy is `pinned-key` or `pinned-intent-key`.
+    pub fn stands_for_recipe(strategy: &Strategy) -> bool {
+        *strategy == Self::recipe().strategy || is_pinned_intent_key(strategy)
+    }
+
+    /// Whether a summary has one column for both strategies.
+    pub fn is_same_column(one: &Strategy, other: &Strategy) -> bool {
+        one == other || (Self::stands_for_recipe(one) && Self::stands_for_recipe(other))
+    }
+
+    /// Whether `name` selects the column of `strategy`, as `pinned-key` selects that of `pinned-intent-key`.
+    pub fn name_selects_column(name: &str, strategy: &Strategy) -> bool {
+        *name == *strategy.name
+            || Self::named(name).is_some_and(|preset| Self::is_same_column(&preset.strategy, strategy))
+    }
+}
