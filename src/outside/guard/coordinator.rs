@@ -1,23 +1,24 @@
-//! Takes each guarded request from its arrival to its reply.
+//! `retryscope guard` stands between an MCP client and its server. The coordinator takes each of the client's writes
+//! from its arrival to its reply, and tells the proxy, which owns the pipes, what to send.
 //!
-//! A *request* is one message from the client, and a *call* is one operation in the journal, which all guards share.
-//! Several requests can wait for one call. For example, a client sends an email, times out and retries:
+//! A *request* is one message from the client. A request and its retries belong to one *call* in the journal, a
+//! database that all guards share. For example, a client sends an email, times out and retries:
 //!
 //! 1. Request 1 arrives. [`Coordinator::submit`] finds no earlier call, records call 7 and returns [`Action::Send`].
 //!    Request 1 is *bound* to call 7 as its sender.
 //! 2. The client cancels request 1 at its timeout. [`Coordinator::cancel`] drops the request and records that the
 //!    client gave up. The server is not told, so call 7 keeps running.
-//! 3. Request 2 has the same arguments. `submit` finds that call 7 is still running. Request 2 *joins* it: the
-//!    request is bound to call 7 too, and nothing is sent.
-//! 4. The server responds. [`Coordinator::finish_send`] records the success and returns [`Action::Reply`] for
-//!    request 2.
+//! 3. Request 2 has the same arguments. `submit` finds that call 7 is still running. Request 2 *joins* it: the request
+//!    is bound to call 7 too, and nothing is sent.
+//! 4. The server responds. [`Coordinator::finish_send`] records the success and returns [`Action::Reply`] for request
+//!    2.
 //! 5. The proxy writes the reply, and passes its *receipt*, which says what the client has learned, to
 //!    [`Coordinator::note_reply_written`]. Call 7 now counts as seen, so a third such request is a new email.
 //!
-//! If another write was sent before step 3, it may have undone call 7. Request 2 then still waits, but does not get the
-//! response. The next [`Coordinator::poll`] decides on it again, and replies with a warning that shows the result.
+//! With `--trust-keys`, step 3 sends call 7 again under its first idempotency key. So a call can have several *sends*,
+//! each with its own [`SendId`].
 //!
-//! The coordinator returns an [`Action::Send`] only after the journal has recorded it. The caller passes in the time,
+//! The coordinator returns an [`Action::Send`] only after the journal has recorded it. The proxy passes in the time,
 //! and `M`, its own form of a request.
 
 mod admission;
@@ -34,14 +35,14 @@ use std::collections::VecDeque;
 use self::admission::Step;
 use self::binding::{Binding, Role};
 use self::delivery::EndedRequest;
-use self::interface::ReplyContent;
+use self::interface::ClientLearns;
 pub(super) use self::interface::{
-    Action, Answer, CancellationReason, Citation, Obstacle, Receipt, SendId, Settings, TaskEnd,
+    Action, Answer, CallLabel, CancellationReason, Obstacle, Receipt, SendId, Settings, TaskEnd,
 };
 pub(super) use self::resolution::QuestionStatus;
 use super::decision::NewCall;
-use super::record::{CallId, Change, Outcome, Timestamp};
-use super::store::{self, Durability, Store, Table, Target, Update};
+use super::record::{CallId, Change, Outcome, State, Timestamp};
+use super::store::{self, Durability, Store, Table, Update};
 
 /// A request without a reply.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -66,8 +67,8 @@ impl<M> PendingRequest<M> {
         self.binding.is_some_and(|binding| binding.role == role)
     }
 
-    fn into_reply(self, answer: Answer, content: ReplyContent) -> Action<M> {
-        let receipt = Receipt { request_id: self.id, deadline: self.deadline, content };
+    fn into_reply(self, answer: Answer, client_learns: ClientLearns) -> Action<M> {
+        let receipt = Receipt { request_id: self.id, deadline: self.deadline, client_learns };
         Action::Reply { message: self.message, answer, receipt }
     }
 }
@@ -142,11 +143,11 @@ impl<M: Clone> Coordinator<M> {
             Ok(step) => step,
             // If the journal fails, a request that already waits for a call goes on waiting. Any other is refused.
             Err(_) if pending.binding.is_some() => Step::Wait,
-            Err(error) => Step::Reply(Answer::Unavailable(error.to_string()), ReplyContent::Nothing),
+            Err(error) => Step::Reply(Answer::Unavailable(error.to_string()), ClientLearns::Nothing),
         };
 
         let action = match step {
-            Step::Reply(answer, content) => return Some(pending.into_reply(answer, content)),
+            Step::Reply(answer, client_learns) => return Some(pending.into_reply(answer, client_learns)),
             Step::Wait => None,
             Step::Join(binding) => {
                 pending.binding = Some(binding);
@@ -172,20 +173,8 @@ impl<M: Clone> Coordinator<M> {
         now: Timestamp,
     ) -> Vec<Action<M>> {
         let state = outcome.state();
-        // Not every waiting request may get the response. But any of them may be told that no response will come.
-        let is_answered = |binding: Binding| {
-            binding.is_wait_ended_by(send_id, state) && (response.is_none() || binding.may_get_response(state))
-        };
-        let answered: Vec<_> =
-            self.pending.extract_if(.., |pending| pending.binding.is_some_and(is_answered)).collect();
-
-        // With `--trust-keys`, request 2 in the example would be resent under call 7's key. After another write, it
-        // must not get a success, which the server may have replayed. Its new role makes the next poll decide again.
-        for binding in self.pending.iter_mut().filter_map(|pending| pending.binding.as_mut()) {
-            if binding.role == Role::Sender && binding.is_wait_ended_by(send_id, state) {
-                binding.role = Role::ResenderDeniedResponse;
-            }
-        }
+        let answered = self.take_answered_requests(send_id, state, response);
+        self.release_unanswered_senders(send_id, state);
 
         // If no client waits, the journal has the only copy of the result, so it must survive a power loss.
         let is_awaited = answered.iter().any(|pending| now < pending.deadline);
@@ -198,12 +187,48 @@ impl<M: Clone> Coordinator<M> {
             let Some(binding) = pending.binding else { continue };
             let answer = match response {
                 Some(response) if binding.role == Role::Sender => Answer::Response(response.to_owned()),
-                Some(response) => Answer::Joined(binding.citation(), response.to_owned()),
-                None => Answer::NoResponse(binding.citation()),
+                Some(response) => Answer::Joined(binding.call_label(), response.to_owned()),
+                None => Answer::NoResponse(binding.call_label()),
             };
-            replies.push(pending.into_reply(answer, binding.reply_content(state)));
+            replies.push(pending.into_reply(answer, binding.client_learns(state)));
         }
         replies
+    }
+
+    /// Removes and returns the requests that get their reply now that a send has ended in `state`.
+    ///
+    /// Usually those are all that waited for it. But suppose that `set_light(on)` is slow, and the client meanwhile
+    /// requests `set_light(off)` and `set_light(on)` again. The third request waits for the first call, but is not
+    /// allowed to receive its success, because the light may be off. That request stays pending, and the next
+    /// [`Self::poll`] answers it with a warning.
+    fn take_answered_requests(
+        &mut self,
+        send_id: SendId,
+        state: State,
+        response: Option<&str>,
+    ) -> Vec<PendingRequest<M>> {
+        let answered = self.pending.extract_if(.., |pending| {
+            let Some(binding) = pending.binding else { return false };
+            // "No response will come" claims no success, so every request can be told that.
+            let is_reply_allowed = response.is_none() || binding.is_allowed_to_receive(state);
+            binding.is_wait_ended_by(send_id, state) && is_reply_allowed
+        });
+        answered.collect()
+    }
+
+    /// Keeps a request from waiting for ever if it was sent, but is not allowed to receive the response:
+    ///
+    /// 1. `set_light(on)` times out, and `set_light(off)` follows.
+    /// 2. With `--trust-keys`, a second `set_light(on)` is sent under the key of the first.
+    /// 3. The server reports a success. That may be a replay with the light still off, so the request stays pending.
+    ///
+    /// [`Self::advance`] skips every `Sender`, so the request needs another role to get its warning.
+    fn release_unanswered_senders(&mut self, send_id: SendId, state: State) {
+        for binding in self.pending.iter_mut().filter_map(|pending| pending.binding.as_mut()) {
+            if binding.role == Role::Sender && binding.is_wait_ended_by(send_id, state) {
+                binding.role = Role::FormerSender;
+            }
+        }
     }
 
     /// Records that a relayed write is about to be sent, or has ended. That write may undo earlier calls, so their
@@ -213,11 +238,11 @@ impl<M: Clone> Coordinator<M> {
         self.commit_or_queue(store, Durability::SurvivesPowerLoss, []);
     }
 
-    /// Records that a relayed write has succeeded, which may have fixed the cause of an earlier error. For example,
-    /// after "create folder" succeeds, the repeat of a failed "write file" needs no warning.
+    /// Records that a relayed write has succeeded, which may have fixed the cause of an earlier error. The repeat of a
+    /// failed "write file" normally gets a warning, but needs none after "create folder" has succeeded.
     pub(super) fn note_relayed_success(&mut self, store: &mut impl Store, sent_at: Timestamp) {
-        let change = Change::LaterWrite { directory: Some(self.settings.client.directory), sent_at };
-        self.commit_unless_backlogged(store, Update::new(Target::WithWarningPeriod, change));
+        let update = Update::after_successful_write(Some(self.settings.client.directory), sent_at);
+        self.commit_unless_backlogged(store, update);
     }
 
     /// Drops the update if there is a backlog, which a client could otherwise grow without limit, as by polling a

@@ -23,7 +23,7 @@ mod sharing;
 #[cfg(test)]
 mod tests;
 
-pub(super) use self::doubt::{Doubt, WithheldUntil};
+pub(super) use self::doubt::{WithheldUntil, WithholdReason};
 pub(super) use self::sharing::input_digests;
 use super::record::{CallId, Client, REPLAY_PERIOD, Record, State, Timestamp};
 
@@ -32,10 +32,10 @@ pub(super) enum Decision {
     /// Send the call as a new write. Usually both fields are `None`.
     Forward {
         /// An earlier call of the same operation that had no effect. The new call inherits its key.
-        continued: Option<CallId>,
+        key_from: Option<CallId>,
         /// An earlier call of the same operation that returned a result such as "Still running". The model has had a
         /// warning and calls again, so it is polling.
-        polled: Option<CallId>,
+        warnings_from: Option<CallId>,
     },
     /// Send the earlier call's arguments again, under its key.
     Resend(CallId, Sharing),
@@ -47,7 +47,7 @@ pub(super) enum Decision {
     Refuse(CallId),
     /// Do not send the call, but answer with a *warning* that describes these earlier calls to the model. Normally the
     /// next try is then sent.
-    Withhold(Vec<Doubt>),
+    Withhold(Vec<WithholdReason>),
     /// Decide again later.
     Wait,
 }
@@ -80,20 +80,20 @@ impl Case<'_> {
         }
 
         // Otherwise, any call that this one may be a retry of is a reason to wait or to warn.
-        let mut doubts = Vec::new();
+        let mut reasons = Vec::new();
         for earlier in earlier_calls {
-            let Some(doubt) = self.reason_to_withhold(earlier) else { continue };
+            let Some(reason) = self.reason_to_withhold(earlier) else { continue };
             // The running call's result may remove the doubt, or the warning can quote it. A result from another
             // directory is never quoted.
             let is_worth_waiting =
-                earlier.state == State::Running && doubt.relation != Relation::SameOperationElsewhere;
+                earlier.state == State::Running && reason.relation != Relation::SameOperationElsewhere;
             if self.can_wait && is_worth_waiting {
                 return Decision::Wait;
             }
-            doubts.push(doubt);
+            reasons.push(reason);
         }
-        if !doubts.is_empty() {
-            return Decision::Withhold(doubts);
+        if !reasons.is_empty() {
+            return Decision::Withhold(reasons);
         }
 
         self.forward(&same_operation)
@@ -102,9 +102,9 @@ impl Case<'_> {
     /// Returns `None` if the new call cannot be a retry of `earlier`.
     fn relation(&self, earlier: &EarlierCall) -> Option<Relation> {
         let record = &earlier.record;
-        // If a client in another environment still waits for its call or its background job (`Task`), the new call is
+        // If a client in another environment still waits for its call or its background task, the new call is
         // not its retry.
-        let is_in_progress = earlier.is_awaited && matches!(earlier.state, State::Running | State::Task);
+        let is_in_progress = earlier.is_awaited && matches!(earlier.state, State::Running | State::BackgroundTask);
         if is_in_progress && !self.call.may_run_only_once() && self.is_foreign(record) {
             return None;
         }
@@ -194,7 +194,7 @@ impl EarlierCall {
             State::Running => true,
             // The guard learns only from the client's polls that a task has ended. So a task counts as running only
             // while the client polls it, or while it is recent.
-            State::Task => {
+            State::BackgroundTask => {
                 let is_polled_or_recent = self.is_awaited || now < self.record.started_at + REPLAY_PERIOD;
                 is_polled_or_recent && !self.record.has_dead_task(now)
             }

@@ -6,13 +6,13 @@
 //! | The tool's result | `isError` | Outcome | Did the call take effect? |
 //! |---|---|---|---|
 //! | "sent" | false | `Success` | Yes |
-//! | "sent", in a form that an SDK may reject | false | `DisputedSuccess` | Yes, but the model may see an error |
-//! | "Still running" | false | `StillWorking` | It may yet |
+//! | "sent", in a form that an SDK may reject | false | `SuccessButSdkMayThrow` | Yes, but the model may see an error |
+//! | "Still running" | false | `RepliedStillRunning` | It may yet |
 //! | "Input validation error: 'to' is required" | true | `Rejected` | No |
 //! | "no such folder" | true | `Failed` | Perhaps, before the error |
 //! | "Request timed out" | true | `Unknown` | A person must check |
-//! | "Request timed out" | false | `GuessedTimeout` | Unclear, as the text may be stored data |
-//! | "Error executing tool send" | true | `HiddenCause` | Unclear, as the cause may be a timeout |
+//! | "Request timed out" | false | `ReadsLikeTimeout` | Unclear, as the text may be stored data |
+//! | "Error executing tool send" | true | `ErrorWithoutCause` | Unclear, as the cause may be a timeout |
 //!
 //! A *task* is MCP's background job: the server returns its id, and the client polls for the result.
 
@@ -30,7 +30,7 @@ use crate::mcp::message::Message;
 pub(super) fn classify(response: &Message, call: Call<'_>, is_strict: bool) -> Outcome {
     let result = &response.json["result"];
     if let Some(id) = reader::task_id(result) {
-        return Outcome::Task { id, lifetime: task_lifetime(result.get("task").unwrap_or(result)) };
+        return Outcome::BackgroundTask { id, lifetime: task_lifetime(result.get("task").unwrap_or(result)) };
     }
     let reading = reader::read(Input::Rpc(&response.json), call);
     if reading.rule == Rule::InputRequired {
@@ -39,12 +39,12 @@ pub(super) fn classify(response: &Message, call: Call<'_>, is_strict: bool) -> O
 
     match reading.kind {
         Kind::Success => Outcome::Success,
-        Kind::Pending => Outcome::StillWorking,
+        Kind::Pending => Outcome::RepliedStillRunning,
         Kind::Rejection | Kind::OrdinaryError | Kind::AmbiguousError if is_strict => Outcome::Unknown,
         Kind::Rejection => Outcome::Rejected,
         Kind::OrdinaryError => Outcome::Failed,
-        Kind::AmbiguousError if reading.rule == Rule::HiddenCause => Outcome::HiddenCause,
-        Kind::AmbiguousError if reading.is_guess() => Outcome::GuessedTimeout,
+        Kind::AmbiguousError if reading.rule == Rule::HiddenCause => Outcome::ErrorWithoutCause,
+        Kind::AmbiguousError if reading.is_guess() => Outcome::ReadsLikeTimeout,
         Kind::AmbiguousError => Outcome::Unknown,
     }
 }
@@ -53,7 +53,7 @@ pub(super) fn classify(response: &Message, call: Call<'_>, is_strict: bool) -> O
 /// the tool's output schema. The model then sees an error and may retry, although the tool ran.
 pub(super) fn revise_if_sdk_may_throw(outcome: Outcome, response: &Message, schema: Option<&OutputSchema>) -> Outcome {
     let Some(result) = response.json.get("result") else { return outcome };
-    let is_interim = matches!(outcome, Outcome::Task { .. } | Outcome::NeedsInput);
+    let is_interim = matches!(outcome, Outcome::BackgroundTask { .. } | Outcome::NeedsInput);
     if is_interim || result["isError"] == true {
         return outcome;
     }
@@ -61,7 +61,7 @@ pub(super) fn revise_if_sdk_may_throw(outcome: Outcome, response: &Message, sche
     match conformance(result, schema) {
         Conformance::WrongShape => Outcome::Unknown,
         // Only a success needs revising. After any other outcome, a repeat is either harmless or already held back.
-        Conformance::SdkMayThrow if outcome == Outcome::Success => Outcome::DisputedSuccess,
+        Conformance::SdkMayThrow if outcome == Outcome::Success => Outcome::SuccessButSdkMayThrow,
         Conformance::SdkMayThrow | Conformance::BothSdksAccept => outcome,
     }
 }
@@ -154,15 +154,15 @@ mod tests {
     #[test]
     fn strict_mode_doubts_every_error_but_no_interim_result() {
         let text = |text: &str, is_error| json!({ "content": [{ "type": "text", "text": text }], "isError": is_error });
-        let task = || Outcome::Task { id: "t".into(), lifetime: None };
+        let task = || Outcome::BackgroundTask { id: "t".into(), lifetime: None };
         for (result, normal, strict) in [
             (text("sent", false), Outcome::Success, Outcome::Success),
-            (text("Still running", false), Outcome::StillWorking, Outcome::StillWorking),
+            (text("Still running", false), Outcome::RepliedStillRunning, Outcome::RepliedStillRunning),
             (text("Input validation error: 'to' is required", true), Outcome::Rejected, Outcome::Unknown),
             (text("no such folder", true), Outcome::Failed, Outcome::Unknown),
             (text("Error: no such folder", false), Outcome::Failed, Outcome::Unknown),
-            (text("Request timed out", false), Outcome::GuessedTimeout, Outcome::Unknown),
-            (text("Error executing tool send", true), Outcome::HiddenCause, Outcome::Unknown),
+            (text("Request timed out", false), Outcome::ReadsLikeTimeout, Outcome::Unknown),
+            (text("Error executing tool send", true), Outcome::ErrorWithoutCause, Outcome::Unknown),
             (text("Request timed out", true), Outcome::Unknown, Outcome::Unknown),
             (json!({ "resultType": "future" }), Outcome::Unknown, Outcome::Unknown),
             (json!({ "resultType": "input_required" }), Outcome::NeedsInput, Outcome::NeedsInput),

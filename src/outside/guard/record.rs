@@ -137,10 +137,10 @@ pub(super) struct Record {
 impl Record {
     /// The stored state, or `Unknown` if nobody can expect a result any more.
     pub(super) fn state_at(&self, now: Timestamp, is_alive: impl Fn(ProcessId) -> bool) -> State {
-        let has_open_request = || self.request_deadline != NO_OPEN_REQUEST && is_alive(self.waiter);
+        let can_still_reply = || self.has_open_request() && is_alive(self.waiter);
         match self.state {
-            State::Running | State::Task if !is_alive(self.sender) => State::Unknown,
-            State::Running | State::Task if now >= self.overdue_at && !has_open_request() => State::Unknown,
+            State::Running | State::BackgroundTask if !is_alive(self.sender) => State::Unknown,
+            State::Running | State::BackgroundTask if now >= self.overdue_at && !can_still_reply() => State::Unknown,
             State::Stopped if self.treats_failure_as_unknown() => State::Unknown,
             state => state,
         }
@@ -153,6 +153,16 @@ impl Record {
         self.is_strict || self.identity.is_some() || self.is_resent
     }
 
+    /// Whether the latest request is neither answered nor cancelled. Unlike [`Self::is_awaited`], this stays true after
+    /// the client's presumed timeout.
+    const fn has_open_request(&self) -> bool {
+        self.request_deadline != NO_OPEN_REQUEST
+    }
+
+    const fn close_request(&mut self) {
+        self.request_deadline = NO_OPEN_REQUEST;
+    }
+
     /// Whether the client is still waiting for the result, and has not reached its timeout.
     pub(super) fn is_awaited(&self, now: Timestamp, is_alive: impl Fn(ProcessId) -> bool) -> bool {
         now < self.request_deadline && is_alive(self.waiter)
@@ -161,6 +171,10 @@ impl Record {
     /// Whether another write may have undone this call, so that its result must not answer a retry.
     pub(super) const fn is_result_outdated(&self) -> bool {
         self.replay_until.is_none()
+    }
+
+    pub(super) const fn mark_result_outdated(&mut self) {
+        self.replay_until = None;
     }
 
     pub(super) fn is_from_directory(&self, directory: DirectoryId) -> bool {
@@ -179,7 +193,7 @@ impl Record {
     /// Whether the call returned a task handle that was cancelled, is unknown to the server or has expired.
     pub(super) fn has_dead_task(&self, now: Timestamp) -> bool {
         match self.state {
-            State::Task => self.task_expires_at.is_some_and(|at| at <= now),
+            State::BackgroundTask => self.task_expires_at.is_some_and(|at| at <= now),
             state => self.task_id.is_some() && matches!(state, State::Stopped | State::Unknown),
         }
     }

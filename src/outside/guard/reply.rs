@@ -11,7 +11,7 @@ use std::path::Path;
 use serde_json::{Value, json};
 
 use self::wording::{cite, quote_result};
-use super::coordinator::{Answer, Citation};
+use super::coordinator::{Answer, CallLabel};
 use super::error::printable_path;
 use super::outcome::response_text;
 use super::request::ToolRequest;
@@ -82,7 +82,7 @@ impl ReplyWriter<'_> {
     }
 
     /// Passes on the response to the earlier `call`. If this request cannot read that response, an error describes it.
-    fn replay(&self, call: Citation, response: &Message, status_phrase: &str) -> Reply {
+    fn replay(&self, call: CallLabel, response: &Message, status_phrase: &str) -> Reply {
         let result = &response.json["result"];
         let task = task_id(result);
         let opening = format!("This call was not sent, because it is the same as call {}, which", cite(call));
@@ -110,7 +110,7 @@ impl ReplyWriter<'_> {
 
     /// Says that the earlier call took effect, although it has no stored result. The reply is a success if the guard
     /// can make up one that the client accepts, and otherwise an error with the same text.
-    fn confirmed_by_person(&self, call: Citation) -> String {
+    fn confirmed_by_person(&self, call: CallLabel) -> String {
         let text = format!(
             "This call was not sent, because it is the same as call {}, which took effect, as a person confirmed. Its \
             result is not available. Do not repeat it. Tell the user that it is done.",

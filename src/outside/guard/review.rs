@@ -57,10 +57,10 @@ fn describe(calls: &CallsTable<'_>, record: Record) -> store::Result<UnresolvedC
         id: record.id.to_string(),
         state: match record.state_at(now(), |process| calls.is_alive(process)) {
             // A task is MCP's background job, whose end the guard can still learn.
-            State::Running | State::Task => "running",
-            // The server has given its last response, even if an SDK may reject it (`Disputed`) or it says "still
-            // working". Such a call is unresolved only under `--strict`.
-            State::Succeeded | State::Disputed | State::StillWorking => "unseen",
+            State::Running | State::BackgroundTask => "running",
+            // The server has given its last response, even if an SDK may reject it (`SucceededButSdkMayThrow`) or it
+            // says "still working". Such a call is unresolved only under `--strict`.
+            State::Succeeded | State::SucceededButSdkMayThrow | State::RepliedStillRunning => "unseen",
             _ => "unknown",
         },
         sent_at: sent_at.to_rfc3339_opts(SecondsFormat::Secs, true),
@@ -115,7 +115,7 @@ pub fn resolve_all(journal: &Path, ids: &[i64], resolution: Resolution) -> Resul
             let Some(record) = calls.find(&Target::Call(id))? else { return Ok(ResolveOutcome::NoSuchCall(id)) };
             match calls.with_current_state(record, now()).state {
                 State::Rejected | State::NeedsInput => return Ok(ResolveOutcome::HadNoEffect(id)),
-                State::Running | State::Task => still_running.push(id),
+                State::Running | State::BackgroundTask => still_running.push(id),
                 _ => {}
             }
         }

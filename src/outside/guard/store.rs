@@ -3,11 +3,14 @@
 //! A [`Store`] runs transactions, and each transaction reads and writes a [`Table`]. The real journal implements both
 //! with `SQLite`, and the tests implement them in memory. Several guard processes can share one journal.
 //!
-//! A *task* here is MCP's background job, whose id a tool returns in place of a result.
+//! Most writes are an [`Update`], such as "call 7 has finished, with this response". [`update`] applies those in the
+//! same way for both implementations.
+
+mod update;
 
 use super::decision::{EarlierCall, NewCall};
 use super::error::JournalError;
-use super::record::{CallId, Change, Client, Outcome, ProcessId, Record, State, Timestamp};
+use super::record::{CallId, Change, Client, DirectoryId, ProcessId, Record, Timestamp};
 
 pub(super) type Result<T> = std::result::Result<T, JournalError>;
 
@@ -36,10 +39,11 @@ pub(super) struct Payload {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Target {
     Call(CallId),
-    /// The call that returned this task id to this client. See [`Table::find_task`].
+    /// The call that returned the id of this *task*, MCP's background job, to this client.
     Task(String, Client),
-    /// All calls with a [`Record::warn_until`], such as one whose error has just reached the client.
-    WithWarningPeriod,
+    /// All calls with a [`Record::warn_until`]. Until that time, as for 10 minutes after an error, the guard answers a
+    /// repeat of the call with a warning before it lets one through.
+    AllWithWarningPeriod,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -57,6 +61,12 @@ impl Update {
 
     pub(super) const fn of_call(id: CallId, change: Change) -> Self {
         Self::new(Target::Call(id), change)
+    }
+
+    /// Tells earlier calls that a write from this working directory has succeeded, and may have fixed the cause of
+    /// their errors. After "create folder", the repeat of a failed "write file" there needs no warning.
+    pub(super) const fn after_successful_write(directory: Option<DirectoryId>, sent_at: Timestamp) -> Self {
+        Self::new(Target::AllWithWarningPeriod, Change::LaterWriteSucceeded { directory, sent_at })
     }
 }
 
@@ -86,78 +96,19 @@ pub(super) trait Table {
         Ok(self.select(target)?.pop())
     }
 
-    /// The call that started a task. Servers may number their tasks, so another client's task can have the same id. The
-    /// returned record may have lost its `environment`, which [`Self::update`] then saves.
-    fn find_task(&self, task_id: &str, client: &Client) -> Result<Option<Record>> {
-        let with_same_id = self.select(&Target::Task(task_id.to_owned(), *client))?;
-        // A record is *local* to a client with the same directory and environment variables. A restart may change
-        // those, so a client may also follow any task whose guard has exited.
-        let candidates = with_same_id.into_iter().filter(|record| {
-            record.sender == client.process || record.is_local_to(client) || !self.is_alive(record.sender)
-        });
-        // Prefer a call that this process sent, then a local call, and then the latest.
-        let best =
-            candidates.max_by_key(|record| (record.sender == client.process, record.is_local_to(client), record.id));
-        let Some(mut record) = best else { return Ok(None) };
-
-        if !record.is_local_to(client) {
-            // For example, the task was started in `/a`, and is polled from `/b`. Its result must answer no retry from
-            // either directory, and a record without an environment matches no client.
-            record.environment = None;
-        }
-        Ok(Some(record))
-    }
-
     /// Adds the facts that depend on the time and on live processes. For example, a running call whose guard has died
     /// is unknown.
     fn with_current_state(&self, mut record: Record, now: Timestamp) -> EarlierCall {
         let is_alive = |process| self.is_alive(process);
-        // If the guard that sent the call has died, its client has lost its request, even if a request in another
-        // process still waits.
+        // Guard A sends call 7, an identical request through guard B waits for it too, and A dies. B's client still
+        // waits, but A's client has lost its request, and may retry in other words. A could not record that, so the
+        // call is marked as abandoned here, which makes such a retry get a warning.
         record.was_abandoned |= !is_alive(record.sender);
         EarlierCall { state: record.state_at(now, is_alive), is_awaited: record.is_awaited(now, is_alive), record }
     }
 
     /// Applies a change to each record that its target selects. There may be none, because records expire.
     fn update(&mut self, update: &Update) -> Result<()> {
-        let records = match &update.target {
-            Target::Task(task_id, client) => Vec::from_iter(self.find_task(task_id, client)?),
-            target => self.select(target)?,
-        };
-
-        // A write that ends may have undone other calls, even if its own record has expired or ignores this change.
-        // `LoseTask` is an end too: the server no longer knows the task.
-        if matches!(update.change, Change::Finish { .. } | Change::LoseTask) {
-            self.mark_results_outdated_except(records.first().map(|record| record.id))?;
-        }
-
-        records.into_iter().try_for_each(|record| self.update_record(record, update))
-    }
-
-    fn update_record(&mut self, mut record: Record, update: &Update) -> Result<()> {
-        // `Applied` means that a person has confirmed the effect.
-        let had_succeeded = record.state.is_success() || record.state == State::Applied;
-        let is_change_accepted = record.apply(&update.change);
-        if !is_change_accepted {
-            return Ok(());
-        }
-        self.save(&record)?;
-
-        match update.change {
-            Change::Finish { outcome: Outcome::Success | Outcome::DisputedSuccess, .. } => {
-                self.set_response(record.id, update.response.as_deref())?;
-                // After "create folder" succeeds, the repeat of a failed "write file" needs no warning.
-                let end_warning_period = Change::LaterWrite { directory: record.directory, sent_at: record.started_at };
-                self.update(&Update::new(Target::WithWarningPeriod, end_warning_period))
-            }
-            Change::Finish { .. } | Change::LoseTask => self.set_response(record.id, update.response.as_deref()),
-            Change::Resolve(_) => {
-                // A person has checked the call. The stored response is kept only if it and the person agree on a
-                // success, because an error or a task id must not be replayed as the result.
-                let confirms_success = had_succeeded && record.state == State::Applied;
-                if confirms_success { Ok(()) } else { self.set_response(record.id, None) }
-            }
-            _ => Ok(()),
-        }
+        update::apply(self, update)
     }
 }

@@ -1,21 +1,23 @@
-//! Decides what happens next to one request, and records that in the journal.
+//! A client's request to run a tool has reached the guard. Should it be sent, wait, or be answered at once? This file
+//! gets that decision, and records it in the journal of calls. All of [`next_step`] runs in one transaction, so no
+//! other guard can act in between.
 //!
-//! [`next_step`] runs within one transaction, so no other guard can act before the decision is saved. It has three
-//! stages:
+//! For example, call 7, `create(a)`, is still running when its client times out and requests `create(a)` again:
 //!
-//! 1. If the request already waits for a call, check whether that call has a result for it.
-//! 2. Otherwise load the earlier calls to the tool, and let [`Case::decide`] choose.
-//! 3. Write the choice to the journal, and tell the coordinator what to send or reply.
+//! 1. [`Case::decide`] sees call 7, and chooses to *join* it. The request gets a [`Binding`] to call 7, and is not
+//!    sent.
+//! 2. The coordinator keeps asking for the next step, which is to wait while call 7 runs.
+//! 3. Call 7 ends, and *shares* its response with the request.
 //!
-//! For example, call 7 in the journal is still running when the client sends a request that retries it. Stage 2 chooses
-//! to join call 7. Stage 3 saves the request as that call's second attempt, and links the two with a [`Binding`]. The
-//! coordinator keeps asking, and stage 1 says to wait until call 7 has a response.
+//! Had the client sent `delete(a)` before the second `create(a)`, call 7's "created" might no longer be true. The
+//! binding would then say [`Sharing::Denied`]. Step 3 would ask for a new decision, and the client would get a warning
+//! that describes call 7.
 
 mod new_write;
 mod obstacles;
 mod retry;
 
-use super::{Answer, Binding, PendingRequest, ReplyContent, Role, Settings};
+use super::{Answer, Binding, ClientLearns, PendingRequest, Role, Settings};
 use crate::guard::decision::{Case, Decision, EarlierCall, Sharing};
 use crate::guard::error::JournalError;
 use crate::guard::record::{CallId, State, Timestamp};
@@ -29,47 +31,48 @@ pub(super) enum Step {
     Join(Binding),
     /// Send these arguments and this key to the server.
     Send { binding: Binding, arguments: String, key: Option<String> },
-    /// Reply with this answer. The content is what the client learns from it.
-    Reply(Answer, ReplyContent),
+    /// Reply with this answer. Once the reply is written, the journal records what the client has learned.
+    Reply(Answer, ClientLearns),
 }
 
+/// `M` is the proxy's form of the client's message, which is not read here.
 pub(super) fn next_step<M>(
-    table: &mut dyn Table,
+    journal: &mut dyn Table,
     request: &PendingRequest<M>,
     settings: Settings,
     now: Timestamp,
 ) -> Result<Step> {
     if let Some(binding) = request.binding
-        && let Some(step) = check_awaited_call(table, binding, now)?
+        && let Some(step) = check_awaited_call(journal, binding, now)?
     {
         return Ok(step);
     }
 
-    let step = Admission { table, request, settings, now }.decide_and_save()?;
+    let step = Admission { journal, request, settings, now }.decide_and_save()?;
     if let Some(binding) = request.binding
         && matches!(step, Step::Reply(Answer::Refused(_) | Answer::Withheld(_), _))
     {
         // The journal still shows this request as waiting for the result, which it will not get.
-        table.update(&binding.stop_waiting())?;
+        journal.update(&binding.stop_waiting())?;
     }
     Ok(step)
 }
 
-/// The step for a request that already waits for a call. Returns `None` if the request needs a new decision, because
-/// the call has ended without a response that the request may get.
-fn check_awaited_call(table: &dyn Table, binding: Binding, now: Timestamp) -> Result<Option<Step>> {
-    let Some(record) = table.find(&Target::Call(binding.send_id.call))? else {
-        return Ok(Some(Step::Reply(Answer::Expired, ReplyContent::Nothing)));
+/// The step for a request that already waits for a call. Returns `None` if that call is over but cannot answer the
+/// request, which then needs a new decision.
+fn check_awaited_call(journal: &dyn Table, binding: Binding, now: Timestamp) -> Result<Option<Step>> {
+    let Some(record) = journal.find(&Target::Call(binding.send_id.call))? else {
+        return Ok(Some(Step::Reply(Answer::Expired, ClientLearns::Nothing)));
     };
-    if record.state == State::Running && table.is_alive(record.sender) {
+    if record.state == State::Running && journal.is_alive(record.sender) {
         return Ok(Some(Step::Wait));
     }
 
-    // The request was only to wait for the call's end, for example because another write may have undone the call.
     if binding.sharing == Sharing::Denied {
         return Ok(None);
     }
-    // If the call had no effect, a new write may have taken over its record. The response is then that write's.
+    // If a call had no effect, the next identical write reuses its record, with a new start time. The stored response
+    // then belongs to that write.
     if record.started_at != binding.sent_at {
         return Ok(None);
     }
@@ -78,13 +81,13 @@ fn check_awaited_call(table: &dyn Table, binding: Binding, now: Timestamp) -> Re
         return Ok(None);
     }
 
-    let Some(response) = table.payload(record.id)?.response else { return Ok(None) };
-    Ok(Some(Step::Reply(Answer::Joined(binding.citation(), response), binding.reply_content(record.state))))
+    let Some(response) = journal.payload(record.id)?.response else { return Ok(None) };
+    Ok(Some(Step::Reply(Answer::Joined(binding.call_label(), response), binding.client_learns(record.state))))
 }
 
 /// A request that needs a decision. There is one method to carry out each kind of [`Decision`].
 struct Admission<'a, M> {
-    table: &'a mut dyn Table,
+    journal: &'a mut dyn Table,
     request: &'a PendingRequest<M>,
     settings: Settings,
     now: Timestamp,
@@ -92,30 +95,36 @@ struct Admission<'a, M> {
 
 impl<M> Admission<'_, M> {
     fn decide_and_save(mut self) -> Result<Step> {
-        let related = self.table.records_affecting(&self.request.call)?;
+        let related = self.journal.records_affecting(&self.request.call)?;
         let earlier_calls: Vec<_> =
-            related.into_iter().map(|record| self.table.with_current_state(record, self.now)).collect();
+            related.into_iter().map(|record| self.journal.with_current_state(record, self.now)).collect();
         let find = |id| find_call(&earlier_calls, id);
         match self.case().decide(&earlier_calls) {
             Decision::Wait => Ok(Step::Wait),
-            Decision::Forward { continued, polled } => {
-                self.forward(continued.map(find).transpose()?, polled.map(find).transpose()?)
+            // Send a new write. It inherits from an identical earlier call in two rare cases: the key if that call had
+            // no effect, and the warnings if the model is polling a tool that replied "Still running".
+            Decision::Forward { key_from, warnings_from } => {
+                self.forward(key_from.map(find).transpose()?, warnings_from.map(find).transpose()?)
             }
+            // The request is a retry of call `id`. Send that call again, wait for it, or return its stored result.
             Decision::Resend(id, sharing) => self.resend(find(id)?, sharing),
             Decision::Join(id, sharing) => self.join(find(id)?, sharing).map(Step::Join),
             Decision::Replay(id) => self.replay(find(id)?),
+            // Reply that a person must first check whether call `id` took effect.
             Decision::Refuse(id) => self.refuse(find(id)?),
-            Decision::Withhold(doubts) => self.withhold(doubts, &earlier_calls),
+            // Reply with a warning that this may be a retry. Normally the client gets through if it tries again.
+            Decision::Withhold(reasons) => self.withhold(reasons, &earlier_calls),
         }
     }
 
+    /// The inputs of the decision, apart from the earlier calls.
     fn case(&self) -> Case<'_> {
         let call = &self.request.call;
         let mut policy = self.settings.policy;
-        // With `--trust-keys`, a request resends a call whose outcome is unknown. If the request may not get the
-        // response, it comes back here, and the outcome may still be unknown. To prevent an endless loop, it resends
-        // only once.
-        if self.request.has_role(Role::ResenderDeniedResponse) {
+        // With `--trust-keys`, the retry of a call with an unknown outcome is sent under that call's key. A
+        // `FormerSender` has done that already, and is back here because sharing was denied. If the outcome is still
+        // unknown, it would resend again and again. So its new decision is made without that option.
+        if self.request.has_role(Role::FormerSender) {
             policy.trust_keys = false;
         }
 

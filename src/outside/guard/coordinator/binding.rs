@@ -6,7 +6,7 @@
 //! For example, request 1 starts call 7, and is bound to it as its [`Role::Sender`]. The client times out and retries.
 //! Request 2 is not sent, but is bound to call 7 as a [`Role::Follower`], and gets the response to the first send.
 
-use super::{Citation, ReplyContent, SendId};
+use super::{CallLabel, ClientLearns, SendId};
 use crate::guard::decision::Sharing;
 use crate::guard::record::{Change, NEVER, Record, State, Timestamp};
 use crate::guard::store::{Target, Update};
@@ -32,8 +32,8 @@ pub(super) enum Role {
     /// The request was sent to the server, and waits for the response.
     Sender,
     /// The request was sent under an earlier call's key, and the server has responded. But the request must not get
-    /// that response (see [`Binding::may_get_response`]), so it needs a new decision.
-    ResenderDeniedResponse,
+    /// that response (see [`Binding::is_allowed_to_receive`]), so it needs a new decision.
+    FormerSender,
     /// The request was not sent. The call may belong to another process, so only the journal shows its end.
     Follower,
 }
@@ -53,25 +53,25 @@ impl Binding {
     }
 
     /// Whether the request may be answered with the response that ended the call in `state`.
-    pub(super) fn may_get_response(self, state: State) -> bool {
+    pub(super) fn is_allowed_to_receive(self, state: State) -> bool {
         if self.sharing == Sharing::Allowed {
             return true;
         }
         // With `--trust-keys`, the second `set_light(on)` can be sent under the key of the first. A success may then be
         // a replay, with the light still off. So the sender gets the response only if it cannot be a success.
-        let may_be_success =
-            state.is_success() || matches!(state, State::StillWorking | State::Task | State::GuessedTimeout);
+        let may_be_success = state.is_success()
+            || matches!(state, State::RepliedStillRunning | State::BackgroundTask | State::ReadsLikeTimeout);
         self.role == Role::Sender && !may_be_success
     }
 
     /// How the text of a reply refers to the call.
-    pub(super) const fn citation(self) -> Citation {
-        Citation { call: self.send_id.call, sent_at: self.sent_at }
+    pub(super) const fn call_label(self) -> CallLabel {
+        CallLabel { call: self.send_id.call, sent_at: self.sent_at }
     }
 
     /// What the client learns if it receives the response that ended the call in `state`.
-    pub(super) const fn reply_content(self, state: State) -> ReplyContent {
-        ReplyContent::Result { target: Target::Call(self.send_id.call), attempt: Some(self.attempt), state }
+    pub(super) const fn client_learns(self, state: State) -> ClientLearns {
+        ClientLearns::Result { target: Target::Call(self.send_id.call), attempt: Some(self.attempt), state }
     }
 
     /// The journal update for a request that no longer waits. The server has until `overdue_at` to respond, after which

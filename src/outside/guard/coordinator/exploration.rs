@@ -52,7 +52,7 @@ enum Event {
     },
     /// A person cancels the request, and the client may retry. If the guard has just replied, the client has read that
     /// reply, and has no need to retry.
-    Stop {
+    PersonStops {
         request: usize,
     },
     /// A request has waited as long as it may for the end of another call.
@@ -102,7 +102,7 @@ struct Setup {
     has_two_environments: bool,
     /// Whether the server's timeouts come as ordinary results that only read like one, instead of as errors. Exploring
     /// both kinds together would take too long.
-    has_guessed_timeouts: bool,
+    returns_timeouts_as_results: bool,
     /// A bug that is planted on purpose, to test the checker.
     defect: Option<Defect>,
 }
@@ -134,7 +134,7 @@ const DEFAULT: Setup = Setup {
     trusts_late_replies: true,
     has_two_directories: false,
     has_two_environments: false,
-    has_guessed_timeouts: false,
+    returns_timeouts_as_results: false,
     defect: None,
 };
 /// The user has told the guard the client's timeout, so a reply after that time counts as unread.
@@ -176,7 +176,7 @@ fn with_a_stated_timeout_a_late_reply_excuses_nothing() {
 
 #[test]
 fn a_guessed_timeout_needs_no_person_and_is_not_repeated_silently() {
-    assert_one_guard_keeps_promises(Setup { has_guessed_timeouts: true, ..DEFAULT });
+    assert_one_guard_keeps_promises(Setup { returns_timeouts_as_results: true, ..DEFAULT });
 }
 
 #[test]

@@ -7,13 +7,13 @@
 //! 3. The proxy writes the [`Answer`] to the client, and returns the [`Receipt`], which marks the result as seen.
 //!
 //! A *warning* is an error reply that tells the client that its request was not sent, because it may repeat an earlier
-//! call. A [`Doubt`] names that call, and its `withheld_until` says what would let the request through:
+//! call. A [`WithholdReason`] names that call, and its `withheld_until` says what would let the request through:
 //!
 //! - `Warned`: the client has read the warning.
 //! - `CallEnds`: the earlier call has ended.
 //! - `Resolved`: a person has said whether the earlier call took effect.
 
-use crate::guard::decision::{Doubt, EarlierCall, Policy, Relation, WithheldUntil};
+use crate::guard::decision::{EarlierCall, Policy, Relation, WithheldUntil, WithholdReason};
 use crate::guard::record::{CallId, Change, Client, NEVER, Outcome, SECOND, State, Timestamp};
 use crate::guard::store::{Payload, Target, Update};
 
@@ -87,7 +87,7 @@ pub(in crate::guard) enum Action<M> {
 
 /// The id and the time by which a reply refers to a call, as in "Call 7 at 2026-12-25T09:30:00Z".
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(in crate::guard) struct Citation {
+pub(in crate::guard) struct CallLabel {
     pub(in crate::guard) call: CallId,
     pub(in crate::guard) sent_at: Timestamp,
 }
@@ -96,7 +96,7 @@ pub(in crate::guard) struct Citation {
 #[derive(Clone, Debug)]
 pub(in crate::guard) struct Obstacle {
     /// How the two calls are related, and what must happen before the new one is sent.
-    pub(in crate::guard) doubt: Doubt,
+    pub(in crate::guard) reason: WithholdReason,
     pub(in crate::guard) earlier: EarlierCall,
     /// Whether the call was made with other environment variables, or by a version that did not record them.
     pub(in crate::guard) is_foreign: bool,
@@ -107,9 +107,10 @@ pub(in crate::guard) struct Obstacle {
 impl Obstacle {
     /// Whether the guard can ask "Did this call take effect?" about the earlier call.
     fn can_be_put_to_person(&self) -> bool {
-        let needs_person = self.doubt.withheld_until == WithheldUntil::Resolved && self.earlier.state == State::Unknown;
+        let needs_person =
+            self.reason.withheld_until == WithheldUntil::Resolved && self.earlier.state == State::Unknown;
         // The question quotes the call, and a call from another working directory is never quoted.
-        needs_person && self.doubt.relation != Relation::SameOperationElsewhere
+        needs_person && self.reason.relation != Relation::SameOperationElsewhere
     }
 }
 
@@ -119,11 +120,11 @@ pub(in crate::guard) enum Answer {
     /// The server's response to this request.
     Response(String),
     /// The server's response to the running call that this request joined.
-    Joined(Citation, String),
+    Joined(CallLabel, String),
     /// The stored response. A call that a person resolved has none.
-    Replay(Citation, Option<String>),
+    Replay(CallLabel, Option<String>),
     /// The request was sent, and no response will come.
-    NoResponse(Citation),
+    NoResponse(CallLabel),
     /// The request was not sent, because it repeats a call whose outcome is unknown.
     Refused(Box<Obstacle>),
     /// The request gets a warning and is not sent, because it may repeat these calls. The latest call comes first.
@@ -151,40 +152,40 @@ pub(in crate::guard) struct Receipt {
     pub(super) request_id: String,
     /// When the client is presumed to stop waiting for the reply.
     pub(super) deadline: Timestamp,
-    pub(super) content: ReplyContent,
+    pub(super) client_learns: ClientLearns,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) enum ReplyContent {
+pub(super) enum ClientLearns {
     /// The reply says nothing that the journal tracks. A refusal is an example.
     Nothing,
     /// The reply says that the call `target` ended in `state`. `attempt` is the number of the request among that call's
     /// requests, or `None` for the latest.
     Result { target: Target, attempt: Option<u32>, state: State },
     /// The reply warns about these earlier calls.
-    Warning(Vec<Doubt>),
+    Warning(Vec<WithholdReason>),
 }
 
 impl Receipt {
     /// The journal updates for a reply that reached the client at `at`.
     pub(super) fn updates_if_delivered(&self, client: Client, at: Timestamp) -> Vec<Update> {
         let is_late = at >= self.deadline;
-        match self.content {
-            ReplyContent::Nothing => Vec::new(),
-            ReplyContent::Result { ref target, attempt, state } => {
+        match self.client_learns {
+            ClientLearns::Nothing => Vec::new(),
+            ClientLearns::Result { ref target, attempt, state } => {
                 vec![Update::new(target.clone(), Change::Deliver { attempt, state, is_late, at })]
             }
             // A recorded warning lets the client's next request through. A late warning is not recorded, because the
             // client may have stopped reading.
-            ReplyContent::Warning(_) if is_late => Vec::new(),
-            ReplyContent::Warning(ref doubts) => doubts
+            ClientLearns::Warning(_) if is_late => Vec::new(),
+            ClientLearns::Warning(ref reasons) => reasons
                 .iter()
                 // A warning that only says "wait, the earlier call is still running" is not recorded either. It tells
                 // the client nothing about that call's outcome, so it must not let a later request through.
-                .filter(|doubt| doubt.withheld_until != WithheldUntil::CallEnds)
-                .map(|doubt| {
-                    let is_repeat = doubt.relation.is_repeat();
-                    Update::of_call(doubt.call, Change::Warn { client, is_repeat, at })
+                .filter(|reason| reason.withheld_until != WithheldUntil::CallEnds)
+                .map(|reason| {
+                    let is_repeat = reason.relation.is_repeat();
+                    Update::of_call(reason.call, Change::Warn { client, is_repeat, at })
                 })
                 .collect(),
         }
@@ -193,7 +194,7 @@ impl Receipt {
     /// The journal update that marks a result as not seen. A warning is never taken back in this way, because some
     /// clients send a cancellation after every reply.
     pub(super) fn update_if_lost(&self) -> Option<Update> {
-        let ReplyContent::Result { target, attempt, .. } = &self.content else { return None };
+        let ClientLearns::Result { target, attempt, .. } = &self.client_learns else { return None };
         // `NEVER` leaves the overdue time unchanged.
         Some(Update::new(target.clone(), Change::GiveUp { attempt: *attempt, overdue_at: NEVER }))
     }

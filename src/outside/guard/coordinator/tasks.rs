@@ -6,7 +6,7 @@
 
 use std::mem::discriminant;
 
-use super::{Coordinator, Receipt, ReplyContent, TaskEnd};
+use super::{ClientLearns, Coordinator, Receipt, TaskEnd};
 use crate::guard::record::{Change, Timestamp};
 use crate::guard::store::{Durability, Store, Target, Update};
 
@@ -54,13 +54,13 @@ impl<M: Clone> Coordinator<M> {
     ) -> Receipt {
         let target = self.task_target(task_id);
         // `None` means the call's latest request from the client (`attempt`), or message to the server (`send`).
-        let content = ReplyContent::Result { target: target.clone(), attempt: None, state: end.outcome.state() };
+        let client_learns = ClientLearns::Result { target: target.clone(), attempt: None, state: end.outcome.state() };
         let change = Change::Finish { send: None, outcome: end.outcome };
         let update = Update { target, change, response: Some(end.response) };
         // The client is about to get this result. If a power loss undoes the update, the call is unknown, which is
         // safe.
         self.commit_or_queue(store, Durability::SurvivesProcessCrash, [update]);
-        Receipt { request_id, deadline: arrived_at + self.settings.client_timeout, content }
+        Receipt { request_id, deadline: arrived_at + self.settings.client_timeout, client_learns }
     }
 
     const fn task_target(&self, id: String) -> Target {

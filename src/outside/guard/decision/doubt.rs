@@ -11,7 +11,7 @@ use crate::guard::record::{CallId, Record, State};
 
 /// A reason to withhold the new call: it may be a retry of `call`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(in crate::guard) struct Doubt {
+pub(in crate::guard) struct WithholdReason {
     pub(in crate::guard) call: CallId,
     pub(in crate::guard) relation: Relation,
     pub(in crate::guard) withheld_until: WithheldUntil,
@@ -34,13 +34,13 @@ pub(in crate::guard) enum WithheldUntil {
 }
 
 impl Case<'_> {
-    pub(super) fn reason_to_withhold(&self, earlier: &EarlierCall) -> Option<Doubt> {
+    pub(super) fn reason_to_withhold(&self, earlier: &EarlierCall) -> Option<WithholdReason> {
         if !earlier.state.may_have_effect() {
             return None;
         }
         let relation = self.relation(earlier)?;
         let withheld_until = self.withheld_until(earlier, relation)?;
-        Some(Doubt { call: earlier.record.id, relation, withheld_until })
+        Some(WithholdReason { call: earlier.record.id, relation, withheld_until })
     }
 
     /// What must happen before the new call is sent, if anything. The strictest rule comes first.

@@ -1,9 +1,10 @@
-//! Finds the earlier calls from which a new write inherits something. Usually there are none.
+//! The guard has decided to send a call as a new write. Does it inherit anything from an identical earlier call? It
+//! does in only two cases:
 //!
-//! - A call is *continued* if it had no effect and is now made again, as when the server has asked "Confirm?". The new
-//!   call inherits its idempotency key.
-//! - A call is *polled* if it returned "Still running" and the model soon asks again. The new call inherits its
-//!   warnings, so that the model is warned only once.
+//! - The earlier call had no effect, as when the server has asked "Confirm?". The new call *continues* it, and inherits
+//!   its idempotency key.
+//! - The earlier call returned "Still running", and the model soon asks again. The new call inherits the record of its
+//!   warnings, so that a model that polls is warned only once.
 
 use super::{Case, Decision, EarlierCall};
 use crate::guard::record::State;
@@ -11,13 +12,14 @@ use crate::guard::record::State;
 impl Case<'_> {
     /// `same_operation` holds the earlier calls that the new one repeats, in order of preference.
     pub(super) fn forward(&self, same_operation: &[&EarlierCall]) -> Decision {
-        let continued = same_operation.iter().find(|earlier| self.continues(earlier));
+        let key_from = same_operation.iter().find(|earlier| self.continues(earlier));
         let latest = same_operation.iter().max_by_key(|earlier| earlier.record.id);
-        let polled =
-            latest.filter(|earlier| earlier.state == State::StillWorking && self.is_in_warning_period(&earlier.record));
+        let warnings_from = latest.filter(|earlier| {
+            earlier.state == State::RepliedStillRunning && self.is_in_warning_period(&earlier.record)
+        });
         Decision::Forward {
-            continued: continued.map(|earlier| earlier.record.id),
-            polled: polled.map(|earlier| earlier.record.id),
+            key_from: key_from.map(|earlier| earlier.record.id),
+            warnings_from: warnings_from.map(|earlier| earlier.record.id),
         }
     }
 

@@ -48,7 +48,7 @@ impl Case<'_> {
     /// Decides on a repeat that may share the response of `earlier`. Returns `None` if no replay is called for.
     fn decide_replay(&self, earlier: &EarlierCall) -> Option<Decision> {
         let record = &earlier.record;
-        if earlier.state == State::Task {
+        if earlier.state == State::BackgroundTask {
             // The call has started a background job. The stored response is its handle, with which the client can poll.
             return Some(Decision::Replay(record.id));
         }

@@ -1,24 +1,48 @@
-//! Each test has one earlier call, with the id 7, the operation "same" and the key "1". It checks the decision on a new
-//! call, which has the key "2", and either repeats the operation "same" or has the operation "other".
+//! Tests what the guard does with a new tool call, given one earlier call to the same tool.
 //!
-//! A *warning* is a reply in place of sending the new call, and lets the next try through. `Allowed` and `Denied` say
-//! whether the new call may get the result that it waits for. *Elsewhere* is another working directory.
+//! The earlier call has the id 7, the operation "same" and the key "1". The new call has the key "2". It is either a
+//! *repeat* of "same", or the operation "other", which could be a reworded retry. *Elsewhere* is another working
+//! directory.
+//!
+//! | Decision | The new call |
+//! |---|---|
+//! | `FORWARD` | Is sent as a new write |
+//! | `Replay(7)` | Gets call 7's stored result |
+//! | `Join(7, Allowed)` | Is not sent, and gets call 7's result when that arrives |
+//! | `Resend(7, Allowed)` | Is sent under call 7's key, and gets the response |
+//! | `Join` or `Resend` with `Denied` | Does the same, but gets a warning in place of a success that may be out of date |
+//! | `Wait` | Gets no reply yet, and is decided again shortly |
+//! | `warn_…()` | Gets a *warning*: an error that describes call 7. It is sent if the client tries again. |
+//! | `withhold_until_end()` | Gets an error at each try, for as long as call 7 runs |
+//! | `Refuse(7)` | Gets an error at each try, until a person has checked call 7 |
 
 use super::Decision::{Join, Refuse, Replay, Resend, Wait};
 use super::Sharing::{Allowed, Denied};
 use super::*;
 use crate::guard::environment::Environment;
-use crate::guard::record::{NEVER, Warning};
+use crate::guard::record::{NEVER, ProcessId, Warning};
 
-const FORWARD: Decision = Decision::Forward { continued: None, polled: None };
+/// The new write inherits nothing from call 7.
+const FORWARD: Decision = Decision::Forward { key_from: None, warnings_from: None };
 const DEFAULT: Policy = Policy { trust_keys: false, is_strict: false };
+/// `--trust-keys`: the server honours keys, so a call without a result can be resent.
 const TRUSTING: Policy = Policy { trust_keys: true, ..DEFAULT };
+/// `--strict`: a possible retry needs a person's check, and not just a warning.
 const STRICT: Policy = Policy { is_strict: true, ..DEFAULT };
 const NOW: Timestamp = 100;
 
+// Each client runs its own guard process. The first one sent call 7.
+const FIRST_GUARD: ProcessId = 1;
+const OTHER_GUARD: ProcessId = 2;
+const RESTARTED_GUARD: ProcessId = 3;
+
 fn client_of(database: &str) -> Client {
     let salt = 1;
-    Client { process: 1, directory: 1, environment: Environment::new([("DSN".into(), database.into())], salt) }
+    Client {
+        process: FIRST_GUARD,
+        directory: 1,
+        environment: Environment::new([("DSN".into(), database.into())], salt),
+    }
 }
 
 fn client() -> Client {
@@ -47,7 +71,8 @@ fn seen(state: State) -> EarlierCall {
     with(unseen(state), |record| record.seen_at = Some(50))
 }
 
-/// A seen call whose repeat needs a warning until this time.
+/// A seen call whose reply invites a retry, as an error or a late success does. A repeat needs a warning until this
+/// time.
 fn in_warning_period(state: State, until: Timestamp) -> EarlierCall {
     with(seen(state), |record| record.warn_until = Some(until))
 }
@@ -72,7 +97,7 @@ fn with(mut earlier: EarlierCall, change: impl FnOnce(&mut Record)) -> EarlierCa
 }
 
 fn withhold(relation: Relation, withheld_until: WithheldUntil) -> Decision {
-    Decision::Withhold(vec![Doubt { call: 7, relation, withheld_until }])
+    Decision::Withhold(vec![WithholdReason { call: 7, relation, withheld_until }])
 }
 
 fn withhold_until_end() -> Decision {
@@ -106,7 +131,7 @@ struct Expected {
 
 impl Expected {
     fn assert_after(&self, earlier: &EarlierCall) {
-        let elsewhere = Client { process: 2, directory: 2, ..client() };
+        let elsewhere = Client { process: OTHER_GUARD, directory: 2, ..client() };
         assert_eq!(decide("same", client(), DEFAULT, earlier), self.repeat, "{earlier:?}");
         assert_eq!(decide("same", client(), TRUSTING, earlier), self.repeat_with_trusted_keys, "{earlier:?}");
         assert_eq!(decide("other", client(), DEFAULT, earlier), self.other_call, "{earlier:?}");
@@ -125,7 +150,6 @@ fn a_seen_result_or_a_rejection_withholds_nothing() {
     expected.assert_after(&seen(State::Failed));
 }
 
-/// `StillWorking` is a response such as "Still running".
 #[test]
 fn only_a_repeat_is_warned_in_the_warning_period() {
     let expected = Expected {
@@ -136,7 +160,7 @@ fn only_a_repeat_is_warned_in_the_warning_period() {
     };
     expected.assert_after(&in_warning_period(State::Failed, NOW + 1));
     expected.assert_after(&in_warning_period(State::Succeeded, NOW + 1));
-    expected.assert_after(&in_warning_period(State::StillWorking, NOW + 1));
+    expected.assert_after(&in_warning_period(State::RepliedStillRunning, NOW + 1));
 }
 
 #[test]
@@ -173,8 +197,8 @@ fn a_repeat_waits_for_an_outdated_call_but_is_denied_its_result() {
     expected.assert_after(&outdated(State::Running));
 }
 
-/// The result of a `Task`, MCP's background job, is its handle. `inputs` are answers to the server's questions, which a
-/// retry may omit.
+/// The result of a background task is its handle. `inputs` are answers to the server's questions, which a retry may
+/// omit.
 #[test]
 fn an_unseen_result_is_replayed() {
     let expected = Expected {
@@ -185,7 +209,7 @@ fn an_unseen_result_is_replayed() {
     };
     expected.assert_after(&unseen(State::Succeeded));
     expected.assert_after(&unseen(State::Failed));
-    expected.assert_after(&unseen(State::Task));
+    expected.assert_after(&unseen(State::BackgroundTask));
     expected.assert_after(&with(unseen(State::Succeeded), |it| it.inputs = Some("yes".into())));
 }
 
@@ -202,9 +226,14 @@ fn a_result_that_cannot_be_replayed_causes_a_warning() {
     expected.assert_after(&too_old(State::Succeeded));
     expected.assert_after(&outdated(State::Failed));
     expected.assert_after(&outdated(State::Applied));
-    expected.assert_after(&with(unseen(State::Task), |it| it.task_expires_at = Some(NOW)));
-    expected.assert_after(&with(too_old(State::Task), |it| it.started_at = NOW - REPLAY_PERIOD));
-    expected.assert_after(&with(unseen(State::Succeeded), |it| it.was_shown_in_warning = true));
+
+    let expired_task = with(unseen(State::BackgroundTask), |it| it.task_expires_at = Some(NOW));
+    expected.assert_after(&expired_task);
+    let old_task_that_nobody_polls = with(too_old(State::BackgroundTask), |it| it.started_at = NOW - REPLAY_PERIOD);
+    expected.assert_after(&old_task_that_nobody_polls);
+    // A client that has read the result in a warning, and still calls again, means a new write.
+    let already_shown = with(unseen(State::Succeeded), |it| it.was_shown_in_warning = true);
+    expected.assert_after(&already_shown);
 }
 
 #[test]
@@ -215,10 +244,9 @@ fn a_repeat_of_an_outdated_task_is_withheld_until_the_task_ends() {
         other_call: warn_other(),
         repeat_elsewhere: warn_elsewhere(),
     };
-    expected.assert_after(&outdated(State::Task));
+    expected.assert_after(&outdated(State::BackgroundTask));
 }
 
-/// `HiddenCause` is an error that gives no cause, and `GuessedTimeout` a result that only reads like a timeout.
 #[test]
 fn a_possible_timeout_or_a_stop_by_a_person_causes_a_warning() {
     let expected = Expected {
@@ -227,24 +255,25 @@ fn a_possible_timeout_or_a_stop_by_a_person_causes_a_warning() {
         other_call: warn_other(),
         repeat_elsewhere: warn_elsewhere(),
     };
-    expected.assert_after(&with(unseen(State::HiddenCause), |it| it.warn_until = Some(NOW + 1)));
-    expected.assert_after(&unseen(State::HiddenCause));
-    expected.assert_after(&unseen(State::GuessedTimeout));
+    expected.assert_after(&with(unseen(State::ErrorWithoutCause), |it| it.warn_until = Some(NOW + 1)));
+    expected.assert_after(&unseen(State::ErrorWithoutCause));
+    expected.assert_after(&unseen(State::ReadsLikeTimeout));
     expected.assert_after(&unseen(State::Stopped));
 }
 
 #[test]
-fn a_hidden_cause_affects_only_repeats_after_its_warning_period() {
+fn after_its_warning_period_an_error_without_a_cause_affects_only_repeats() {
     let expected = Expected {
         repeat: warn_repeat(),
         repeat_with_trusted_keys: warn_repeat(),
         other_call: FORWARD,
         repeat_elsewhere: warn_elsewhere(),
     };
-    expected.assert_after(&with(unseen(State::HiddenCause), |it| it.warn_until = Some(NOW)));
+    expected.assert_after(&with(unseen(State::ErrorWithoutCause), |it| it.warn_until = Some(NOW)));
 }
 
-/// A client that repeats the key itself may get even an outdated result.
+/// In the second case, both calls have the key "2". A client that repeats the key asks for the first result, so it gets
+/// even an outdated one.
 #[test]
 fn a_repeat_of_an_unknown_call_is_refused_or_resent() {
     let expected = Expected {
@@ -269,6 +298,7 @@ fn the_resend_of_an_outdated_or_old_call_is_denied_its_result() {
     expected.assert_after(&too_old(State::Unknown));
 }
 
+/// Call 7 came through a guard whose environment variables name the staging database. The new call is for production.
 #[test]
 fn another_environment_gets_every_refusal_and_warning_but_no_result() {
     let being_delivered = EarlierCall { is_awaited: true, ..unseen(State::Succeeded) };
@@ -281,7 +311,7 @@ fn another_environment_gets_every_refusal_and_warning_but_no_result() {
         // The first client has a reason to retry, and may have restarted with other environment variables.
         (in_warning_period(State::Failed, NOW + 1), warn_repeat(), FORWARD),
         (unseen(State::Running), Wait, Wait),
-        (unseen(State::Task), withhold_until_end(), warn_other()),
+        (unseen(State::BackgroundTask), withhold_until_end(), warn_other()),
         (unseen(State::Succeeded), warn_repeat(), warn_other()),
         (unseen(State::Applied), warn_repeat(), warn_other()),
         (unseen(State::Stopped), warn_repeat(), warn_other()),
@@ -294,36 +324,53 @@ fn another_environment_gets_every_refusal_and_warning_but_no_result() {
     }
 }
 
+/// A past warning about call 7, which its own client got for the operation "other".
+const WARNING: Warning =
+    Warning { process: FIRST_GUARD, directory: Some(1), is_repeat: false, is_foreign: false, at: 50 };
+/// The same for the operation "same".
+const REPEAT_WARNING: Warning = Warning { is_repeat: true, ..WARNING };
+
+/// Whether the new call is sent, after a person has stopped call 7 and the guard has given this warning.
+fn is_sent_after(warning: Warning, operation: &str, client: Client, policy: Policy) -> bool {
+    let stopped = with(unseen(State::Stopped), |it| it.warnings.push(warning));
+    decide(operation, client, policy, &stopped) == FORWARD
+}
+
 #[test]
-fn a_warning_counts_only_for_later_calls_of_the_warned_client() {
-    let Client { process, directory, .. } = client();
-    let own = Warning { process, directory: Some(directory), is_repeat: false, is_foreign: false, at: 50 };
-    let foreign = Warning { process: 2, is_repeat: true, is_foreign: true, ..own };
-    let restarted = Client { process: 3, ..client() };
-    for (warning, operation, client, policy, is_forwarded) in [
-        (own, "other", client(), DEFAULT, true),
-        // A client with a new guard process is recognised by its directory.
-        (own, "other", restarted, DEFAULT, true),
-        (own, "other", client(), STRICT, false),
-        // A foreign warning went to another environment, so a client in the call's own environment has not read it.
-        (foreign, "same", restarted, DEFAULT, false),
-        // A client whose variables change at each start must get through, so a third environment counts as warned.
-        (foreign, "same", Client { process: 3, ..client_of("changed again") }, DEFAULT, true),
-        // A repeat passes only after a warning about a repeat, which lets other calls pass too.
-        (own, "same", client(), DEFAULT, false),
-        (Warning { is_repeat: true, ..own }, "same", client(), DEFAULT, true),
-        (Warning { is_repeat: true, ..own }, "other", client(), DEFAULT, true),
-        // This warning came after the new call.
-        (Warning { at: NOW + 1, ..own }, "other", client(), DEFAULT, false),
-        // The client still has process 1, so process 2 served someone else.
-        (Warning { process: 2, ..own }, "other", client(), DEFAULT, false),
-        // This warning went to another directory.
-        (Warning { process: 2, directory: Some(2), is_repeat: true, ..own }, "same", restarted, DEFAULT, false),
-    ] {
-        let mut stopped = unseen(State::Stopped);
-        stopped.record.warnings.push(warning);
-        assert_eq!(decide(operation, client, policy, &stopped) == FORWARD, is_forwarded, "{warning:?} {operation}");
-    }
+fn a_warning_lets_later_calls_through_unless_the_guard_is_strict() {
+    assert!(is_sent_after(WARNING, "other", client(), DEFAULT));
+    assert!(!is_sent_after(WARNING, "other", client(), STRICT));
+    let after_new_call = Warning { at: NOW + 1, ..WARNING };
+    assert!(!is_sent_after(after_new_call, "other", client(), DEFAULT));
+}
+
+#[test]
+fn a_repeat_needs_its_own_warning_which_lets_other_calls_through_too() {
+    assert!(!is_sent_after(WARNING, "same", client(), DEFAULT));
+    assert!(is_sent_after(REPEAT_WARNING, "same", client(), DEFAULT));
+    assert!(is_sent_after(REPEAT_WARNING, "other", client(), DEFAULT));
+}
+
+#[test]
+fn a_warned_client_is_recognised_by_its_guard_or_after_a_restart_by_its_directory() {
+    let to_other_client = Warning { process: OTHER_GUARD, ..WARNING };
+    assert!(!is_sent_after(to_other_client, "other", client(), DEFAULT));
+
+    let restarted = Client { process: RESTARTED_GUARD, ..client() };
+    assert!(is_sent_after(WARNING, "other", restarted, DEFAULT));
+    let to_other_directory = Warning { process: OTHER_GUARD, directory: Some(2), ..REPEAT_WARNING };
+    assert!(!is_sent_after(to_other_directory, "same", restarted, DEFAULT));
+}
+
+#[test]
+fn a_warning_in_another_environment_counts_in_all_but_that_of_the_earlier_call() {
+    let to_other_environment = Warning { process: OTHER_GUARD, is_foreign: true, ..REPEAT_WARNING };
+    let in_first_environment = Client { process: RESTARTED_GUARD, ..client() };
+    assert!(!is_sent_after(to_other_environment, "same", in_first_environment, DEFAULT));
+
+    // Some clients change a variable at each start, and would otherwise never get through.
+    let in_third_environment = Client { process: RESTARTED_GUARD, ..client_of("changed again") };
+    assert!(is_sent_after(to_other_environment, "same", in_third_environment, DEFAULT));
 }
 
 #[test]

@@ -44,7 +44,7 @@ pub(super) fn values(record: &Record, now: Timestamp) -> [Value; COLUMN_COUNT] {
         record.has_failed_key.into(),
         record.task_expires_at.into(),
         record.was_shown_in_warning.into(),
-        record.relevant_until().into(),
+        record.ignored_from().into(),
         record.expires_at(now).into(),
     ]
 }

@@ -90,7 +90,7 @@ impl Table for CallsTable<'_> {
         match target {
             Target::Call(id) => self.query("id = ?", [id]),
             Target::Task(task, _) => self.query("server = ? AND task = ?", [server, task]),
-            Target::WithWarningPeriod => self.query("server = ? AND held_until IS NOT NULL", [server]),
+            Target::AllWithWarningPeriod => self.query("server = ? AND held_until IS NOT NULL", [server]),
         }
     }
 

@@ -73,7 +73,7 @@ impl Proxy<'_> {
             None => Outcome::Unknown,
         };
         // The tool has started a background task, whose result must be checked against the schema later.
-        if let (Outcome::Task { id, .. }, Some(schema)) = (&outcome, &send.request.tool.output_schema) {
+        if let (Outcome::BackgroundTask { id, .. }, Some(schema)) = (&outcome, &send.request.tool.output_schema) {
             self.task_schemas.insert(id, schema);
         }
 
@@ -91,7 +91,7 @@ impl Proxy<'_> {
             // rejection, although the tool may already have had an effect.
             Outcome::Rejected if may_be_clients_error => Outcome::Failed,
             // The Python SDK throws on a result without `resultType`, so the model may see an error.
-            Outcome::Success if lacks_result_type => Outcome::DisputedSuccess,
+            Outcome::Success if lacks_result_type => Outcome::SuccessButSdkMayThrow,
             outcome => outcome,
         };
         revise_if_sdk_may_throw(outcome, response, request.tool.output_schema.as_deref())

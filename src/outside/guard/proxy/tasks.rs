@@ -154,8 +154,7 @@ impl Proxy<'_> {
             rpc::error(ErrorCode::Internal, &Value::Null, &format!("the task has the status {status}{cause}"));
         let mut end = self.end_from_response(task, &Message::parse(response.to_string()));
         // A cancelled task counts as stopped by a person, unless its message says more, such as that it timed out.
-        // `HiddenCause` is an error that gives no cause.
-        if status == "cancelled" && matches!(end.outcome, Outcome::Failed | Outcome::HiddenCause) {
+        if status == "cancelled" && matches!(end.outcome, Outcome::Failed | Outcome::ErrorWithoutCause) {
             end.outcome = Outcome::Stopped;
         }
         Some(end)

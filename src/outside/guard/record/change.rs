@@ -7,7 +7,7 @@
 //! numbers the call's messages to the server, and `attempt` the client's requests for it. For example, the delivery of
 //! a reply to attempt 1 is ignored once the client has made attempt 2. `None` means the latest.
 
-use super::{Client, DirectoryId, NEVER, NO_OPEN_REQUEST, Outcome, ProcessId, Record, Resolution, State, Timestamp};
+use super::{Client, DirectoryId, NEVER, Outcome, ProcessId, Record, Resolution, State, Timestamp};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) enum Change {
@@ -32,7 +32,7 @@ pub(in crate::guard) enum Change {
     Warn { client: Client, is_repeat: bool, at: Timestamp },
     /// Another write has succeeded, and may have fixed the cause of this call's error, so that a repeat needs no
     /// warning. Old journals did not store the write's working `directory`.
-    LaterWrite { directory: Option<DirectoryId>, sent_at: Timestamp },
+    LaterWriteSucceeded { directory: Option<DirectoryId>, sent_at: Timestamp },
     /// A person has checked whether the call took effect.
     Resolve(Resolution),
 }
@@ -58,7 +58,7 @@ impl Record {
             Change::PassDeadline => self.was_abandoned = true,
             Change::GiveUp { attempt, overdue_at } => {
                 if self.is_latest_attempt(attempt) {
-                    self.request_deadline = NO_OPEN_REQUEST;
+                    self.close_request();
                     // A reply may have been written as the client gave up, and never been read.
                     self.mark_result_unseen();
                 }
@@ -71,7 +71,7 @@ impl Record {
             }
             Change::Deliver { state, is_late, at, .. } => self.deliver(state, is_late, at),
             Change::Warn { client, is_repeat, at } => self.add_warning(client, is_repeat, at),
-            Change::LaterWrite { .. } => self.warn_until = None,
+            Change::LaterWriteSucceeded { .. } => self.warn_until = None,
             Change::Resolve(resolution) => self.resolve(resolution),
         }
         true
@@ -80,11 +80,13 @@ impl Record {
     fn accepts(&self, change: &Change) -> bool {
         match *change {
             Change::Finish { send, ref outcome } => self.accepts_outcome(send.unwrap_or(self.latest_send), outcome),
-            Change::PollTask { .. } | Change::StopTask | Change::LoseTask => self.state == State::Task,
+            Change::PollTask { .. } | Change::StopTask | Change::LoseTask => self.state == State::BackgroundTask,
             Change::Stop { process, send } => send == self.latest_send && self.can_stop(process),
             // A client that has only received a task handle goes on waiting.
-            Change::Deliver { attempt, .. } => self.is_latest_attempt(attempt) && self.state != State::Task,
-            Change::LaterWrite { directory, sent_at } => self.is_warning_period_ended_by_write(directory, sent_at),
+            Change::Deliver { attempt, .. } => self.is_latest_attempt(attempt) && self.state != State::BackgroundTask,
+            Change::LaterWriteSucceeded { directory, sent_at } => {
+                self.is_warning_period_ended_by_write(directory, sent_at)
+            }
             Change::PassDeadline | Change::GiveUp { .. } | Change::Warn { .. } | Change::Resolve(_) => true,
         }
     }

@@ -8,18 +8,18 @@
 //! |---|---|---|
 //! | A success, in time | Yes | No |
 //! | A success after the client's presumed timeout, which it may have missed | Yes | Yes |
-//! | An error (`Failed`), or a success on which an SDK may throw (`Disputed`) | Yes | Yes |
-//! | "Still running" (`StillWorking`) | Yes | Yes |
+//! | An error, or a success on which an SDK may throw | Yes | Yes |
+//! | "Still running" | Yes | Yes |
 //! | A reply that may hide a timeout, such as "Error executing tool send" | No | Yes |
 
-use super::{DirectoryId, NO_OPEN_REQUEST, Record, SECOND, State, Timestamp};
+use super::{DirectoryId, Record, SECOND, State, Timestamp};
 
 const WARNING_PERIOD: i64 = 600 * SECOND;
 
 impl Record {
     /// Records that a reply, which describes `delivered_state`, reached the client.
     pub(super) fn deliver(&mut self, delivered_state: State, is_late: bool, at: Timestamp) {
-        self.request_deadline = NO_OPEN_REQUEST;
+        self.close_request();
 
         // If the state has changed while the reply was on its way, the client has not seen the current result. The
         // exception is a success that a person has merely confirmed (`Applied`).
@@ -31,8 +31,8 @@ impl Record {
 
         if self.state.has_result() {
             self.seen_at = Some(at);
-            let may_cause_retry =
-                is_late || matches!(self.state, State::Failed | State::Disputed | State::StillWorking);
+            let may_cause_retry = is_late
+                || matches!(self.state, State::Failed | State::SucceededButSdkMayThrow | State::RepliedStillRunning);
             self.warn_until = if may_cause_retry { Some(at + WARNING_PERIOD) } else { None };
         } else if self.state.may_hide_timeout() {
             self.warn_until = Some(at + WARNING_PERIOD);
@@ -48,10 +48,10 @@ impl Record {
     /// Whether a successful write, sent after the client saw this call's result, ends the warning period. For example,
     /// "write file" fails and "create folder" succeeds, so repeating the first call needs no warning.
     ///
-    /// That does not apply if the work is still going on (`StillWorking`), or if the model may have seen an error for a
-    /// call that took effect (`Disputed`).
+    /// That does not apply if the work is still going on, or if the model may have seen an error for a
+    /// call that took effect.
     pub(super) fn is_warning_period_ended_by_write(&self, directory: Option<DirectoryId>, sent_at: Timestamp) -> bool {
-        !matches!(self.state, State::StillWorking | State::Disputed)
+        !matches!(self.state, State::RepliedStillRunning | State::SucceededButSdkMayThrow)
             && directory.is_none_or(|directory| self.is_from_directory(directory))
             && self.seen_at.is_some_and(|seen_at| seen_at < sent_at)
     }

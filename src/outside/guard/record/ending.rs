@@ -1,70 +1,93 @@
-//! How a call's [`State`] changes when the server responds, or when a person stops or resolves the call.
+//! The guard has sent a tool call, and now the server responds, or a person steps in. Which [`State`] does the call's
+//! record in the journal get?
 //!
-//! Usually there is one response, and its [`Outcome`] becomes the state. But with `--trust-keys`, a call without a
-//! result is *resent* under its idempotency key. Its *sends* are numbered, and each may get a response.
+//! For example, call 7 sends an email, and the server responds "disk full". That [`Outcome`] makes the state `Failed`.
+//! The email may still have gone out, so the guard answers a repeat with one *warning*, and sends it only if the client
+//! tries again. After "timed out", the state is `Unknown` instead. Repeats are then refused until a person *resolves*
+//! the call, by saying whether it took effect.
+//!
+//! With `--trust-keys`, a call without a result is *resent* under its idempotency key. Its *sends* are numbered, and
+//! each may get a response.
 
-use super::{NO_OPEN_REQUEST, Outcome, ProcessId, Record, Resolution, State};
+use super::{Outcome, ProcessId, Record, Resolution, State};
 
 impl Record {
+    /// Records a response that has passed [`Self::accepts_outcome`].
     pub(super) fn finish(&mut self, outcome: &Outcome) {
-        self.state = match outcome {
-            Outcome::Success | Outcome::DisputedSuccess | Outcome::StillWorking | Outcome::Task { .. } => {
-                outcome.state()
-            }
-            // An error from a resend says nothing about the first send, which may have taken effect.
-            _ if self.is_resent => State::Unknown,
-            // With `--strict` or `--identity`, a warning is not enough: a person must check for an effect.
-            Outcome::Failed | Outcome::GuessedTimeout | Outcome::HiddenCause if self.treats_failure_as_unknown() => {
-                State::Unknown
-            }
-            _ => outcome.state(),
-        };
-        // The server has started a task, MCP's background job, which the client will poll.
-        if let Outcome::Task { id, lifetime } = outcome {
+        self.state = if self.needs_person_after(outcome) { State::Unknown } else { outcome.state() };
+        if let Outcome::BackgroundTask { id, lifetime } = outcome {
             self.task_id = Some(id.clone());
             self.set_task_lifetime(*lifetime);
         }
 
-        // The client is warned only once before a repeat of this call is sent. A new outcome deserves a new warning,
-        // except for "Still running": a model that polls would then be warned at every poll.
-        if self.state != State::StillWorking {
+        // Earlier warnings did not describe this outcome, so the next repeat needs a new one. But a model that polls a
+        // slow tool gets `RepliedStillRunning` again and again, and should not be warned each time.
+        if self.state != State::RepliedStillRunning {
             self.forget_repeat_warnings();
         }
         self.mark_result_unseen();
     }
 
-    /// Whether the response to send number `send` may still change the state.
+    const fn needs_person_after(&self, outcome: &Outcome) -> bool {
+        match outcome {
+            Outcome::Success
+            | Outcome::SuccessButSdkMayThrow
+            | Outcome::RepliedStillRunning
+            | Outcome::BackgroundTask { .. } => false,
+            // One warning is normally enough, but not after a resend, or if the user passed `--strict` or `--identity`.
+            Outcome::Failed | Outcome::ReadsLikeTimeout | Outcome::ErrorWithoutCause => {
+                self.treats_failure_as_unknown()
+            }
+            // Such an end of a resend says nothing about the first send, which may have taken effect.
+            Outcome::Rejected | Outcome::NeedsInput | Outcome::Stopped => self.is_resent,
+            Outcome::Unknown => true,
+        }
+    }
+
+    /// Whether the response to send number `send` can still change the state.
     pub(super) fn accepts_outcome(&self, send: u32, outcome: &Outcome) -> bool {
-        match (self.state, outcome) {
-            (State::Succeeded | State::Disputed, _) => false,
-            // A success is a fact, even if it is late or a person has decided otherwise.
-            (_, Outcome::Success | Outcome::DisputedSuccess) => true,
-            // `Failed` can become `Unknown`, because a task's status may say only "failed", and its result "timed out".
-            (State::Running | State::Task, _) | (State::Failed, Outcome::Unknown) => send == self.latest_send,
+        // The first success is final. It counts even if it is late, or a person has decided otherwise.
+        if self.state.is_success() {
+            return false;
+        }
+        if outcome.state().is_success() {
+            return true;
+        }
+        // An error from send 1 must not end the call, because send 2 may still succeed.
+        if send != self.latest_send {
+            return false;
+        }
+
+        match self.state {
+            State::Running | State::BackgroundTask => true,
+            // A background task can report twice: its status says only "failed", and then its result says "timed out".
+            State::Failed => *outcome == Outcome::Unknown,
             // The call has ended already. If a person has stopped it, for example, an error only describes the
             // cancellation.
             _ => false,
         }
     }
 
-    /// Whether a person may stop the call through the guard `process`. The client of another guard may be waiting for
-    /// the same call, and would lose its result. That guard can be the one that sent the call (`sender`), or the one
-    /// with the latest request (`waiter`).
+    /// Whether the call ends if a person presses Stop in the client of the guard `process`.
+    ///
+    /// Several guards share the journal. Suppose that guard A sent call 7 (the `sender`), and an identical request
+    /// through guard B now waits for it too (the `waiter`). A Stop through one guard would cost the other's client its
+    /// result. So the call runs on while that other client waits.
     pub(super) fn can_stop(&self, process: ProcessId) -> bool {
-        let sender_waits_elsewhere = self.sender != process && !self.was_abandoned;
-        let latest_request_waits_elsewhere = self.waiter != process && self.request_deadline != NO_OPEN_REQUEST;
-        self.state == State::Running && !sender_waits_elsewhere && !latest_request_waits_elsewhere
+        // The record tracks only the latest request. The sender's is taken to be open until any client gives up.
+        let other_sender_waits = self.sender != process && !self.was_abandoned;
+        let other_waiter_waits = self.waiter != process && self.has_open_request();
+        self.state == State::Running && !other_sender_waits && !other_waiter_waits
     }
 
     /// Records a person's finding on whether the call took effect.
     pub(super) fn resolve(&mut self, resolution: Resolution) {
         // The client has yet to see the resolution, unless it only confirms a known effect.
-        let had_known_effect = self.state.is_success() || self.state == State::Applied;
-        let confirms_known_effect = had_known_effect && resolution == Resolution::Applied;
+        let confirms_known_effect = self.state.has_confirmed_effect() && resolution == Resolution::Applied;
         if !confirms_known_effect {
             self.seen_at = None;
         }
-        self.request_deadline = NO_OPEN_REQUEST;
+        self.close_request();
         self.warn_until = None;
         self.state = match resolution {
             Resolution::Applied => State::Applied,
@@ -72,17 +95,19 @@ impl Record {
         };
     }
 
-    /// Counts from the start of the call. The task was created later, so the expiry errs on the early side.
-    pub(super) fn set_task_lifetime(&mut self, lifetime: Option<i64>) {
-        if let Some(lifetime) = lifetime {
-            self.task_expires_at = Some(self.started_at.saturating_add(lifetime));
+    /// Notes how long the server keeps the call's background task. This counts from the start of the call. The task was
+    /// created later, so the expiry errs on the early side.
+    pub(super) fn set_task_lifetime(&mut self, lifetime_micros: Option<i64>) {
+        if let Some(lifetime_micros) = lifetime_micros {
+            self.task_expires_at = Some(self.started_at.saturating_add(lifetime_micros));
         }
     }
 
-    /// Ends a task that will have no result.
+    /// Ends a background task that the client has cancelled, or that the server has forgotten.
     pub(super) fn end_task(&mut self, state: State) {
         self.state = state;
-        self.request_deadline = NO_OPEN_REQUEST;
+        self.close_request();
+        // The client is left without a result, as if it had timed out, so its next call may be a retry.
         self.was_abandoned = true;
         self.forget_repeat_warnings();
     }

@@ -1,8 +1,17 @@
-//! How long the journal needs a call's record.
+//! The guard records each tool call in its journal, in order to recognise a retry. How long is that record needed?
 //!
-//! A record is needed while its client may still retry. After a success that the client has seen, it stays for 10
-//! seconds. With an unseen result it stays for 7 days, and with an unknown outcome until a person has *resolved* the
-//! call by saying whether it took effect.
+//! There are two limits. New calls are compared with the record until [`Record::ignored_from`], and the record is
+//! deleted at [`Record::expires_at`]. For a call that sends an email:
+//!
+//! | The client | The record is ignored | The record is deleted |
+//! |---|---|---|
+//! | has read "sent" | At once, as a repeat means a second email | After 10 seconds |
+//! | has read "disk full" | After 10 minutes | After 10 minutes |
+//! | timed out, and missed the "sent" | Never while it exists | After 7 days |
+//! | has read "timed out" | Never while it exists | Not before a person *resolves* it, by checking for the email |
+//!
+//! Those 10 minutes are the *warning period*, which ends at `warn_until`. An email may have gone out before the error,
+//! so a repeat in that period first gets a warning.
 
 use super::{LONG_AGO, NEVER, Record, SECOND, State, Timestamp};
 
@@ -28,34 +37,39 @@ impl Record {
         Some(end_of_warning_period.max(now + BRIEF_RETENTION))
     }
 
-    /// Whether this call can block others until it finishes or a person resolves it.
+    /// Whether this call can block others until it finishes or a person resolves it. Deleting its record would silently
+    /// lift that block.
     pub(in crate::guard) const fn is_unresolved(&self) -> bool {
         match self.state {
-            State::Running | State::Task | State::Unknown => true,
+            // There is no outcome yet.
+            State::Running | State::BackgroundTask | State::Unknown => true,
+            // A person pressed Stop, perhaps after the effect. A repeat normally needs only a warning, but options such
+            // as `--strict` demand a person's check.
             State::Stopped => self.treats_failure_as_unknown(),
-            // `--strict` withholds other calls to the tool while a result is unseen.
-            State::Succeeded | State::Disputed | State::StillWorking => self.is_strict && self.seen_at.is_none(),
-            State::Failed
-            | State::GuessedTimeout
-            | State::HiddenCause
-            | State::NeedsInput
-            | State::Rejected
-            | State::Applied
-            | State::NotApplied => false,
+            // The server has responded without an error, and will say no more. `--strict` blocks other calls to the
+            // tool until the client has seen that response.
+            State::Succeeded | State::SucceededButSdkMayThrow | State::RepliedStillRunning => self.is_strict && self.seen_at.is_none(),
+            // A failure that needs a person is stored as `Unknown`, so these need only a warning.
+            State::Failed | State::ReadsLikeTimeout | State::ErrorWithoutCause
+            // These had no effect.
+            | State::NeedsInput | State::Rejected
+            // A person has resolved these.
+            | State::Applied | State::NotApplied => false,
         }
     }
 
-    /// The time after which this call no longer affects new calls, except those with the same identity. [`NEVER`] means
-    /// that no such time is known.
-    pub(in crate::guard) fn relevant_until(&self) -> Timestamp {
-        match self.state {
-            // A rejected call had no effect, so it is irrelevant from the start.
-            State::Rejected => LONG_AGO,
-            // The client never learns whether this call took effect, so a repeat needs a warning however late it comes.
-            state if state.may_hide_timeout() => NEVER,
-            // After an error, repeats get a warning until `warn_until`, which is later than `seen_at`. If neither is
-            // set, the client has no result, and may retry at any time.
-            _ => self.warn_until.or(self.seen_at).unwrap_or(NEVER),
+    /// When new calls stop being compared with this one. A repeat under `--identity` is compared even after that.
+    pub(in crate::guard) fn ignored_from(&self) -> Timestamp {
+        // A rejected call had no effect, so nothing can duplicate it.
+        if self.state == State::Rejected {
+            return LONG_AGO;
         }
+        // A reply such as "Error executing tool send" does not tell the client whether the call took effect. So a
+        // repeat needs a warning for as long as the record exists.
+        if self.state.may_hide_timeout() {
+            return NEVER;
+        }
+        // If neither time is set, the client has no result, and may retry at any time.
+        self.warn_until.or(self.seen_at).unwrap_or(NEVER)
     }
 }

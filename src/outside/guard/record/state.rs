@@ -1,5 +1,6 @@
-//! The states of a call. It starts as `Running`, and the [`Outcome`] of the server's response normally decides its next
-//! [`State`].
+//! What the guard knows about a tool call that it has sent. A call starts as `Running`, and the [`Outcome`] of the
+//! server's response normally decides its next [`State`]. For example, the error "timed out" makes it `Unknown`, until
+//! a person finds that it was `Applied`.
 
 use strum::{EnumString, IntoStaticStr};
 
@@ -11,21 +12,25 @@ pub(in crate::guard) enum State {
     #[default]
     Running,
     /// The server started a *task*, MCP's background job, and returned a handle that the client polls.
-    Task,
+    #[strum(serialize = "task")]
+    BackgroundTask,
     /// The server asked for input, which the client supplies by calling again.
     NeedsInput,
     Succeeded,
     /// It succeeded, but an SDK may throw on the result, for example because of the tool's `outputSchema`.
-    Disputed,
+    #[strum(serialize = "disputed")]
+    SucceededButSdkMayThrow,
     /// The result says that the work is still going on, and gives no way to follow it.
     #[strum(serialize = "accepted")]
-    StillWorking,
+    RepliedStillRunning,
     /// An ordinary error, which may have followed an effect.
     Failed,
     /// The result reads like a timeout, but reports no error. The tool may merely have returned text that mentions one.
-    GuessedTimeout,
+    #[strum(serialize = "guessed-timeout")]
+    ReadsLikeTimeout,
     /// An error whose cause a wrapper has removed. It may have been a timeout.
-    HiddenCause,
+    #[strum(serialize = "hidden-cause")]
+    ErrorWithoutCause,
     /// Refused before any effect.
     Rejected,
     /// A person stopped it, and the server was told.
@@ -42,17 +47,25 @@ impl State {
     /// Whether the call has a result that could be replayed to a retry. A rejection does not count, because its retry
     /// is simply sent.
     pub(in crate::guard) const fn has_result(self) -> bool {
-        matches!(self, Self::Succeeded | Self::Disputed | Self::StillWorking | Self::Failed | Self::Applied)
+        matches!(
+            self,
+            Self::Succeeded | Self::SucceededButSdkMayThrow | Self::RepliedStillRunning | Self::Failed | Self::Applied
+        )
     }
 
     /// Whether the server has reported that the call took effect.
     pub(in crate::guard) const fn is_success(self) -> bool {
-        matches!(self, Self::Succeeded | Self::Disputed)
+        matches!(self, Self::Succeeded | Self::SucceededButSdkMayThrow)
+    }
+
+    /// Whether the server or a person has confirmed that the call took effect.
+    pub(in crate::guard) const fn has_confirmed_effect(self) -> bool {
+        self.is_success() || matches!(self, Self::Applied)
     }
 
     /// Whether the response may stand for a timeout, without saying so.
     pub(in crate::guard) const fn may_hide_timeout(self) -> bool {
-        matches!(self, Self::GuessedTimeout | Self::HiddenCause)
+        matches!(self, Self::ReadsLikeTimeout | Self::ErrorWithoutCause)
     }
 
     pub(in crate::guard) const fn may_have_effect(self) -> bool {
@@ -64,18 +77,18 @@ impl State {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) enum Outcome {
     Success,
-    DisputedSuccess,
-    StillWorking,
+    SuccessButSdkMayThrow,
+    RepliedStillRunning,
     Rejected,
     NeedsInput,
-    Task {
+    BackgroundTask {
         id: String,
         /// In microseconds from the task's creation.
         lifetime: Option<i64>,
     },
     Failed,
-    GuessedTimeout,
-    HiddenCause,
+    ReadsLikeTimeout,
+    ErrorWithoutCause,
     Stopped,
     Unknown,
 }
@@ -84,14 +97,14 @@ impl Outcome {
     pub(in crate::guard) const fn state(&self) -> State {
         match self {
             Self::Success => State::Succeeded,
-            Self::DisputedSuccess => State::Disputed,
-            Self::StillWorking => State::StillWorking,
+            Self::SuccessButSdkMayThrow => State::SucceededButSdkMayThrow,
+            Self::RepliedStillRunning => State::RepliedStillRunning,
             Self::Rejected => State::Rejected,
             Self::NeedsInput => State::NeedsInput,
-            Self::Task { .. } => State::Task,
+            Self::BackgroundTask { .. } => State::BackgroundTask,
             Self::Failed => State::Failed,
-            Self::GuessedTimeout => State::GuessedTimeout,
-            Self::HiddenCause => State::HiddenCause,
+            Self::ReadsLikeTimeout => State::ReadsLikeTimeout,
+            Self::ErrorWithoutCause => State::ErrorWithoutCause,
             Self::Stopped => State::Stopped,
             Self::Unknown => State::Unknown,
         }

@@ -1,7 +1,7 @@
 //! The guard's sentences for the model, the person and the log. Each says whether the call was sent, why, and what to
 //! do.
 //!
-//! An *obstacle* is an earlier call that keeps the new one from being sent. Its `doubt` says how the two are related,
+//! An *obstacle* is an earlier call that keeps the new one from being sent. Its `reason` says how the two are related,
 //! and how long the new one is blocked. Here, call 7 is an obstacle:
 //!
 //! ```text
@@ -17,7 +17,7 @@ use std::path::Path;
 use chrono::{DateTime, SecondsFormat};
 use serde_json::Value;
 
-use crate::guard::coordinator::{Answer, Citation, Obstacle};
+use crate::guard::coordinator::{Answer, CallLabel, Obstacle};
 use crate::guard::decision::{Relation, WithheldUntil};
 use crate::guard::error::printable_path;
 use crate::guard::outcome::response_text;
@@ -35,7 +35,7 @@ const FOREIGN_NOTE: &str = "It may come from another environment, such as anothe
     response is not shown.";
 
 /// Names a call, as in `7 at 2026-03-02T10:00:00Z (12 s ago)`. The age changes its unit at 2 min, 2 h and 2 days.
-pub(super) fn cite(Citation { call, sent_at }: Citation) -> String {
+pub(super) fn cite(CallLabel { call, sent_at }: CallLabel) -> String {
     let time = DateTime::from_timestamp_micros(sent_at).unwrap_or_default().to_rfc3339_opts(SecondsFormat::Secs, true);
     let age = match (now() - sent_at).max(0) / SECOND {
         seconds @ ..120 => format!("{seconds} s"),
@@ -46,11 +46,11 @@ pub(super) fn cite(Citation { call, sent_at }: Citation) -> String {
     format!("{call} at {time} ({age} ago)")
 }
 
-pub(super) fn no_response(citation: Citation, journal: &Path) -> String {
+pub(super) fn no_response(label: CallLabel, journal: &Path) -> String {
     format!(
         "unknown: escalate. Call {} was sent, but the server gave no usable response. {}",
-        cite(citation),
-        escalation(citation.call, journal)
+        cite(label),
+        escalation(label.call, journal)
     )
 }
 
@@ -59,7 +59,7 @@ pub(super) fn refused(obstacle: &Obstacle, journal: &Path) -> String {
     format!(
         "unknown: escalate. This call was not sent, because it repeats an earlier one.\n{}\n{}",
         describe_obstacle(obstacle),
-        escalation(obstacle.doubt.call, journal)
+        escalation(obstacle.reason.call, journal)
     )
 }
 
@@ -73,7 +73,7 @@ fn escalation(call: CallId, journal: &Path) -> String {
 
 /// For a call with any obstacles that [`refused`] does not cover.
 pub(super) fn withheld(obstacles: &[Obstacle], journal: &Path) -> String {
-    let is_repeat = obstacles.iter().any(|obstacle| obstacle.doubt.relation != Relation::OtherArguments);
+    let is_repeat = obstacles.iter().any(|obstacle| obstacle.reason.relation != Relation::OtherArguments);
     let cause = if is_repeat { "it is the same as an earlier one" } else { "of an earlier call to this tool" };
     let mut text = format!("This call was not sent, because {cause}.\n");
     for obstacle in obstacles.iter().take(LISTED_CALLS_MAX) {
@@ -116,23 +116,23 @@ fn next_step(obstacles: &[Obstacle], is_repeat: bool, journal: &Path) -> String 
 fn call_blocking_until(obstacles: &[Obstacle], withheld_until: WithheldUntil) -> Option<CallId> {
     obstacles
         .iter()
-        .map(|obstacle| obstacle.doubt)
-        .find(|doubt| doubt.withheld_until == withheld_until)
-        .map(|doubt| doubt.call)
+        .map(|obstacle| obstacle.reason)
+        .find(|reason| reason.withheld_until == withheld_until)
+        .map(|reason| reason.call)
 }
 
 /// Says what became of an earlier call, and quotes its arguments and its response if they help.
 fn describe_obstacle(obstacle: &Obstacle) -> String {
-    let Obstacle { doubt, earlier, is_foreign, payload } = obstacle;
+    let Obstacle { reason, earlier, is_foreign, payload } = obstacle;
     let record = &earlier.record;
     let outcome = outcome_phrase(obstacle);
-    let mut text = format!("Call {} {outcome}", cite(Citation { call: record.id, sent_at: record.started_at }));
+    let mut text = format!("Call {} {outcome}", cite(CallLabel { call: record.id, sent_at: record.started_at }));
 
     let client_saw_result = record.seen_at.is_some();
     let is_unseen_repeat =
-        doubt.relation == Relation::SameOperation && !client_saw_result && earlier.state.has_result();
+        reason.relation == Relation::SameOperation && !client_saw_result && earlier.state.has_result();
     // For a call from another directory, `outcome_phrase` has already said that it came from elsewhere.
-    if *is_foreign && doubt.relation != Relation::SameOperationElsewhere {
+    if *is_foreign && reason.relation != Relation::SameOperationElsewhere {
         text.push(' ');
         text.push_str(FOREIGN_NOTE);
     } else if is_unseen_repeat && record.is_result_outdated() {
@@ -140,7 +140,7 @@ fn describe_obstacle(obstacle: &Obstacle) -> String {
     }
 
     // With `--identity`, the same operation may have other arguments.
-    let arguments_may_differ = doubt.relation == Relation::OtherArguments || record.identity.is_some();
+    let arguments_may_differ = reason.relation == Relation::OtherArguments || record.identity.is_some();
     if arguments_may_differ && !payload.arguments.is_empty() {
         _ = write!(text, "\n  Its arguments, quoted as data: {}", excerpt(&payload.arguments, REMINDER_COLUMNS_MAX));
     }
@@ -154,8 +154,8 @@ fn describe_obstacle(obstacle: &Obstacle) -> String {
 }
 
 /// Completes the sentence "Call 7 ...".
-fn outcome_phrase(Obstacle { doubt, earlier, is_foreign, payload }: &Obstacle) -> &'static str {
-    if doubt.relation == Relation::SameOperationElsewhere {
+fn outcome_phrase(Obstacle { reason, earlier, is_foreign, payload }: &Obstacle) -> &'static str {
+    if reason.relation == Relation::SameOperationElsewhere {
         return "came from another directory, and may have taken effect.";
     }
 
@@ -166,20 +166,24 @@ fn outcome_phrase(Obstacle { doubt, earlier, is_foreign, payload }: &Obstacle) -
         State::Succeeded if client_saw_result && record.warn_until.is_some() => "succeeded, after a long wait.",
         State::Succeeded if client_saw_result => "succeeded.",
         State::Succeeded => "succeeded, but you may not have seen its result.",
-        State::Disputed => {
+        State::SucceededButSdkMayThrow => {
             "succeeded. You may have seen an error instead, because its result may not fit the tool's output schema \
              or the protocol."
         }
         State::Applied => "took effect, as a person confirmed.",
-        State::StillWorking => "had not finished when the tool answered, and may take effect.",
+        State::RepliedStillRunning => "had not finished when the tool answered, and may take effect.",
         State::Running => "is still running, and may take effect.",
-        State::Task if record.has_dead_task(now()) => "started a task that has expired, and may have taken effect.",
-        State::Task => "is still running as a task.",
+        State::BackgroundTask if record.has_dead_task(now()) => {
+            "started a task that has expired, and may have taken effect."
+        }
+        State::BackgroundTask => "is still running as a task.",
         State::Failed => "returned an error, but may have taken effect before that.",
-        State::GuessedTimeout => {
+        State::ReadsLikeTimeout => {
             "returned text that reads like a timeout. Unless that text is only data, its outcome is unknown."
         }
-        State::HiddenCause => "returned an error that hides its cause. It may have timed out after it took effect.",
+        State::ErrorWithoutCause => {
+            "returned an error that hides its cause. It may have timed out after it took effect."
+        }
         State::Stopped => "was stopped, but may have taken effect.",
         // Only `Unknown` occurs, because a call without an effect is no obstacle.
         State::Unknown | State::NeedsInput | State::Rejected | State::NotApplied => {
@@ -208,7 +212,7 @@ pub(in crate::guard) fn question(Obstacle { earlier, is_foreign, payload, .. }: 
     format!(
         "retryscope guard: Did this call take effect? Its outcome is unknown, and the agent is calling the tool again. \
         Check before you answer: if it did not happen, the new call is sent.\nCall {}\nTool: {}\nArguments: {}\nResponse: {}",
-        cite(Citation { call: record.id, sent_at: record.started_at }),
+        cite(CallLabel { call: record.id, sent_at: record.started_at }),
         excerpt(&record.tool, REMINDER_COLUMNS_MAX),
         excerpt(&payload.arguments, RESULT_COLUMNS_MAX),
         response,
@@ -222,8 +226,8 @@ pub(in crate::guard) fn log_line(answer: &Answer, tool: &str, journal: &Path) ->
     };
     Some(match answer {
         Answer::Response(_) | Answer::Joined(..) | Answer::Replay(..) => return None,
-        Answer::NoResponse(citation) => needs_person("no response from", citation.call),
-        Answer::Refused(obstacle) => needs_person("refused", obstacle.doubt.call),
+        Answer::NoResponse(label) => needs_person("no response from", label.call),
+        Answer::Refused(obstacle) => needs_person("refused", obstacle.reason.call),
         Answer::Withheld(obstacles) => {
             if let Some(call) = call_blocking_until(obstacles, WithheldUntil::Forever) {
                 format!("withheld {tool}: call {call} took effect, as a person confirmed")
@@ -232,7 +236,7 @@ pub(in crate::guard) fn log_line(answer: &Answer, tool: &str, journal: &Path) ->
             } else if let Some(call) = call_blocking_until(obstacles, WithheldUntil::CallEnds) {
                 format!("withheld {tool}: call {call} is still running")
             } else {
-                format!("withheld {tool} once: call {} may have taken effect", obstacles.first()?.doubt.call)
+                format!("withheld {tool} once: call {} may have taken effect", obstacles.first()?.reason.call)
             }
         }
         Answer::Expired => format!("refused {tool}: the same call has ended in another session"),

@@ -11,27 +11,32 @@ use crate::guard::record::{REPLAY_PERIOD, Record, State};
 use crate::guard::store::Result;
 
 impl<M> Admission<'_, M> {
-    /// `polled` is an identical call that returned "Still running". A model that keeps asking is warned only once.
-    pub(super) fn forward(&mut self, continued: Option<&EarlierCall>, polled: Option<&EarlierCall>) -> Result<Step> {
+    /// `warnings_from` is an identical call that returned "Still running". A model that keeps asking is warned only
+    /// once.
+    pub(super) fn forward(
+        &mut self,
+        key_from: Option<&EarlierCall>,
+        warnings_from: Option<&EarlierCall>,
+    ) -> Result<Step> {
         let call = &self.request.call;
         let client = self.settings.client;
         let mut record = self.new_record();
-        if let Some(polled) = polled {
-            record.inherit_repeat_warnings(&polled.record, client);
+        if let Some(previous_poll) = warnings_from {
+            record.inherit_repeat_warnings(&previous_poll.record, client);
         }
 
-        if let Some(EarlierCall { record: previous, .. }) = continued {
+        if let Some(EarlierCall { record: previous, .. }) = key_from {
             inherit_key(&mut record, previous, call);
             if previous.has_environment(&client.environment) {
                 return self.forward_in_place_of(previous, record);
             }
             // Other environment variables may mean another account, whose late response must not answer this request.
             // So the records stay separate, and only the key moves.
-            self.table.save(&Record { key: None, ..previous.clone() })?;
+            self.journal.save(&Record { key: None, ..previous.clone() })?;
         }
 
         self.begin_write(&mut record)?;
-        record.id = self.table.insert(&record, &call.arguments)?;
+        record.id = self.journal.insert(&record, &call.arguments)?;
         let binding = Binding::new(&record, Role::Sender, Sharing::Allowed);
         Ok(Step::Send { binding, arguments: call.arguments.clone(), key: record.key })
     }
@@ -49,9 +54,9 @@ impl<M> Admission<'_, M> {
 
         let arguments = &self.request.call.arguments;
         self.begin_write(&mut record)?;
-        self.table.save(&record)?;
-        self.table.set_arguments(record.id, arguments)?;
-        self.table.set_response(record.id, None)?;
+        self.journal.save(&record)?;
+        self.journal.set_arguments(record.id, arguments)?;
+        self.journal.set_response(record.id, None)?;
         let binding = Binding::new(&record, Role::Sender, Sharing::Allowed);
         Ok(Step::Send { binding, arguments: arguments.clone(), key: record.key })
     }
@@ -60,7 +65,7 @@ impl<M> Admission<'_, M> {
         record.begin_attempt(self.settings.client.process, self.request.deadline);
         record.begin_send(self.settings.client.process);
         // This write may undo earlier ones, so their stored results become out of date.
-        self.table.mark_all_results_outdated()
+        self.journal.mark_all_results_outdated()
     }
 
     fn new_record(&self) -> Record {

@@ -1,11 +1,11 @@
 //! Gathers the facts for the reply to a request that is not sent, because it may be a retry of an earlier call.
 //!
-//! The decision gives a [`Doubt`], such as "call 7 has the same arguments, so warn once". An [`Obstacle`] adds call 7's
-//! record, arguments and response, so that the reply can quote them to the model.
+//! The decision gives a [`WithholdReason`], such as "call 7 has the same arguments, so warn once". An [`Obstacle`] adds
+//! call 7's record, arguments and response, so that the reply can quote them to the model.
 
 use super::{Admission, Step, find_call};
-use crate::guard::coordinator::{Answer, Obstacle, ReplyContent};
-use crate::guard::decision::{Doubt, EarlierCall, Relation, WithheldUntil};
+use crate::guard::coordinator::{Answer, ClientLearns, Obstacle};
+use crate::guard::decision::{EarlierCall, Relation, WithheldUntil, WithholdReason};
 use crate::guard::record::Record;
 use crate::guard::store::{Payload, Result};
 
@@ -15,50 +15,50 @@ const QUOTED_CALLS_MAX: usize = 3;
 impl<M> Admission<'_, M> {
     /// Answers that the same operation is unknown, and that a person must resolve it.
     pub(super) fn refuse(&mut self, earlier: &EarlierCall) -> Result<Step> {
-        let doubt = Doubt {
+        let reason = WithholdReason {
             call: earlier.record.id,
             relation: Relation::SameOperation,
             withheld_until: WithheldUntil::Resolved,
         };
-        let mut obstacle = self.obstacle(doubt, earlier);
+        let mut obstacle = self.obstacle(reason, earlier);
         self.add_quotation(&mut obstacle)?;
-        Ok(Step::Reply(Answer::Refused(Box::new(obstacle)), ReplyContent::Nothing))
+        Ok(Step::Reply(Answer::Refused(Box::new(obstacle)), ClientLearns::Nothing))
     }
 
     /// Answers with a warning about the calls that the request may repeat, from the latest.
-    pub(super) fn withhold(&mut self, doubts: Vec<Doubt>, earlier_calls: &[EarlierCall]) -> Result<Step> {
+    pub(super) fn withhold(&mut self, reasons: Vec<WithholdReason>, earlier_calls: &[EarlierCall]) -> Result<Step> {
         let has_client_timed_out = self.now >= self.request.deadline;
         let mut obstacles = Vec::new();
-        for mut doubt in doubts.iter().rev().copied() {
+        for mut reason in reasons.iter().rev().copied() {
             // A warning after the client's timeout does not count as read, so the repeat will get another.
-            if has_client_timed_out && doubt.withheld_until == WithheldUntil::Warned {
-                doubt.withheld_until = WithheldUntil::WarnedAgain;
+            if has_client_timed_out && reason.withheld_until == WithheldUntil::Warned {
+                reason.withheld_until = WithheldUntil::WarnedAgain;
             }
-            let mut obstacle = self.obstacle(doubt, find_call(earlier_calls, doubt.call)?);
+            let mut obstacle = self.obstacle(reason, find_call(earlier_calls, reason.call)?);
             // A call from another working directory is never quoted.
-            if obstacles.len() < QUOTED_CALLS_MAX && doubt.relation != Relation::SameOperationElsewhere {
+            if obstacles.len() < QUOTED_CALLS_MAX && reason.relation != Relation::SameOperationElsewhere {
                 self.add_quotation(&mut obstacle)?;
             }
             obstacles.push(obstacle);
         }
-        Ok(Step::Reply(Answer::Withheld(obstacles), ReplyContent::Warning(doubts)))
+        Ok(Step::Reply(Answer::Withheld(obstacles), ClientLearns::Warning(reasons)))
     }
 
-    fn obstacle(&self, doubt: Doubt, earlier: &EarlierCall) -> Obstacle {
+    fn obstacle(&self, reason: WithholdReason, earlier: &EarlierCall) -> Obstacle {
         let is_foreign = !earlier.record.has_environment(&self.settings.client.environment);
-        Obstacle { doubt, earlier: earlier.clone(), is_foreign, payload: Payload::default() }
+        Obstacle { reason, earlier: earlier.clone(), is_foreign, payload: Payload::default() }
     }
 
     /// Adds the earlier call's arguments and response. A *foreign* call had other environment variables, and may belong
     /// to another account, so its response is left out.
     fn add_quotation(&mut self, obstacle: &mut Obstacle) -> Result<()> {
         let record = &obstacle.earlier.record;
-        obstacle.payload = self.table.payload(record.id)?;
+        obstacle.payload = self.journal.payload(record.id)?;
         if obstacle.is_foreign {
             obstacle.payload.response = None;
         } else if record.state.has_result() && !record.was_shown_in_warning {
             // A client that reads the result here and still calls again means a new write, and must not get a replay.
-            self.table.save(&Record { was_shown_in_warning: true, ..record.clone() })?;
+            self.journal.save(&Record { was_shown_in_warning: true, ..record.clone() })?;
         }
         Ok(())
     }

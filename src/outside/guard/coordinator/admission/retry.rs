@@ -1,14 +1,20 @@
-//! Records a request as a further attempt of an earlier call, and links the two with a [`Binding`].
+//! The guard has recognised a client's request as the retry of an earlier call. This file records that in the journal,
+//! and links the request to the call with a [`Binding`].
 //!
-//! The request *joins* the call if that is still running, or gets a *replay* of its stored result. With `--trust-keys`,
-//! a call without a result can also be *resent*.
+//! For example, call 7 is `set_light(on)`. Its client times out, and requests `set_light(on)` again:
 //!
-//! [`Sharing`] says whether the request may get the call's result. After `set_light(on)` and `set_light(off)`, a second
-//! `set_light(on)` is denied the first one's success, because the light may be off. Such a request still waits for the
-//! call to end, and is then decided on again.
+//! | Call 7 | The retry |
+//! |---|---|
+//! | is still running | *joins* it, and waits for its end |
+//! | has ended | gets a *replay* of the stored result |
+//! | has no result, and the user passed `--trust-keys` | *resends* it under its first idempotency key |
+//!
+//! If `set_light(off)` came in between, call 7's success is *outdated*: the light may be off. A retry that joins or
+//! resends then has [`Sharing::Denied`]. It does not receive that success, and the guard decides on it anew once call 7
+//! has ended.
 
 use super::{Admission, Step};
-use crate::guard::coordinator::{Answer, Binding, Role};
+use crate::guard::coordinator::{Answer, Binding, Role, SendId};
 use crate::guard::decision::{EarlierCall, Sharing};
 use crate::guard::record::{Record, State};
 use crate::guard::store::Result;
@@ -17,46 +23,56 @@ impl<M> Admission<'_, M> {
     /// Makes the request wait for the earlier call, without sending anything.
     pub(super) fn join(&mut self, earlier: &EarlierCall, sharing: Sharing) -> Result<Binding> {
         let record = self.record_with_next_attempt(earlier);
-        self.table.save(&record)?;
+        self.journal.save(&record)?;
         Ok(Binding::new(&record, Role::Follower, sharing))
     }
 
-    /// Answers with the stored result. The request joins the call first, so that its reply can count as seen.
+    /// Answers with the stored result.
     pub(super) fn replay(&mut self, earlier: &EarlierCall) -> Result<Step> {
+        // Once the client has this result, a further identical request is a new write. The journal tracks delivery only
+        // for a call's latest request, so this request joins the call first.
         let binding = self.join(earlier, Sharing::Allowed)?;
-        let response = self.table.payload(earlier.record.id)?.response;
-        // This request may itself have resent the call, and be on its second decision. The stored response is then its
-        // own, and must not be labelled as a replay.
-        let answers_own_send = self.request.has_role(Role::ResenderDeniedResponse)
-            && self.request.binding.is_some_and(|previous| previous.send_id == binding.send_id);
-        let answer = match response {
-            Some(response) if answers_own_send => Answer::Response(response),
-            response => Answer::Replay(binding.citation(), response),
+        let answer = match self.journal.payload(earlier.record.id)?.response {
+            // A replay tells the model "This call was not sent", which would be false for this request.
+            Some(response) if self.was_request_sent_as(binding.send_id) => Answer::Response(response),
+            response => Answer::Replay(binding.call_label(), response),
         };
-        Ok(Step::Reply(answer, binding.reply_content(earlier.state)))
+        Ok(Step::Reply(answer, binding.client_learns(earlier.state)))
+    }
+
+    /// Whether this request itself made the given send. That is rare in a replay:
+    ///
+    /// 1. The request resends a call, with sharing denied.
+    /// 2. The server responds. The coordinator stores the response, and makes the request a `FormerSender`.
+    /// 3. The new decision finds that the reason for the denial has gone. For example, `--identity` says that the
+    ///    operation runs only once, and the resend has replaced an expired background job with a result.
+    fn was_request_sent_as(&self, send_id: SendId) -> bool {
+        self.request.binding.is_some_and(|binding| binding.role == Role::FormerSender && binding.send_id == send_id)
     }
 
     /// Sends the earlier call's arguments and key again, so that a server that honours keys runs it only once.
     pub(super) fn resend(&mut self, earlier: &EarlierCall, sharing: Sharing) -> Result<Step> {
         let mut record = self.record_with_next_attempt(earlier);
         record.is_resent = true;
+        // The first send left the client without an outcome, so further calls to the tool may be retries too.
         record.was_abandoned = true;
 
-        // Suppose that a `backup` call from yesterday is resent, and the server replays yesterday's result. Resending
-        // makes the call run again, and a running call shares its result even after `replay_until`. Today's `backup`
-        // could then join it and be lost. So `replay_until` becomes `None`, which forbids that too.
+        // A resend must not make an old result look fresh. Suppose that yesterday's `backup` is resent, and the server
+        // replays yesterday's result. The state is `Running` meanwhile, and a running call shares its result at any
+        // age. Today's `backup` could join it, and would never run. So the result is marked as outdated.
         let has_replay_period_ended = record.replay_until.is_some_and(|until| until <= self.now);
         let is_too_old_to_share = has_replay_period_ended && earlier.state != State::Running;
         if is_too_old_to_share || sharing == Sharing::Denied {
-            record.replay_until = None;
+            record.mark_result_outdated();
         }
 
         record.begin_send(self.settings.client.process);
-        self.table.mark_results_outdated_except(Some(record.id))?;
-        self.table.save(&record)?;
-        self.table.set_response(record.id, None)?;
+        // If the first send never arrived, this one takes effect, and may undo other calls.
+        self.journal.mark_results_outdated_except(Some(record.id))?;
+        self.journal.save(&record)?;
+        self.journal.set_response(record.id, None)?;
         let binding = Binding::new(&record, Role::Sender, sharing);
-        Ok(Step::Send { binding, arguments: self.table.payload(record.id)?.arguments, key: record.key })
+        Ok(Step::Send { binding, arguments: self.journal.payload(record.id)?.arguments, key: record.key })
     }
 
     /// The earlier call's record, with this request as the one that waits for its result.
@@ -64,7 +80,8 @@ impl<M> Admission<'_, M> {
         let mut record = earlier.record.clone();
         let gave_up_without_result = !earlier.is_awaited && record.seen_at.is_none();
         if gave_up_without_result {
-            // The server's time to respond is now limited. `min` keeps a further retry from extending that limit.
+            // The server now has until `overdue_at` to respond, or the outcome counts as unknown. `min` keeps a further
+            // retry from extending that limit.
             record.was_abandoned = true;
             record.overdue_at = record.overdue_at.min(self.settings.overdue_at(self.now));
         }

@@ -70,7 +70,7 @@ fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
 
 const ORIGINAL: Event = Event::Request { guard: 0, arguments: 0 };
 /// The first result reads like a timeout, so any next request needs a warning.
-const POSSIBLE_TIMEOUT: [Event; 2] = [ORIGINAL, Event::Respond { flight: 0, response: Response::GuessedTimeout }];
+const POSSIBLE_TIMEOUT: [Event; 2] = [ORIGINAL, Event::Respond { flight: 0, response: Response::ReadsLikeTimeout }];
 
 /// The exploration must pass without the defect, and fail with it. The first events are given, because some defects
 /// only show after a fourth request or a restart.
@@ -87,14 +87,14 @@ fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
 
 #[test]
 fn a_warning_to_other_arguments_must_not_let_a_repeat_through() {
-    let setup = Setup { has_guessed_timeouts: true, ..DEFAULT };
+    let setup = Setup { returns_timeouts_as_results: true, ..DEFAULT };
     assert_found(Defect::CountsWarningToOtherCall, setup, &POSSIBLE_TIMEOUT, "an operation was repeated");
 }
 
 #[test]
 fn a_warning_in_another_environment_must_not_let_a_repeat_through() {
     let setup = Setup { guards: 2, has_two_environments: true, ..DEFAULT };
-    let start = [ORIGINAL, Event::Stop { request: 0 }, Event::Crash { guard: 0 }];
+    let start = [ORIGINAL, Event::PersonStops { request: 0 }, Event::Crash { guard: 0 }];
     assert_found(Defect::CountsForeignWarning, setup, &start, "an operation was repeated");
 }
 

@@ -34,13 +34,13 @@ impl Table for MemoryJournal {
     /// The checker has one server and one tool, so only the time can rule a record out.
     fn records_affecting(&self, call: &NewCall) -> Result<Vec<Record>> {
         let records = self.calls.values().map(|stored| &stored.record);
-        Ok(records.filter(|record| record.relevant_until() > call.arrived_at).cloned().collect())
+        Ok(records.filter(|record| record.ignored_from() > call.arrived_at).cloned().collect())
     }
 
     fn select(&self, target: &Target) -> Result<Vec<Record>> {
         let is_selected = |record: &&Record| match target {
             Target::Call(id) => record.id == *id,
-            Target::WithWarningPeriod => record.warn_until.is_some(),
+            Target::AllWithWarningPeriod => record.warn_until.is_some(),
             // The checker's server starts no background jobs.
             Target::Task(..) => false,
         };

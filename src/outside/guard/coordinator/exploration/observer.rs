@@ -1,13 +1,22 @@
-//! Keeps track of what the clients, the server and a person can observe in the guard's model checker. It never reads
-//! the journal.
+//! The referee of the guard's model checker, a test that runs real guards through every order of a few events. It notes
+//! what the clients, the server and a person can observe, never reads the guards' journal, and checks three promises:
 //!
-//! A client makes a *request* ([`Observer::make_request`]), the server runs the tool, which is a *write*
-//! ([`Observer::execute`]), and the guard answers ([`Observer::reply`]). Requests and writes are identified by their
-//! indexes. Each guard has one client, a working directory and a set of environment variables.
+//! - [`no_silent_repeat`]: the tool does not run again for a client that has had neither its result nor a *warning*,
+//!   which is an error reply that says "this may repeat an earlier call".
+//! - [`no_lost_write`]: a new request is not answered with an old result that may no longer be true.
+//! - [`no_trouble`]: if nothing has gone wrong, the guard delays nothing and asks nobody.
 //!
-//! The guard's three promises are checked against these observations, in [`no_silent_repeat`], [`no_lost_write`] and
-//! [`no_trouble`]. For example, request 0 causes write 0, and its client times out. If request 1 reaches the server
-//! before the client has had the result or a warning, that is a silent repeat.
+//! The promises depend on a client's [`Knowledge`]: the writes for which it has seen a success, an error, no outcome or
+//! a warning. For example:
+//!
+//! 1. [`Observer::make_request`]: a client makes request 0.
+//! 2. [`Observer::execute`]: the server runs the tool, which is *write* 0.
+//! 3. [`Observer::cancel`]: the client times out, so write 0 is among its `unknown_outcomes`.
+//! 4. The client makes request 1. If the guard answers with a warning, [`Observer::reply`] adds write 0 to the client's
+//!    `warnings`. If the guard lets the tool run instead, `execute` reports a silent repeat.
+//!
+//! Each client has its own guard, number 0 or 1. The two may differ in their working *directory*, as for two projects,
+//! or in their *environment* variables, as for two databases.
 
 mod knowledge;
 mod no_lost_write;
@@ -39,14 +48,14 @@ pub(super) enum Response {
     /// An error such as "no such folder", which may have followed an effect.
     OrdinaryError,
     /// A result that reads like a timeout, but reports no error.
-    GuessedTimeout,
+    ReadsLikeTimeout,
     /// An error such as "timed out", which leaves the outcome unknown.
     AmbiguousError,
 }
 
 impl Response {
     const ALL: [Self; 5] =
-        [Self::Success, Self::Rejection, Self::OrdinaryError, Self::GuessedTimeout, Self::AmbiguousError];
+        [Self::Success, Self::Rejection, Self::OrdinaryError, Self::ReadsLikeTimeout, Self::AmbiguousError];
 
     /// The text of a response is one digit for its kind and one for its write. "02" is the success of write 2.
     fn text(self, write: usize) -> String {
@@ -119,17 +128,15 @@ pub(super) struct Observer {
     promised: Setup,
     pub(super) requests: Vec<Request>,
     pub(super) writes: Vec<Write>,
-    /// The writes that a person has stopped.
-    stopped: Writes,
-    /// The writes whose result read like a timeout, without being an error.
-    guessed_timeouts: Writes,
+    stopped_by_person: Writes,
+    read_like_timeout: Writes,
     /// The writes that the server has not responded to.
     running: Writes,
     /// The writes whose result must no longer answer a new request, because another write was sent or has ended since,
     /// or because a warning has shown the result.
     stale: Writes,
     /// The failed writes whose error was followed by a successful write, which may have fixed the cause.
-    possibly_fixed: Writes,
+    followed_by_success: Writes,
     /// Whether there has been a timeout, an ambiguous error, a crash or a person's resolution.
     has_had_trouble: bool,
 }
@@ -140,11 +147,11 @@ impl Observer {
             promised,
             requests: vec![],
             writes: vec![],
-            stopped: NO_WRITES,
-            guessed_timeouts: NO_WRITES,
+            stopped_by_person: NO_WRITES,
+            read_like_timeout: NO_WRITES,
             running: NO_WRITES,
             stale: NO_WRITES,
-            possibly_fixed: NO_WRITES,
+            followed_by_success: NO_WRITES,
             has_had_trouble: false,
         }
     }
@@ -165,19 +172,19 @@ impl Observer {
         self.writes_where(|write| write.directory == self.directory(guard))
     }
 
-    /// The writes with these arguments in the guard's directory, from any environment.
-    fn writes_with_arguments(&self, guard: usize, arguments: usize) -> Writes {
-        self.writes_where(|write| write.arguments == arguments && write.directory == self.directory(guard))
+    fn writes_with_arguments(&self, arguments: usize) -> Writes {
+        self.writes_where(|write| write.arguments == arguments)
     }
 
     /// The writes with the same arguments, directory and environment as a request.
-    fn matching_writes(&self, request: usize) -> Writes {
+    fn writes_identical_to(&self, request: usize) -> Writes {
         let Request { arguments, guard, .. } = self.requests[request];
-        self.writes_with_arguments(guard, arguments) & !self.foreign_writes(guard)
+        self.writes_with_arguments(arguments)
+            & self.writes_in_directory(guard)
+            & !self.writes_in_other_environment(guard)
     }
 
-    /// The writes that came through a guard with other environment variables, such as another database's address.
-    fn foreign_writes(&self, guard: usize) -> Writes {
+    fn writes_in_other_environment(&self, guard: usize) -> Writes {
         self.writes_where(|write| write.environment != self.environment(guard))
     }
 
@@ -186,7 +193,8 @@ impl Observer {
         self.writes_where(|write| write.call == call)
     }
 
-    /// A send or the end of a write may have undone every other.
+    /// Notes that `call` was sent or has ended, and so may have undone any other write. After `create(a)` and
+    /// `delete(a)`, the first "created" must not answer another `create(a)`.
     fn make_others_stale(&mut self, call: CallId) {
         self.stale |= self.writes_where(|write| write.call != call);
     }
@@ -207,11 +215,11 @@ impl Observer {
     }
 
     /// Clears knowledge, so that more states are equal and the model checker has fewer to visit. After the last
-    /// request, knowledge matters only to the `undecided` requests, which may still be sent. The errors stay, because
-    /// `execute` reads them at that point.
+    /// request, knowledge matters only to the `undecided` requests, which may still be sent. `errors_or_late` stays,
+    /// because `execute` reads it at that point.
     pub(super) fn forget_all_but(&mut self, undecided: &[usize]) {
         for (index, request) in self.requests.iter_mut().enumerate() {
-            request.learned = Knowledge { errors: request.learned.errors, ..Knowledge::default() };
+            request.learned = Knowledge { errors_or_late: request.learned.errors_or_late, ..Knowledge::default() };
             if !undecided.contains(&index) {
                 request.known_when_made = Knowledge::default();
                 request.stale_when_made = NO_WRITES;
@@ -227,12 +235,14 @@ impl Observer {
         }
     }
 
-    /// The client stops waiting for a request, and drops its reply if there was one. A dropped warning still counts as
-    /// read, because the promises exclude a client that times out just as a warning arrives.
+    /// The client stops waiting for a request, and drops its reply if there was one.
     fn give_up(&mut self, index: usize, status: Status) {
-        let unknown_outcomes = self.matching_writes(index) & !self.requests[index].known_when_made.successes;
+        // Any identical write may be this request's, except one that the client had already seen succeed.
+        let unknown_outcomes = self.writes_identical_to(index) & !self.requests[index].known_when_made.successes;
         let request = &mut self.requests[index];
-        request.learned = Knowledge { unknown_outcomes, successes: NO_WRITES, errors: NO_WRITES, ..request.learned };
+        // A dropped warning still counts as read: the promises exclude a client that times out just as one arrives.
+        let Knowledge { warnings, repeat_warnings, .. } = request.learned;
+        request.learned = Knowledge { unknown_outcomes, warnings, repeat_warnings, ..Knowledge::default() };
         request.status = status;
     }
 
@@ -245,7 +255,7 @@ impl Observer {
     /// A person presses Stop, which does not count as trouble.
     pub(super) fn stop(&mut self, request: usize) {
         if self.requests[request].status == Status::Waiting {
-            self.stopped |= self.matching_writes(request);
+            self.stopped_by_person |= self.writes_identical_to(request);
             self.give_up(request, Status::Done);
         }
         self.requests[request].status = Status::Done;
@@ -286,11 +296,11 @@ impl Observer {
         // The rejection of a resend says nothing about the first send.
         write.is_rejected = response == Response::Rejection && write.sends == 1;
         self.has_had_trouble |= response == Response::AmbiguousError;
-        if response == Response::GuessedTimeout {
-            self.guessed_timeouts |= only(index);
+        if response == Response::ReadsLikeTimeout {
+            self.read_like_timeout |= only(index);
         }
         if response == Response::Success {
-            self.possibly_fixed |= write.earlier_errors;
+            self.followed_by_success |= write.earlier_errors;
         }
         response.text(index)
     }
@@ -301,7 +311,8 @@ impl Observer {
             self.check_person_may_be_needed()?;
         }
         self.check_no_lost_write(index, answer)?;
-        self.check_and_note_quotes(index, answer)?;
+        self.check_no_result_leaks(index, answer)?;
+        self.stale |= self.results_shown_in_warning(index, answer);
 
         let conveyed = self.knowledge_from_reply(index, answer)?;
         let request = &mut self.requests[index];
@@ -310,13 +321,14 @@ impl Observer {
                 request.learned = conveyed;
                 request.status = Status::JustAnswered;
             }
-            // By default, the guard assumes that a reply after the timeout is still read, although this one is not. So
-            // after a late result, it promises only as much as after an ordinary error. A late warning teaches the
-            // client nothing.
+            // The client has timed out silently, and never reads this reply. The guard cannot know that, and with
+            // `trusts_late_replies` it assumes that a late result was read. It then promises to warn an identical
+            // retry, but not a reworded one. That is the same promise as after an ordinary error, so both go into one
+            // set. A late warning does not count as read.
             Status::TimedOut if self.promised.trusts_late_replies => {
-                let errors = conveyed.errors | conveyed.successes;
+                let errors_or_late = conveyed.errors_or_late | conveyed.successes;
                 let unknown_outcomes = request.learned.unknown_outcomes | conveyed.unknown_outcomes;
-                request.learned = Knowledge { errors, unknown_outcomes, ..Knowledge::default() };
+                request.learned = Knowledge { errors_or_late, unknown_outcomes, ..Knowledge::default() };
             }
             _ => {}
         }
@@ -344,7 +356,7 @@ impl Observer {
         self.running |= only(self.writes.len());
         self.requests[request].has_executed = true;
         let directory = self.directory(guard);
-        let earlier_errors = self.knowledge(guard).errors & self.writes_in_directory(guard);
+        let earlier_errors = self.knowledge(guard).errors_or_late & self.writes_in_directory(guard);
         self.writes.push(Write {
             call,
             resolution: None,

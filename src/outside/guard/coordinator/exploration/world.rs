@@ -24,7 +24,7 @@ use crate::guard::store::{Table as _, Update};
 
 const CLIENT_TIMEOUT: i64 = 20 * SECOND;
 /// The guards start with the process ids 0 and 1, and a restart adds this number. So the second guard's id is odd.
-const RESTART_ID_STEP: ProcessId = 2;
+const GUARD_COUNT: ProcessId = 2;
 const ARGUMENTS: [&str; 2] = ["first", "reworded"];
 
 /// Made once, because every explored crash starts a guard, and hashing its environment is slow without optimisation.
@@ -68,7 +68,7 @@ pub(super) struct World {
 
 impl Setup {
     fn start_guard(self, process: ProcessId) -> Coordinator<RequestIndex> {
-        let guard = process % RESTART_ID_STEP;
+        let guard = process % GUARD_COUNT;
         let directory = if self.has_two_directories { guard } else { 0 };
         let [staging, production] = *ENVIRONMENTS;
         let environment = if self.has_two_environments && guard == 1 { production } else { staging };
@@ -103,8 +103,7 @@ impl World {
                 self.observer.cancel(request);
                 self.cancel(request, CancellationReason::Timeout);
             }
-            // A person presses Stop.
-            Event::Stop { request } => {
+            Event::PersonStops { request } => {
                 self.observer.stop(request);
                 self.cancel(request, CancellationReason::Other);
             }
@@ -218,7 +217,7 @@ impl World {
             Response::Success => Outcome::Success,
             Response::Rejection => Outcome::Rejected,
             Response::OrdinaryError => Outcome::Failed,
-            Response::GuessedTimeout => Outcome::GuessedTimeout,
+            Response::ReadsLikeTimeout => Outcome::ReadsLikeTimeout,
             Response::AmbiguousError => Outcome::Unknown,
         };
         let text = self.observer.respond(write, response);
@@ -232,8 +231,13 @@ impl World {
         self.observer.crash(guard);
         self.question.take_if(|question| self.observer.requests[question.request].guard == guard);
         self.flights.retain(|flight| flight.guard != guard);
-        self.journal.live_processes[guard] += RESTART_ID_STEP;
+        self.journal.live_processes[guard] += GUARD_COUNT;
         self.guards[guard] = self.setup.start_guard(self.journal.live_processes[guard]);
+    }
+
+    const fn has_restarted(&self, guard: usize) -> bool {
+        let process_id = self.journal.live_processes[guard];
+        process_id >= GUARD_COUNT
     }
 
     fn perform(&mut self, guard: usize, actions: impl IntoIterator<Item = Action<RequestIndex>>) -> Checked {

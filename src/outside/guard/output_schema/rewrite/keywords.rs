@@ -1,11 +1,19 @@
-//! Translates one keyword of a JSON schema from a [`Dialect`] into draft 2020-12.
+//! A client's MCP SDK throws if a tool's result does not fit the tool's JSON schema, and the model may then retry a
+//! call that succeeded. To predict that, the guard validates the result too. But each SDK reads a schema in its own
+//! way, its [`Dialect`]. So the guard makes a copy that says in draft 2020-12 what the schema means to that SDK. This
+//! file adds one keyword to the copy.
 //!
-//! Most keywords are copied as they are. But to the TypeScript SDK, for example, `"type": "string"` beside `"nullable":
-//! true` means `"type": ["string", "null"]`. The *shape* is a lenient dialect that checks only required fields and
-//! types.
+//! Most keywords are copied as they are. These examples, for the TypeScript SDK, show the copy's three parts:
 //!
-//! A value is *undecidable* if the guard cannot predict whether the SDK accepts it. Unless a function says otherwise,
-//! `None` means that the schema cannot be used.
+//! | Source | Copy | Part of [`SchemaCopy`] |
+//! |---|---|---|
+//! | `"type": "string"` with `"nullable": true` | `"type": ["string", "null"]` | Its own keywords |
+//! | `"$ref": "#/$defs/id"` | The schema that it points to | `all_of`: further schemas that a value must fit |
+//! | `"multipleOf": 5` | The same, but only for numbers below 2⁵³, as JavaScript rounds larger ones | The limit goes into `decidable_if` |
+//!
+//! A value that fails `decidable_if` is *undecidable*: the guard cannot predict the SDK's verdict.
+//!
+//! [`Dialect::Shape`] belongs to no SDK. It finds plainly wrong results, by checking only required fields and types.
 
 use percent_encoding::percent_decode_str;
 use serde_json::{Value, json};
@@ -17,7 +25,8 @@ use crate::guard::output_schema::validator::undecidable_unless;
 use crate::guard::output_schema::{formats, quirks};
 
 impl<'a> Rewriter<'a> {
-    /// Adds one keyword of `schema` to its copy. `None` means that the whole rewrite fails.
+    /// Adds one keyword of `schema` to its copy. The caller has already left out the keywords that the dialect ignores,
+    /// such as `format`, `pattern` and `additionalItems` for `Shape`. `None` means that the schema cannot be used.
     pub(super) fn copy_keyword(
         &mut self,
         schema: &'a Value,
@@ -26,50 +35,52 @@ impl<'a> Rewriter<'a> {
         depth: usize,
         copy: &mut SchemaCopy,
     ) -> Option<()> {
+        // Annotations, such as `title`, and unknown keywords are dropped.
         let Some(kind) = KeywordKind::of(keyword) else { return Some(()) };
         let is_shape = self.dialect == Dialect::Shape;
         let is_tuple = schema["items"].is_array();
         // OpenAPI's `nullable` is not part of JSON Schema, and the Python SDK ignores it.
         let is_nullable = schema["nullable"] == true && !matches!(self.dialect, Dialect::Python(_));
 
-        self.has_negation |= matches!(keyword, "not" | "oneOf" | "if" | "maxContains");
-        copy.preconditions.extend(quirks::predictable_values(self.dialect, keyword, value));
+        self.has_negation |= can_pass_because_part_fails(keyword);
+        copy.decidable_if.extend(quirks::predictable_values(self.dialect, keyword, value));
 
         match keyword {
             "$ref" | "$dynamicRef" | "$recursiveRef" => match self.resolve_reference(value) {
-                Some(target) => copy.extra_schemas.push(self.copy_schema(target, depth + 1)?),
+                Some(target) => copy.all_of.push(self.copy_schema(target, depth + 1)?),
                 // The rest of the shape can still show a missing field or a wrong type.
                 None if is_shape => {}
                 None => return None,
             },
-            // The alternatives may differ only in keywords that the shape leaves out, so several of them may match.
+            // Two alternatives may differ only in a `pattern`, which `Shape` ignores. A valid value would then match
+            // both, and fail `oneOf`. So any match is enough.
             "oneOf" if is_shape => {
-                copy.extra_schemas.push(json!({ "anyOf": self.copy_keyword_value(kind, value, depth)? }));
+                copy.all_of.push(json!({ "anyOf": self.copy_keyword_value(kind, value, depth)? }));
             }
-            "type" if is_nullable => copy.set(keyword, with_null(self.copy_literal(value)?)),
+            "type" if is_nullable => copy.set_keyword(keyword, with_null(self.copy_literal(value)?)),
             "format" => self.copy_format(value.as_str()?, copy),
-            "pattern" => copy.extra_schemas.push(self.pattern_reference(value.as_str()?)?),
+            "pattern" => copy.all_of.push(self.pattern_reference(value.as_str()?)?),
             // An object is undecidable if the regex engines may disagree about the name of one of its members.
             "patternProperties" => {
                 for source in value.as_object()?.keys() {
                     let disputed = self.parse_pattern(source)?.disputed_text_schema();
-                    copy.preconditions.push(json!({ "propertyNames": { "not": disputed } }));
+                    copy.decidable_if.push(json!({ "propertyNames": { "not": disputed } }));
                 }
-                copy.set(keyword, self.copy_keyword_value(kind, value, depth)?);
+                copy.set_keyword(keyword, self.copy_keyword_value(kind, value, depth)?);
             }
             // Older drafts write a tuple with `items: [..]` and `additionalItems`. Draft 2020-12 calls these
-            // `prefixItems` and `items`.
+            // `prefixItems` and `items`. Not every SDK reads the old form, so the lenient `Shape` skips it.
             "items" if is_tuple => {
                 if !is_shape {
-                    copy.set("prefixItems", self.copy_keyword_value(kind, value, depth)?);
+                    copy.set_keyword("prefixItems", self.copy_keyword_value(kind, value, depth)?);
                 }
             }
             "additionalItems" => {
                 if is_tuple {
-                    copy.set("items", self.copy_keyword_value(kind, value, depth)?);
+                    copy.set_keyword("items", self.copy_keyword_value(kind, value, depth)?);
                 }
             }
-            _ => copy.set(keyword, self.copy_keyword_value(kind, value, depth)?),
+            _ => copy.set_keyword(keyword, self.copy_keyword_value(kind, value, depth)?),
         }
         Some(())
     }
@@ -85,7 +96,7 @@ impl<'a> Rewriter<'a> {
     fn copy_format(&mut self, name: &str, copy: &mut SchemaCopy) {
         if let Some(accepted) = formats::accepted_values(name) {
             self.named_definitions.insert(name.to_owned(), undecidable_unless(&accepted));
-            copy.extra_schemas.push(reference(name));
+            copy.all_of.push(reference(name));
         }
     }
 
@@ -100,11 +111,19 @@ impl<'a> Rewriter<'a> {
         Some(reference(&name))
     }
 
+    /// `None` if the pattern cannot be used, or exceeds the memory budget that all the schema's patterns share.
     fn parse_pattern(&mut self, source: &str) -> Option<Pattern> {
         let pattern = Pattern::parse(source)?;
         self.pattern_bytes_left = self.pattern_bytes_left.checked_sub(pattern.compiled_bytes()?)?;
         Some(pattern)
     }
+}
+
+/// Whether the keyword can act as a negation. For example, `oneOf` passes only because all alternatives but one fail.
+/// The validator counts an undecidable part as failing, which is normally the cautious guess. Under these keywords that
+/// guess can cause a pass, so `has_negation` tells the validator to distrust such a pass.
+fn can_pass_because_part_fails(keyword: &str) -> bool {
+    matches!(keyword, "not" | "oneOf" | "if" | "maxContains")
 }
 
 /// Adds `null` to the value of `type`.

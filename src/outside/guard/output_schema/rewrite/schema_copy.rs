@@ -1,4 +1,5 @@
-//! Assembles the copy of one JSON schema, with two additions that signal to our validator.
+//! To predict whether a client's SDK accepts a tool's result, the guard validates the result against a copy of the
+//! tool's JSON schema. This file assembles that copy, with two additions that signal to our validator.
 //!
 //! - [`undecidable`] marks a value for which an SDK's verdict cannot be predicted.
 //! - The custom format [`TIME_CHECK`] fits every value until the validator's deadline, and none afterwards.
@@ -14,31 +15,31 @@ use crate::guard::output_schema::validator::{TIME_CHECK, undecidable};
 pub(super) struct SchemaCopy {
     pub(super) keywords: Map<String, Value>,
     /// Schemas that a value must fit too, such as the target of a `$ref`.
-    pub(super) extra_schemas: Vec<Value>,
+    pub(super) all_of: Vec<Value>,
     /// A value that fails one of these schemas is *undecidable*: the SDK's verdict on it cannot be predicted.
-    pub(super) preconditions: Vec<Value>,
+    pub(super) decidable_if: Vec<Value>,
 }
 
 impl SchemaCopy {
-    pub(super) fn set(&mut self, keyword: &str, value: Value) {
+    pub(super) fn set_keyword(&mut self, keyword: &str, value: Value) {
         self.keywords.insert(keyword.to_owned(), value);
     }
 
     pub(super) fn assemble(self) -> Value {
-        let Self { mut keywords, mut extra_schemas, preconditions } = self;
-        if !extra_schemas.is_empty() {
+        let Self { mut keywords, mut all_of, decidable_if } = self;
+        if !all_of.is_empty() {
             // A schema has room for only one `allOf`, so the source's is nested in ours.
             if let Some(source_parts) = keywords.remove("allOf") {
-                extra_schemas.push(json!({ "allOf": source_parts }));
+                all_of.push(json!({ "allOf": source_parts }));
             }
-            keywords.insert("allOf".to_owned(), extra_schemas.into());
+            keywords.insert("allOf".to_owned(), all_of.into());
         }
 
         let takes_constant_time = keywords.keys().all(|keyword| keyword == "type");
-        let schema = if preconditions.is_empty() {
+        let schema = if decidable_if.is_empty() {
             Value::Object(keywords)
         } else {
-            json!({ "if": { "allOf": preconditions }, "then": keywords, "else": undecidable() })
+            json!({ "if": { "allOf": decidable_if }, "then": keywords, "else": undecidable() })
         };
         // After the deadline, the `if` fails and the work is skipped. The value then passes, but the validator discards
         // that verdict.

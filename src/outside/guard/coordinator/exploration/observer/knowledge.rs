@@ -1,6 +1,13 @@
-//! What the model checker's clients have learned from their replies. The guard's promises depend on it: a client that
-//! has seen a success may send the same request again, but one that has timed out must first get the result or a
-//! warning.
+//! The guard's model checker, a test with simulated clients, must judge whether the guard was right to send a request.
+//! That depends on what the client knew, which this file works out from the replies.
+//!
+//! For example, a client asks for an email, which is write 0. If it reads "sent", write 0 is among its `successes`, and
+//! the same request again means a second email. If it times out, write 0 is among its `unknown_outcomes`. The guard
+//! must then answer the next request with the result, or with a *warning*: an error that says "write 0 may have taken
+//! effect".
+//!
+//! Each client has its own guard, number 0 or 1. The two may differ in their working *directory*, as for two projects,
+//! or in their *environment* variables, as for two databases.
 //!
 //! A *write* is one execution of the tool. Sets of writes are bit masks: `a & b` is the intersection, and `a & !b` the
 //! difference.
@@ -13,8 +20,9 @@ use crate::guard::coordinator::Answer;
 pub(super) struct Knowledge {
     /// The writes whose operation the client has seen succeed.
     pub(super) successes: Writes,
-    /// The writes that ended in an ordinary error or a late reply. Their reworded retry is outside the promises.
-    pub(super) errors: Writes,
+    /// The writes that ended in an ordinary error, or whose result came after the client's timeout. The guard promises
+    /// the same for both: to warn an identical retry, but not a reworded one.
+    pub(super) errors_or_late: Writes,
     /// The writes that the client has a reason to retry, such as a timeout.
     pub(super) unknown_outcomes: Writes,
     /// The writes that a warning has named.
@@ -24,12 +32,13 @@ pub(super) struct Knowledge {
 }
 
 impl Observer {
-    /// What the client of `guard` is taken to know. All clients share their knowledge, except for warnings.
+    /// What the client of `guard` is taken to know. A guard records whether a result was delivered, but not to whom, so
+    /// its promises treat an outcome that one client knows as known to both. It does record who was warned.
     pub(super) fn knowledge(&self, guard: usize) -> Knowledge {
         let mut known = Knowledge::default();
         for Request { learned, guard: other, .. } in &self.requests {
             known.successes |= learned.successes;
-            known.errors |= learned.errors;
+            known.errors_or_late |= learned.errors_or_late;
             known.unknown_outcomes |= learned.unknown_outcomes;
 
             let shared = self.writes_with_shared_warnings(*other, guard);
@@ -39,46 +48,51 @@ impl Observer {
         known
     }
 
-    /// The writes for which a warning from `warning_guard` also counts for the client of `guard`.
+    /// The writes for which a warning from `warning_guard` also counts for the client of `guard`. Clients have no ID,
+    /// so a warning counts if the two could be one client that has restarted its guard.
     fn writes_with_shared_warnings(&self, warning_guard: usize, guard: usize) -> Writes {
         if self.directory(warning_guard) != self.directory(guard) {
-            NO_WRITES
-        } else if self.environment(warning_guard) == self.environment(guard) {
-            ALL_WRITES
-        } else {
-            // The client needs its own warning about a write in its own environment.
-            self.foreign_writes(guard)
+            return NO_WRITES;
         }
+        if self.environment(warning_guard) == self.environment(guard) {
+            return ALL_WRITES;
+        }
+        // Some clients change a variable at each start: they write in environment A, are warned in B, and retry in C.
+        // They must get through, so the warning counts if the write is from another environment than the retry. A
+        // client that is still in A has not changed, so the warning in B went to someone else.
+        self.writes_in_other_environment(guard)
     }
 
+    /// What a client learns if it reads this answer to its request. `Err` describes a broken promise.
     pub(super) fn knowledge_from_reply(&self, request: usize, answer: &Answer) -> Result<Knowledge, &'static str> {
-        let matching = self.matching_writes(request);
+        let identical = self.writes_identical_to(request);
         let mut learned = Knowledge::default();
         match answer {
             Answer::Response(text) | Answer::Joined(_, text) | Answer::Replay(_, Some(text)) => {
+                // The simulated server puts the number of the write into each response.
                 let (response, write) = Response::parse(text);
-                if only(write) & matching == NO_WRITES {
+                if only(write) & identical == NO_WRITES {
                     return Err("a client got the result of another operation");
                 }
                 match response {
-                    Response::Success => learned.successes = matching,
+                    Response::Success => learned.successes = identical,
                     // With `--strict`, even an ordinary error leaves the outcome unknown.
-                    Response::OrdinaryError if !self.promised.policy.is_strict => learned.errors = only(write),
+                    Response::OrdinaryError if !self.promised.policy.is_strict => learned.errors_or_late = only(write),
                     _ => learned.unknown_outcomes = only(write),
                 }
             }
             // The guard says that the call took effect, as a person confirmed.
-            Answer::Replay(citation, None) => learned.successes = self.writes_of_call(citation.call),
+            Answer::Replay(label, None) => learned.successes = self.writes_of_call(label.call),
             // The request was not sent. It got a warning about these earlier calls.
             Answer::Withheld(obstacles) => {
-                let repeated = self.writes_where(|write| write.arguments == self.requests[request].arguments);
+                let repeated = self.writes_with_arguments(self.requests[request].arguments);
                 for obstacle in obstacles {
                     let writes = self.writes_of_call(obstacle.earlier.record.id);
                     learned.warnings |= writes;
                     learned.repeat_warnings |= writes & repeated;
                 }
             }
-            _ => learned.unknown_outcomes = matching,
+            _ => learned.unknown_outcomes = identical,
         }
         Ok(learned)
     }

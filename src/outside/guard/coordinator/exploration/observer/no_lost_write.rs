@@ -1,33 +1,39 @@
-//! The guard's second promise: a new write is not mistaken for a retry, and answered with an old result.
+//! The guard's model checker, a test that tries every order of a few events, checks each reply against this promise: a
+//! new write is not mistaken for a retry, and answered with an old result.
 //!
 //! For example, after `set_light(on)` and `set_light(off)`, the first result is *stale*. If it answered another
 //! `set_light(on)`, the light would stay off.
 //!
+//! Each client has its own guard, number 0 or 1. The two may differ in their working *directory*, as for two projects,
+//! or in their *environment* variables, as for two databases. A result from one must not reach the client of the other.
+//!
 //! A *write* is one execution of the tool. Sets of writes are bit masks: `a & b` is the intersection, and `a & !b` the
 //! difference.
 
-use super::{Checked, NO_WRITES, Observer, Response};
-use crate::guard::coordinator::Answer;
+use super::{Checked, NO_WRITES, Observer, Response, Writes};
+use crate::guard::coordinator::{Answer, Obstacle};
 use crate::guard::decision::Relation;
 
 impl Observer {
     /// A request may get a success only if the tool ran for it, or if the success is from an identical write that was
     /// not stale when the request was made.
-    pub(super) fn check_no_lost_write(&self, index: usize, answer: &Answer) -> Checked {
+    pub(super) fn check_no_lost_write(&self, request_index: usize, answer: &Answer) -> Checked {
         let answering_call = match answer {
             Answer::Response(text) | Answer::Joined(_, text) | Answer::Replay(_, Some(text)) => {
-                // A guessed timeout may be a success that quotes stored data.
-                let (Response::Success | Response::GuessedTimeout, write) = Response::parse(text) else {
+                // The simulated server puts the number of the write into each response. A result that only reads like a
+                // timeout may be a success too, such as "Saved the note 'Request timed out'".
+                let (Response::Success | Response::ReadsLikeTimeout, write) = Response::parse(text) else {
                     return Ok(());
                 };
                 self.writes[write].call
             }
             // The guard says that the call took effect, as a person confirmed.
-            Answer::Replay(citation, None) => citation.call,
+            Answer::Replay(label, None) => label.call,
             _ => return Ok(()),
         };
-        let request = &self.requests[index];
-        let shareable = self.writes_of_call(answering_call) & self.matching_writes(index) & !request.stale_when_made;
+        let request = &self.requests[request_index];
+        let shareable =
+            self.writes_of_call(answering_call) & self.writes_identical_to(request_index) & !request.stale_when_made;
         if request.has_executed || shareable != NO_WRITES {
             Ok(())
         } else {
@@ -35,28 +41,43 @@ impl Observer {
         }
     }
 
-    /// If a request is not sent, its reply describes the earlier calls that are in the way, the *obstacles*. It must
-    /// not quote a result from another environment. Any other result that it shows becomes stale, because a client that
-    /// reads it and calls again means a new write.
-    pub(super) fn check_and_note_quotes(&mut self, request: usize, answer: &Answer) -> Checked {
-        let obstacles = match answer {
-            Answer::Withheld(obstacles) => obstacles.as_slice(),
-            Answer::Refused(obstacle) => std::slice::from_ref(obstacle.as_ref()),
-            _ => &[],
-        };
-        let foreign = self.foreign_writes(self.requests[request].guard);
-        for obstacle in obstacles {
-            let writes = self.writes_of_call(obstacle.earlier.record.id);
-            if obstacle.payload.response.is_some() && writes & foreign != NO_WRITES {
+    /// A warning or a refusal can quote an earlier call's response. That response must not be from another environment:
+    /// the client of the production database must not read "inserted" from staging.
+    pub(super) fn check_no_result_leaks(&self, request_index: usize, answer: &Answer) -> Checked {
+        for obstacle in obstacles(answer) {
+            let quotes_response = obstacle.payload.response.is_some();
+            if quotes_response && self.is_from_other_environment(obstacle, request_index) {
                 return Err("a result from another environment was quoted");
-            }
-            // A result can be shown without a response to quote, as when a person has confirmed the effect. So every
-            // result from the client's own directory and environment counts as shown.
-            let is_shown = obstacle.doubt.relation != Relation::SameOperationElsewhere && writes & foreign == NO_WRITES;
-            if is_shown && obstacle.earlier.state.has_result() {
-                self.stale |= writes;
             }
         }
         Ok(())
+    }
+
+    /// The writes whose result the client learns from a warning, as in "Not sent, because call 7 succeeded". A client
+    /// that reads this and still calls again means a new write, so the caller marks these results as stale.
+    pub(super) fn results_shown_in_warning(&self, request_index: usize, answer: &Answer) -> Writes {
+        let mut shown = NO_WRITES;
+        for obstacle in obstacles(answer) {
+            let is_from_other_directory = obstacle.reason.relation == Relation::SameOperationElsewhere;
+            let is_result_hidden = is_from_other_directory || self.is_from_other_environment(obstacle, request_index);
+            if obstacle.earlier.state.has_result() && !is_result_hidden {
+                shown |= self.writes_of_call(obstacle.earlier.record.id);
+            }
+        }
+        shown
+    }
+
+    fn is_from_other_environment(&self, obstacle: &Obstacle, request_index: usize) -> bool {
+        let guard = self.requests[request_index].guard;
+        self.writes_of_call(obstacle.earlier.record.id) & self.writes_in_other_environment(guard) != NO_WRITES
+    }
+}
+
+/// The earlier calls that a warning or a refusal names as its reason for not sending the request.
+fn obstacles(answer: &Answer) -> &[Obstacle] {
+    match answer {
+        Answer::Withheld(obstacles) => obstacles,
+        Answer::Refused(obstacle) => std::slice::from_ref(obstacle.as_ref()),
+        _ => &[],
     }
 }

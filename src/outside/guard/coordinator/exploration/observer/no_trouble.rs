@@ -1,4 +1,7 @@
-//! The guard's third promise: if nothing has gone wrong, a request is forwarded at once, and no person is needed.
+//! The guard's model checker, a test that tries every order of a few events, checks this promise: if nothing has gone
+//! wrong, a request is forwarded at once, and no person is needed. For example, a client that has read "sent" can send
+//! the same email again without delay.
+//!
 //! *Trouble* is a timeout, an ambiguous error, a crash or a person's resolution. With `--strict`, the guard does not
 //! make this promise.
 //!
@@ -10,7 +13,7 @@ use super::{Checked, NO_WRITES, Observer, Status};
 impl Observer {
     /// Whether the guard would have no excuse for delaying a new request with these arguments.
     pub(in super::super) fn must_forward_at_once(&self, guard: usize, arguments: usize) -> bool {
-        let has_doubtful_write = self.stopped != NO_WRITES || self.guessed_timeouts != NO_WRITES;
+        let has_doubtful_write = self.stopped_by_person != NO_WRITES || self.read_like_timeout != NO_WRITES;
         if self.has_had_trouble || has_doubtful_write || self.promised.policy.is_strict {
             return false;
         }
@@ -26,10 +29,11 @@ impl Observer {
         }
 
         // The repeat of a failed write may get one warning. The guard need not count a warning to another client.
-        let failed = self.writes_with_arguments(guard, arguments) & self.knowledge(guard).errors;
+        let repeated = self.writes_with_arguments(arguments) & self.writes_in_directory(guard);
+        let failed = repeated & self.knowledge(guard).errors_or_late;
         let own_requests = self.requests.iter().filter(|request| request.guard == guard);
         let warned = own_requests.fold(NO_WRITES, |warned, request| warned | request.learned.repeat_warnings);
-        let may_cause_warning = failed & !self.possibly_fixed & !warned;
+        let may_cause_warning = failed & !self.followed_by_success & !warned;
         may_cause_warning == NO_WRITES
     }
 

@@ -1,7 +1,10 @@
-//! Lists the events that the model checker tries next: everything that a guard, a client, the clock, the server or a
-//! person could do. A *flight* is a message to the server that has no response yet.
+//! The guard's model checker is a test that tries every order of a few events. This file answers: what can happen next?
+//!
+//! For example, a client has made one request, and its guard has sent it. That message is a *flight* until the server
+//! responds. Now a second request can arrive, the guard can crash, the client can give up, the server can respond in
+//! several ways, or a person can declare whether the write took effect.
 
-use super::{ARGUMENTS, CLIENT_TIMEOUT, Question, RESTART_ID_STEP, World};
+use super::{ARGUMENTS, CLIENT_TIMEOUT, Question, World};
 use crate::guard::coordinator::Role;
 use crate::guard::coordinator::exploration::Event;
 use crate::guard::coordinator::exploration::observer::{Response, Status};
@@ -11,68 +14,92 @@ const RESOLUTIONS: [Resolution; 2] = [Resolution::Applied, Resolution::NotApplie
 
 impl World {
     pub(in super::super) fn possible_events(&self) -> Vec<Event> {
-        let requests = &self.observer.requests;
         // The guards and the arguments are interchangeable, so the first request is fixed.
-        if requests.is_empty() {
+        if self.observer.requests.is_empty() {
             return vec![Event::Request { guard: 0, arguments: 0 }];
         }
-        let pending = || self.guards.iter().flat_map(|guard| &guard.pending);
-        let can_request = requests.len() < self.setup.requests;
-        // A `Sender` has been sent already. Any other pending request may still be sent after a new decision.
-        let may_send_waiting_request = pending().any(|pending| !pending.has_role(Role::Sender));
 
         let mut events = Vec::new();
+        // A guard is showing the user a form that asks "Did the earlier call take effect?".
         if let Some(Question { request, .. }) = self.question {
             events.extend(RESOLUTIONS.map(|resolution| Event::ResolveInForm { request, resolution }));
         }
-        if !can_request && !may_send_waiting_request {
-            // Nothing more can be sent, so no duplicate can arise. But if a request was resent under an earlier key,
-            // the server replays an old success, which could still hide a lost write.
+
+        if self.can_make_request() || self.may_send_pending_request() {
+            self.add_guard_events(&mut events);
+            self.add_cancellations_and_timeouts(&mut events);
+            self.add_responses(&mut events);
+            self.add_resolve_commands(&mut events);
+        } else {
+            // Nothing more can be sent, so no duplicate can arise, and most events need not be tried. But a write can
+            // still be lost. After "light on" and "light off", a second "light on" may be in flight under the first
+            // one's key. The server replays its success with the light still off, and the guard must not pass that on.
             let resends = (0..self.flights.len()).filter(|flight| self.flights[*flight].is_resend);
             events.extend(resends.map(|flight| Event::Respond { flight, response: Response::Success }));
-            return events;
         }
+        events
+    }
 
-        // What can happen to each guard.
+    const fn can_make_request(&self) -> bool {
+        self.observer.requests.len() < self.setup.requests
+    }
+
+    /// Whether a guard is holding back a request that it may yet send. A `Sender` is at the server already.
+    fn may_send_pending_request(&self) -> bool {
+        self.guards.iter().flat_map(|guard| &guard.pending).any(|request| !request.has_role(Role::Sender))
+    }
+
+    fn add_guard_events(&self, events: &mut Vec<Event>) {
         for guard in 0..self.setup.guards {
-            if can_request {
+            if self.can_make_request() {
                 events.extend((0..ARGUMENTS.len()).map(|arguments| Event::Request { guard, arguments }));
             }
             if self.guards[guard].pending_count() > 0 {
                 events.push(Event::Poll { guard });
             }
-            let has_restarted = self.journal.live_processes[guard] >= RESTART_ID_STEP;
-            if !has_restarted && requests.iter().any(|request| request.guard == guard) {
+            // One such crash for each guard keeps the search finite.
+            let has_had_request = self.observer.requests.iter().any(|request| request.guard == guard);
+            if has_had_request && !self.has_restarted(guard) {
                 events.push(Event::Crash { guard });
             }
         }
+    }
 
-        // What the clients and the clock can do. `SilentTimeout` and `ReachWaitLimit` each happen at most once.
+    /// `SilentTimeout` and `ReachWaitLimit` advance the clock, and each happens at most once.
+    fn add_cancellations_and_timeouts(&self, events: &mut Vec<Event>) {
+        let requests = &self.observer.requests;
         for request in (0..requests.len()).filter(|request| requests[*request].status.can_be_cancelled()) {
-            events.extend([Event::CancelOnTimeout { request }, Event::Stop { request }]);
+            events.extend([Event::CancelOnTimeout { request }, Event::PersonStops { request }]);
         }
         if self.now < CLIENT_TIMEOUT && requests.iter().any(|request| request.status == Status::Waiting) {
             events.push(Event::SilentTimeout);
         }
-        // A request without a binding has neither been sent nor joined another call, so it waits for a decision.
-        if !self.has_reached_wait_limit && pending().any(|pending| pending.binding.is_none()) {
+
+        // A guard delays a possible retry for a few seconds, in case the earlier call ends. Such a request is not yet
+        // bound to any call.
+        let mut pending = self.guards.iter().flat_map(|guard| &guard.pending);
+        if !self.has_reached_wait_limit && pending.any(|request| request.binding.is_none()) {
             events.push(Event::ReachWaitLimit);
         }
+    }
 
-        // What the server can do. Its own timeout is either a result that only reads like one, or an error.
-        let timeout = if self.setup.has_guessed_timeouts { Response::GuessedTimeout } else { Response::AmbiguousError };
+    fn add_responses(&self, events: &mut Vec<Event>) {
+        // The server returns "Request timed out" either as an ordinary result or as an error.
+        let timeout =
+            if self.setup.returns_timeouts_as_results { Response::ReadsLikeTimeout } else { Response::AmbiguousError };
         for flight in 0..self.flights.len() {
             let responses = [Response::Success, Response::Rejection, Response::OrdinaryError, timeout];
             events.extend(responses.map(|response| Event::Respond { flight, response }));
             events.push(Event::CrashWhileReplying { flight });
         }
+    }
 
-        // What a person can do.
+    /// A person runs `guard resolve`, to say whether a write took effect.
+    fn add_resolve_commands(&self, events: &mut Vec<Event>) {
         for (index, write) in self.observer.writes.iter().enumerate() {
             if write.resolution.is_none() && self.journal.calls[&write.call].record.is_unresolved() {
                 events.extend(RESOLUTIONS.map(|resolution| Event::Resolve { write: index, resolution }));
             }
         }
-        events
     }
 }

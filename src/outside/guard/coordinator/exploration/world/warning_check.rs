@@ -13,7 +13,7 @@ impl World {
     /// have gone unread (`WarnedAgain`), so the first repeat is then warned too, and the second must get through.
     pub(super) fn check_repeat_gets_through(&self, request: usize, answer: &Answer) -> Checked {
         let Answer::Withheld(obstacles) = answer else { return Ok(()) };
-        let all_withheld_until = |event| obstacles.iter().all(|obstacle| obstacle.doubt.withheld_until == event);
+        let all_withheld_until = |event| obstacles.iter().all(|obstacle| obstacle.reason.withheld_until == event);
         let repeats_needed = if all_withheld_until(WithheldUntil::Warned) {
             1
         } else if all_withheld_until(WithheldUntil::WarnedAgain) {
@@ -28,7 +28,7 @@ impl World {
         let mut journal = self.journal.clone();
         let call =
             NewCall { operation: ARGUMENTS[request.arguments].into(), arrived_at: self.now, ..NewCall::default() };
-        let mut still_blocking: Vec<_> = obstacles.iter().map(|obstacle| obstacle.doubt.call).collect();
+        let mut still_blocking: Vec<_> = obstacles.iter().map(|obstacle| obstacle.reason.call).collect();
         for repeat in 1..=repeats_needed {
             let Some(Action::Reply { answer: Answer::Withheld(again), receipt, .. }) =
                 guard.submit(&mut journal, "repeat".into(), 0, call.clone(), self.now)
@@ -37,7 +37,7 @@ impl World {
             };
             // A call that was made while the first request waited may be a new reason for a warning. So only the calls
             // that every warning so far has named count against the guard.
-            still_blocking.retain(|call| again.iter().any(|obstacle| obstacle.doubt.call == *call));
+            still_blocking.retain(|call| again.iter().any(|obstacle| obstacle.reason.call == *call));
             if repeat == repeats_needed && !still_blocking.is_empty() {
                 return Err("a client was withheld again after it had read the warning");
             }
