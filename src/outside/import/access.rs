@@ -39,11 +39,11 @@ impl Access {
 
     /// Whether a name suggests a write. False for a read, and for a name that does not say, such as `frobnicate`.
     pub(super) fn name_writes(name: &str) -> bool {
-        Self::of_name(name).is_some_and(Self::may_write)
+        Self::of_name(name).is_some_and(Self::may_duplicate)
     }
 
     /// Whether repeating the call may have a second effect. False for an idempotent write.
-    pub(super) const fn may_write(self) -> bool {
+    pub(super) const fn may_duplicate(self) -> bool {
         matches!(self, Self::MayWrite | Self::Create)
     }
 }
@@ -65,7 +65,7 @@ fn is_in_any_list(lists: &[&str], word: &str) -> bool {
 
 /// Classifies a word in the place of a verb, such as the subcommand `create` in `gh issue create`.
 pub(super) fn of_verb(word: &str) -> Option<Access> {
-    // `gcloud compute disks snapshot` creates a snapshot, so `compute` and `snapshot` do not read as subcommands.
+    // `gcloud compute disks snapshot` creates a snapshot, so as subcommands, `compute` and `snapshot` are not reads.
     if read_words::can_be_read_verb(word) && !matches!(word, "compute" | "snapshot") {
         Some(Access::Read)
     } else if words::list_contains(CREATE_VERBS, word) {
@@ -118,7 +118,7 @@ pub(super) fn of_script(name: &str) -> Option<Access> {
     if is_for_development || !creates {
         return None;
     }
-    Access::of_name(stem).filter(|access| access.may_write())
+    Access::of_name(stem).filter(|access| access.may_duplicate())
 }
 
 /// Whether a tool may undo an earlier call, so that repeating that call is a new task.

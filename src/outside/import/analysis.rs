@@ -1,6 +1,7 @@
 //! The result of an import: the findings, a count of all tasks, and the runs that can be opened.
 //!
-//! A *finding* is a task that needs attention: a duplicate, a possible duplicate or a missing effect.
+//! A *finding* is a task that needs attention: a duplicate, a possible duplicate or a reported success without an
+//! effect.
 
 use std::cmp::Reverse;
 
@@ -109,7 +110,7 @@ pub struct ImportedRun {
 
 impl Analysis {
     /// The run of the finding at `index`. Without findings, index 0 is the task with the most calls, if there is one.
-    /// Tasks of tools take precedence.
+    /// If any task calls a tool, only such tasks are considered.
     pub fn run(&self, index: usize) -> Option<ImportedRun> {
         let task = self.tasks.get(index)?;
         let file = &self.files[task.file];
@@ -164,7 +165,7 @@ impl AnalysisBuilder {
             Some(FindingKind::Duplicate) => summary.duplicates += 1,
             Some(FindingKind::PossibleDuplicate) => summary.possible_duplicates += 1,
             Some(FindingKind::Missing) => summary.missing += 1,
-            None if !task.effect_visibility.gives_verdict() => summary.unknown += 1,
+            None if !task.effect_visibility.shows_all_effects() => summary.unknown += 1,
             // The client claimed no success, so the lack of an effect is counted, but is not a finding.
             None if task.effects() == 0 => summary.missing += 1,
             None => summary.exactly_once += 1,

@@ -19,7 +19,7 @@ mod writes;
 
 use std::collections::BTreeMap;
 
-pub(super) use self::repeated_errors::suspect_repeated_errors;
+pub(super) use self::repeated_errors::mark_repeated_errors_ambiguous;
 use super::access::Access;
 use super::task::{Delivery, EffectVisibility, Task};
 use crate::evidence::Source;

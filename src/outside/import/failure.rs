@@ -5,7 +5,7 @@
 //! the rule `Timeout`, and becomes `Outcome::TimedOut`.
 //!
 //! Agents meet ordinary errors all the time, and correct their calls. So the first three outcomes below count as no
-//! effect at first. They differ in what later makes the importer revise them to `AmbiguousError`:
+//! effect at first. Two of them may later be revised to `AmbiguousError`:
 //!
 //! | Outcome | Example message | May the call have had an effect? |
 //! |---|---|---|
@@ -56,8 +56,8 @@ pub(super) fn is_rejection(status: u16) -> bool {
 /// The outcome of a request that has an error instead of a status.
 ///
 /// The message must name a status, such as 503, or show that no response arrived, as "timed out" does. Other messages,
-/// such as "something went wrong" or "template not found", yield `None`: their outcomes have only an invented status,
-/// which would claim that the server responded.
+/// such as "something went wrong" or "template not found", yield `None`, because they do not show whether the server
+/// responded.
 pub(super) fn of_transport_error(message: &str) -> Option<Outcome> {
     let reading = reader::read(Input::ClientError(message), Call::default());
     let outcome = to_outcome(reading);

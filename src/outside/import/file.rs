@@ -286,7 +286,7 @@ impl Sink for FileSink<'_> {
                 // The other keys are spellings of the session id, such as `sessionId` and `conversation_id`.
                 _ => {
                     if let Some(session) = value.as_str() {
-                        self.contents.transcripts.set_session_id(container, session);
+                        self.contents.transcripts.name_conversation(container, session);
                     }
                 }
             }

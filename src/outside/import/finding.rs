@@ -88,7 +88,7 @@ pub struct Finding {
     /// The first 20 calls.
     pub calls: Vec<FindingCall>,
     pub changed_arguments: Vec<ChangedArgument>,
-    /// The reads that the client made after its first call.
+    /// The lookups that the client made after its first call.
     pub checks: Vec<Text>,
     /// The agent's last message to the user, or else the status that the client reported.
     pub reported: Option<Text>,
@@ -130,7 +130,7 @@ impl FindingKind {
         }
 
         let claims_success = task.calls.iter().any(Call::succeeded) || task.reported() == Some(Report::Completed);
-        if effects == 0 && task.effect_visibility.gives_verdict() && claims_success {
+        if effects == 0 && task.effect_visibility.shows_all_effects() && claims_success {
             return Some(Self::Missing);
         }
         None
@@ -140,10 +140,12 @@ impl FindingKind {
 /// Whether a call gives a reason to report its task. Clients repeat successful requests on purpose, for example to
 /// poll, so two equal successes in a client's log are not enough.
 fn suggests_unintended_repeat(call: &Call) -> bool {
-    // If the log has the service's side, the count rests on more than the client's successes. An ambiguous failure
-    // invites a retry. Either is reason enough, even in the first call.
-    let has_reached_service = !call.deliveries.is_empty();
-    if has_reached_service || call.client_view().outcome == evidence::Outcome::Ambiguous {
+    // The call is known to have reached the service.
+    if !call.deliveries.is_empty() {
+        return true;
+    }
+    // A failure such as a timeout invites a retry.
+    if call.client_view().outcome == evidence::Outcome::Ambiguous {
         return true;
     }
     match call.link {
@@ -190,6 +192,7 @@ impl Finding {
             line: calls[0].line,
             trace: task.trace_id.as_deref().map(Text::new),
             format: task.format.to_string(),
+            // The inner `Text` makes the name printable before its width is measured.
             tool: Text::new(&fit(&Text::new(&task.operation), TOOL_NAME_WIDTH_MAX, "...")),
             attempts: task.attempts().len(),
             key,
@@ -202,14 +205,14 @@ impl Finding {
             prevention: advice::how_to_prevent(kind, task, key),
             changed_arguments: changes::between_consecutive(&calls),
             calls,
-            checks: distinct_checks(task),
+            checks: distinct_lookups(task),
             reported,
         }
     }
 }
 
-/// Each different read of a task with its result, such as `GET /orders (found nothing)`.
-fn distinct_checks(task: &Task) -> Vec<Text> {
+/// Each different lookup of a task with its result, such as `GET /orders (found nothing)`.
+fn distinct_lookups(task: &Task) -> Vec<Text> {
     let checks = task.lookups.iter().map(|lookup| {
         let result = match lookup.found {
             Found::Unknown => "",

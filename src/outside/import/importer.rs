@@ -2,7 +2,8 @@
 //!
 //! All files are read before any task is judged, because a call may be in one file and its retry in another.
 //!
-//! An *orphan* is a tool's result or a server's span whose call is in none of the files. It makes the check incomplete.
+//! An *orphan* is a tool's result or a server's span whose call is in none of the files. The summary counts that call
+//! as unread, which makes the check incomplete.
 
 use std::collections::HashSet;
 use std::io::Read;
@@ -99,8 +100,11 @@ impl Importer {
         let Self { options, files, contents, .. } = self;
         // A resumed session copies earlier calls, and only one conversation, the *owner*, counts each. `--trace` may
         // exclude that owner, so with it every conversation counts its own copy.
-        let files_with_owners = if options.given.selection.trace.is_some() { &[] } else { contents.as_slice() };
-        let owners = Owners::new(files_with_owners.iter().map(|contents| &contents.transcripts));
+        let owners = if options.given.selection.trace.is_some() {
+            Owners::new(std::iter::empty())
+        } else {
+            Owners::new(contents.iter().map(|contents| &contents.transcripts))
+        };
         let calls = CallIndex::new(contents.iter().map(|contents| &contents.transcripts));
 
         let mut search = TaskSearch::new(&options, owners, calls, files.len());
@@ -205,8 +209,8 @@ impl<'a> TaskSearch<'a> {
 
     fn orphan_lines(&self, FileContents { events, transcripts, .. }: &FileContents) -> Vec<usize> {
         let mut lines = events.lines_of_results_without_call(self.options);
-        // Each call in an unknown shape leaves one orphan, and already has its own warning. Which orphan is unknown, so
-        // the first ones are skipped, and only the remaining number is exact.
+        // Each call in an unknown shape leaves one orphan, and already has its own warning. The log does not say which
+        // orphans those are, so skip that many. The count is then right, but the lines may not be.
         let in_transcripts = transcripts.lines_of_results_without_call(&self.calls, self.options);
         lines.extend(in_transcripts.into_iter().skip(transcripts.unread_calls()));
         lines

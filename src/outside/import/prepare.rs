@@ -130,7 +130,8 @@ fn shift_text(shift_ns: i128) -> String {
     SimDuration::ms(u64::try_from(ms).unwrap_or(u64::MAX)).human()
 }
 
-/// If one HTTP client span reached the service several times, its library sent the request again.
+/// If the client logged one HTTP request, but that reached the service several times, its library sent the request
+/// again.
 fn separate_resends(task: &mut Task) {
     let before = task.calls.len();
     task.calls = std::mem::take(&mut task.calls).into_iter().flat_map(split_by_delivery).collect();
@@ -176,11 +177,11 @@ fn split_by_delivery(mut call: Call) -> Vec<Call> {
 }
 
 fn note_effects(task: &mut Task) {
-    // A delivery is made up if only a response in the client's log proves it. Such a task already has its own note.
-    let has_made_up_delivery = task.deliveries().any(|delivery| delivery.is_inferred_from_response);
+    // If a delivery's only evidence is a response in the client's log, the task already has a note about that.
+    let has_inferred_delivery = task.deliveries().any(|delivery| delivery.is_inferred_from_response);
     match task.effect_source {
         None => task.note("The log has only the client's side, so the effects are unknown."),
-        Some(Source::Inferred) if !has_made_up_delivery => task.note(
+        Some(Source::Inferred) if !has_inferred_delivery => task.note(
             "The log shows no writes for this task, so each successful response counts as one effect. Pass --effect \
              to name the spans that are effects.",
         ),

@@ -80,7 +80,8 @@ fn merge_redeliveries(mut task: Task) -> Task {
         if let Some(call) = task.calls.last_mut()
             && is_redelivery(call, &next)
         {
-            // Simulated copies share one key. The service cannot match two different keys, so the key is dropped.
+            // Simulated copies cannot have different keys. So the key is dropped, which has the same result: the
+            // service runs both copies.
             if call.key.text().is_some() && call.key != next.key {
                 call.key = Key::Absent;
             }
@@ -182,30 +183,7 @@ impl Proposal {
         self.scenario.fault.plan = FaultPlan { calls: call_faults, lookups: lookup_faults, ..FaultPlan::default() };
         faults::add_stale_lookups(task, &mut self.scenario);
 
-        let FaultPlan { calls: call_faults, lookups: lookup_faults, .. } = &self.scenario.fault.plan;
-        let is_truncated = fault_count > call_faults.len();
-        let earlier_calls_ended = task.calls.iter().rev().skip(1).all(|call| call.end.is_some());
-        let (certainty, reason) = if is_truncated {
-            let reason = format!(
-                "truncated: {} had a fault, and a plan holds {}",
-                counted(fault_count, "call"),
-                call_faults.len()
-            );
-            (Certainty::Inferred, reason)
-        } else if was_redelivered {
-            (Certainty::Inferred, "a call followed one that had not failed, as when a queue redelivers a job".into())
-        } else if fault_count > 0 && task.calls.iter().any(timed_out_during_processing) {
-            (
-                Certainty::Inferred,
-                "the client timed out during processing, which looks like a slow request to it".into(),
-            )
-        } else if lookup_faults.iter().any(|lookup| matches!(lookup.service, LookupOutcome::Lag(_))) {
-            (Certainty::Inferred, "the client retried after a read, so the read is assumed to be stale".into())
-        } else if earlier_calls_ended && task.effect_visibility == EffectVisibility::Observed {
-            (Certainty::Observed, "from both sides of each call".into())
-        } else {
-            (Certainty::Inferred, "from the part of each call that was logged".into())
-        };
+        let (certainty, reason) = certainty_of_faults(&self.scenario.fault.plan, task, fault_count, was_redelivered);
         self.explain("fault", self.scenario.fault.plan.describe(), certainty, reason);
 
         // An empty plan is the first preset, `none`.
@@ -222,6 +200,33 @@ impl Proposal {
         if lateness >= self.scenario.horizon && lateness > SimDuration::ZERO {
             self.scenario.horizon = (lateness + SimDuration::hours(1)).min(SimDuration::MAX);
         }
+    }
+}
+
+/// How certain an inferred plan is, and why. `fault_count` calls had a fault, which may be more than the plan holds.
+fn certainty_of_faults(
+    plan: &FaultPlan,
+    task: &Task,
+    fault_count: usize,
+    was_redelivered: bool,
+) -> (Certainty, String) {
+    let FaultPlan { calls: call_faults, lookups: lookup_faults, .. } = plan;
+    let is_truncated = fault_count > call_faults.len();
+    let earlier_calls_ended = task.calls.iter().rev().skip(1).all(|call| call.end.is_some());
+    if is_truncated {
+        let reason =
+            format!("truncated: {} had a fault, and a plan holds {}", counted(fault_count, "call"), call_faults.len());
+        (Certainty::Inferred, reason)
+    } else if was_redelivered {
+        (Certainty::Inferred, "a call followed one that had not failed, as when a queue redelivers a job".into())
+    } else if fault_count > 0 && task.calls.iter().any(timed_out_during_processing) {
+        (Certainty::Inferred, "the client timed out during processing, which looks like a slow request to it".into())
+    } else if lookup_faults.iter().any(|lookup| matches!(lookup.service, LookupOutcome::Lag(_))) {
+        (Certainty::Inferred, "the client retried after a read, so the read is assumed to be stale".into())
+    } else if earlier_calls_ended && task.effect_visibility == EffectVisibility::Observed {
+        (Certainty::Observed, "from both sides of each call".into())
+    } else {
+        (Certainty::Inferred, "from the part of each call that was logged".into())
     }
 }
 

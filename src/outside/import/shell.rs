@@ -4,7 +4,7 @@
 //!
 //! ```text
 //! line ──▶ tokens ──▶ syntax ──▶ wrappers ─────▶ programs, http, code ──▶ Write
-//!          words      commands   the innermost   what it does
+//!          words      commands   without `sudo`  what it does
 //! ```
 
 mod arguments;
@@ -53,7 +53,7 @@ pub(super) struct Write {
     pub key: Option<String>,
     /// The header or option that held the key.
     pub key_name: Option<String>,
-    /// The place of the write in its line, which decides whether an error of the line belongs to this write.
+    /// The place of the write in its command line, which decides whether an error of the line belongs to this write.
     pub place_in_command: PlaceInCommand,
 }
 
@@ -100,7 +100,7 @@ impl Source {
         let Identity { fields, key, key_name } = Identity::of_arguments(&words);
 
         // The line is parsed to find the program, because its first word may be a secret: `TOKEN="a b" deploy`.
-        let mut parser = Parser::new(self.text()); // The text only sets the size limits here.
+        let mut parser = Parser::with_limits_for(self.text());
         let commands = parser.parse(self.text());
         // Commands inside `$(...)` are skipped.
         let first_command = commands.iter().find(|command| !command.is_substituted);

@@ -59,8 +59,9 @@ pub(super) fn analyze(
 /// The size limits that were reached in reading the spans of calls, if they may hide a duplicate.
 fn limits_of_requests(tree: &SpanTree, nodes: &[CallNode]) -> Vec<LimitHit> {
     let requests = nodes.iter().filter_map(|node| Some((node, tree.spans[node.span].request()?)));
-    let has_failed_command =
-        requests.clone().any(|(node, request)| request.is_command && node.access.may_write() && !node.call.succeeded());
+    let has_failed_command = requests
+        .clone()
+        .any(|(node, request)| request.is_command && node.access.may_duplicate() && !node.call.succeeded());
 
     let mut reached = Vec::new();
     for (node, request) in requests {
@@ -69,7 +70,7 @@ fn limits_of_requests(tree: &SpanTree, nodes: &[CallNode]) -> Vec<LimitHit> {
                 // Only the first write of a shell line is judged. Lines with two are common, so the second matters
                 // only if some command failed, and may have been retried.
                 Limit::WritesInSpan => has_failed_command,
-                Limit::Attributes => node.access.may_write(),
+                Limit::Attributes => node.access.may_duplicate(),
                 _ => true,
             };
             if may_hide_duplicate {

@@ -39,13 +39,16 @@ pub(super) struct Task {
     pub effect_visibility: EffectVisibility,
     /// How the effects were counted. `None` if the log does not show any.
     pub effect_source: Option<Source>,
-    /// How many more effects it may have had.
+    /// How many more effects it may have had: those of its deliveries, and those of calls that may have arrived
+    /// unlogged.
     pub uncertain_effects: usize,
     /// Whether the times are real timestamps. Otherwise they only give the order.
     pub has_timestamps: bool,
+    /// Whether an agent made its calls through a tool.
     pub is_tool: bool,
     /// Whether the log shows its calls as HTTP requests, also if a tool sent them.
     pub is_http: bool,
+    /// Decides which fix is recommended.
     pub tool_kind: ToolKind,
     /// Assumptions and gaps, one sentence each.
     pub notes: Vec<String>,
@@ -64,7 +67,7 @@ pub(super) enum EffectVisibility {
 }
 
 impl EffectVisibility {
-    pub(super) const fn gives_verdict(self) -> bool {
+    pub(super) const fn shows_all_effects(self) -> bool {
         matches!(self, Self::Observed | Self::Inferred)
     }
 }
@@ -181,8 +184,8 @@ impl Task {
     }
 }
 
-/// Splits items, which each hold one call and are in sending order, into tasks. Stores in each call why it belongs to
-/// its task (`link`), and with which calls it certainly belongs (`part`).
+/// Sorts calls into their tasks, and copies each call's [`Membership`] into it. `items` are in sending order. Each is a
+/// call with whatever its log format keeps beside it, such as its span.
 ///
 /// `memberships` has one entry for each item, which names the first item of its task. For example, the entries 0, 1, 0
 /// put the first and the third item in one task, and the second in another.

@@ -8,7 +8,7 @@
 //! own. Here, a *run* is one step of an agent that Langfuse or `LangSmith` traced, and not a simulation.
 //!
 //! Such a tracing tool logs a call twice: as a tool run, and in the model's messages. So if a file has tool runs, its
-//! conversations are ignored, except for those that name a session.
+//! conversations are ignored, except for those that name a session, which the tracing tool's messages do not.
 //!
 //! The importer passes each record to [`Transcripts::add_message`] or [`Transcripts::add_run`], and finally calls
 //! [`Transcripts::analyze`].
@@ -58,7 +58,8 @@ pub(super) struct Transcripts {
     conversation_by_line: HashMap<Fingerprint, usize>,
     /// The session of a log that names it only on its first line.
     declared_session_id: Option<String>,
-    /// Whether the agent has replaced earlier messages with a summary, and has made no call since.
+    /// Whether the agent has replaced earlier messages with a summary, and has made no call since. That explains an
+    /// *orphan*: a result whose call is not in the conversation.
     follows_summary: bool,
     runs: Runs,
     unread: UnreadCalls,
@@ -228,7 +229,8 @@ impl Transcripts {
     }
 
     /// Sets the id of a conversation from the JSON object around it, such as `{"messages": [...], "session_id": "s1"}`.
-    pub(super) fn set_session_id(&mut self, container: usize, session: &str) {
+    /// This leaves `has_session_id` as it is, which only the records themselves set.
+    pub(super) fn name_conversation(&mut self, container: usize, session: &str) {
         if let Some(conversation) = self.conversations.last_mut().filter(|last| last.container == container) {
             conversation.id = session.into();
         }

@@ -4,9 +4,12 @@
 //! 2. A noun that can also be such a verb decides too, unless it is the thing being read: `order_pizza` writes, but
 //!    `get_order` goes on to the next step.
 //! 3. A phrase that looks like a read is one, unless another word hints at a side effect: `view_count_reset`.
+//!
+//! `Create` means that each call makes something new. `MayWrite` covers other writes, and phrases that could be a read
+//! or a write.
 
 use super::Access;
-use super::read_words::{hints_at_read, is_status_check, looks_like_read, read_verb_position};
+use super::read_words::{is_status_check, looks_like_read, might_be_read, read_verb_position};
 use crate::evidence::words;
 
 // Words that make something new, and words that change something. Each of the nouns can also be a verb.
@@ -32,8 +35,8 @@ fn by_write_verb(phrase: &[String]) -> Option<Access> {
     }
     if words::list_contains_any(CREATE_VERBS, phrase) {
         // In `get_send_quota`, `send` may just describe the quota. In `list_add`, `add` has nothing to describe.
-        let might_be_read = read_verb_position(phrase) == Some(0) && !ends_with_any(CREATE_VERBS, phrase);
-        return Some(if might_be_read { Access::MayWrite } else { Access::Create });
+        let may_only_describe = read_verb_position(phrase) == Some(0) && !ends_with_any(CREATE_VERBS, phrase);
+        return Some(if may_only_describe { Access::MayWrite } else { Access::Create });
     }
     words::list_contains_any(CHANGE_VERBS, phrase).then_some(Access::MayWrite)
 }
@@ -57,7 +60,7 @@ fn by_noun_used_as_verb(phrase: &[String]) -> Option<Access> {
         return None;
     }
     // `ship_parcel` creates, but `refund_balance` could either refund a balance or show one.
-    Some(if hints_at_read(phrase) { Access::MayWrite } else { Access::Create })
+    Some(if might_be_read(phrase) { Access::MayWrite } else { Access::Create })
 }
 
 fn by_read_words(phrase: &[String]) -> Option<Access> {

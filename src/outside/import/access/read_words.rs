@@ -77,7 +77,7 @@ pub(super) fn is_status_check(words: &[String]) -> bool {
 
 /// A looser test than [`looks_like_read`]. It also accepts a word such as `check`, `test` or `balance` out of position,
 /// as in `deposit_check`.
-pub(super) fn hints_at_read(words: &[String]) -> bool {
+pub(super) fn might_be_read(words: &[String]) -> bool {
     let mut read_words = words.iter().filter_map(|word| ReadWord::of(word));
     read_verb_position(words).is_some()
         || read_words

@@ -1,7 +1,8 @@
 //! Finds the errors that may hide an effect, from the other calls of their task.
 //!
-//! An ordinary error message counts as no effect, because a client usually corrects its call and goes on. If the client
-//! sends the same call again instead, the error may have come after the work was done.
+//! An ordinary error message counts as no effect, because a client usually corrects its call and goes on. But suppose
+//! that `pay` returns "something went wrong", and the client sends the same call again. That error may have come after
+//! the payment was made.
 
 use std::collections::{HashMap, HashSet};
 
@@ -9,7 +10,7 @@ use crate::evidence::Fingerprint;
 use crate::import::task::{Call, Outcome};
 
 /// Changes the outcome of such calls to `AmbiguousError`. Transcripts have their own version of this rule.
-pub(in crate::import) fn suspect_repeated_errors(calls: &mut [Call]) {
+pub(in crate::import) fn mark_repeated_errors_ambiguous(calls: &mut [Call]) {
     // A client may make up a new ID for each attempt. The request is still the same.
     let request_of = |call: &Call| call.payload_ignoring_caller_ids().map(|payload| payload.stable);
     // Calls without logged arguments share the entry `None`, and so count as the same request.

@@ -1,4 +1,5 @@
-//! Judges the deliveries for which the log shows no effect. A *delivery* is one arrival of a call at the service.
+//! Completes the count of a task's effects from the service's side of a log. This mainly means judging each *delivery*,
+//! one arrival of a call at the service, for which the log shows no effect.
 //!
 //! Suppose that a delivery has status 201, and no write in the log. What that means depends on the task's [`Source`]:
 //!
@@ -29,7 +30,8 @@ enum Judgement {
     PresumedReplay,
 }
 
-/// Completes the effects of a task's deliveries, and sets the task's number of uncertain effects.
+/// Completes the effects of a task's deliveries, and sets the task's number of uncertain effects. `coverage` says
+/// whether the log may lack deliveries.
 pub(super) fn count_from_service(task: &mut Task, source: Source, coverage: Coverage) {
     let mut known_effects = review_existing_effects(task);
 
@@ -38,6 +40,7 @@ pub(super) fn count_from_service(task: &mut Task, source: Source, coverage: Cove
         let delivery_count = call.deliveries.len();
         let client_status = call.late_response.or(call.end).and_then(|end| end.outcome.status());
         for delivery in call.deliveries.iter_mut().filter(|delivery| !has_certain_or_uncertain_effects(delivery)) {
+            // If the service passed the call on to another, which replayed it, this delivery is a replay too.
             delivery.is_replay |= delivery.is_replayed_downstream;
             if delivery.is_replay {
                 continue;
@@ -85,7 +88,8 @@ fn review_existing_effects(task: &mut Task) -> KnownEffects {
     let mut known_effects = KnownEffects::default();
     for call in &mut task.calls {
         for delivery in call.deliveries.iter_mut().filter(|delivery| !delivery.effect_times.is_empty()) {
-            // A delivery has an inferred effect if the service called another service, and that call succeeded.
+            // A delivery has a `source` of its own. It is `Inferred` if the service called another service, and that
+            // call succeeded.
             if delivery.source == Some(Source::Inferred) && known_effects.has_key(&call.key) {
                 delivery.effect_times.clear();
                 delivery.uncertain_effects += 1;

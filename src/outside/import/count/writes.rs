@@ -1,8 +1,8 @@
-//! Decides which of the writes in a service's log are really effects.
+//! Decides which of the database writes in a service's log are really effects.
 //!
-//! A *delivery* is one arrival of a call at the service. So far, its writes have been taken for effects. But a service
-//! that recognises a repeat, and only *replays* its first response, may still write to an audit log or a table of keys.
-//! Counting that would report a false duplicate. So the deliveries of a task are compared:
+//! A *delivery* is one arrival of a call at the service. Before this step, its writes were taken for effects. But a
+//! service that recognises a repeat, and only *replays* its first response, may still write to an audit log or a table
+//! of keys. Counting that would report a false duplicate. So the deliveries of a task are compared:
 //!
 //! | First delivery | Second delivery | The second has |
 //! |---|---|---|
@@ -21,7 +21,8 @@ pub(super) fn review_writes(task: &mut Task) {
     // An insert is the strongest sign of an effect, followed by an increment, an overwrite and no write at all.
     let strongest_write = task.deliveries().filter_map(|delivery| delivery.write_kind).max();
     for delivery in task.deliveries_mut() {
-        if delivery.write_kind < strongest_write || replay_mark_overrules_effects(delivery) {
+        let has_weaker_write = delivery.write_kind < strongest_write;
+        if has_weaker_write || replay_mark_overrules_effects(delivery) {
             delivery.effect_times.clear();
             delivery.uncertain_effects = 0;
             delivery.write_count = 0;

@@ -6,8 +6,8 @@
 //!
 //! | Outcome | Meaning | May the write have had an effect? |
 //! |---|---|---|
-//! | `NotSent`, `REJECTED` | It never started, or was refused. | No |
-//! | `Failed` | It reported an error of unknown cause. | Assumed not, unless the agent repeats it |
+//! | `NotSent`, `REJECTED` | It never started, or was refused (a constant for status 400). | No |
+//! | `Failed` | It reported an error of unknown cause. | Assumed not, but a repeat is a possible duplicate |
 //! | `TimedOut`, `AmbiguousError` | Its result is unknown. | Yes: the outcome is *ambiguous* |
 
 mod curl;
@@ -52,7 +52,8 @@ impl PlaceInCommand {
     pub(in crate::import) fn outcome(&self, output: Output<'_>) -> Outcome {
         // After `curl ...; echo exit=$?`, the exit code that matters is in the printed text.
         let output = output.with_echoed_exit_code();
-        if output.has_timed_out() || output.running_handle().is_some() {
+        let is_still_running = output.running_handle().is_some();
+        if is_still_running || output.has_timed_out() {
             return Outcome::TimedOut;
         }
         // If `cd app && curl ...` finds no such directory, the write never runs. Judging that takes the whole output,
@@ -126,8 +127,8 @@ impl PlaceInCommand {
     }
 }
 
-/// Finds a JSON error response that follows other commands' output. A refusal there is ignored, so this check can cast
-/// doubt on a success, but never rules out an effect for good.
+/// Finds a JSON error response that follows other commands' output. A refusal there is ignored, because it may be
+/// another command's, and so cannot rule out this write's effect.
 fn failure_in_trailing_json(printed: &str) -> Option<Outcome> {
     let json = printed.trim_end().lines().next_back().filter(|line| line.starts_with('{'))?;
     let outcome = of_result_text(json);

@@ -1,4 +1,5 @@
-//! Searches the output of a shell for error messages, one line at a time.
+//! An agent ran a shell command, and its output has a line such as "connection timed out" among many others. This file
+//! finds such lines, to tell how the command's request ended.
 //!
 //! [`read_error`] matches a line against the known error messages. It returns the [`Rule`] that matched, such as
 //! `Timeout`, and that rule's broader [`Kind`]. [`read_result`] does the same, but takes unknown text for a success.

@@ -52,9 +52,9 @@ pub(in crate::import) fn open_text<'a>(reader: impl Read + 'a) -> Result<Reader<
         reader.by_ref().take(HEAD_BYTES).read_to_end(&mut head)?;
 
         if head.starts_with(GZIP_SIGNATURE) {
-            reader = Box::new(Decompressor(MultiGzDecoder::new(rejoin(head, reader))));
+            reader = Box::new(ExplainErrors(MultiGzDecoder::new(rejoin(head, reader))));
         } else if zstd::starts_with_frame(&head) {
-            reader = Box::new(Decompressor(zstd::Decoder::new(BufReader::new(rejoin(head, reader)))));
+            reader = Box::new(ExplainErrors(zstd::Decoder::new(BufReader::new(rejoin(head, reader)))));
         } else if is_utf16(&head) {
             return Ok(to_utf8(rejoin(head, reader), InvalidUtf16::Replace)?);
         } else {
@@ -70,7 +70,7 @@ fn rejoin(head: Vec<u8>, rest: impl Read) -> impl Read {
     Cursor::new(head).chain(rest)
 }
 
-/// Refuses text that does not start like JSON, unless it is a log behind a banner or a damaged line.
+/// Refuses text that does not start like JSON, unless the JSON lines of a log follow a banner or a damaged first line.
 fn require_json(mut head: Vec<u8>, mut rest: Reader<'_>) -> Result<Reader<'_>, DecodeError> {
     if let Some(format) = unsupported::by_first_bytes(&head) {
         // The text does not start like JSON.
@@ -110,9 +110,9 @@ impl<R: Read> Read for CrToLf<R> {
 }
 
 /// Wraps a decompressor, to explain its errors. An error from the operating system is passed on unchanged.
-struct Decompressor<R>(R);
+struct ExplainErrors<R>(R);
 
-impl<R: Read> Read for Decompressor<R> {
+impl<R: Read> Read for ExplainErrors<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         match self.0.read(buffer) {
             Err(cause) if cause.raw_os_error().is_none() => {

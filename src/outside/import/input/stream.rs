@@ -166,7 +166,8 @@ impl<R: Read> JsonStream<R> {
     /// The keys of the next object. Nothing is consumed.
     ///
     /// The search widens its window until the object fits. But if the window ends inside a member that the caller will
-    /// step through (`is_streamed`), the keys so far are returned, because that member may be most of the file.
+    /// step through (`is_streamed`), the keys so far are returned, because that member may be most of the file. For the
+    /// same reason, the search always stops at OTLP's `resourceSpans`.
     pub(super) fn peek_keys(&mut self, is_streamed: impl Fn(&str) -> bool) -> Result<Vec<String>, StreamError> {
         let mut window_bytes = LOOKAHEAD_BYTES;
         loop {
@@ -239,8 +240,9 @@ impl<R: Read> JsonStream<R> {
     fn peek_value<T: DeserializeOwned>(&mut self) -> Result<(T, usize), StreamError> {
         self.fill(LOOKAHEAD_BYTES)?;
 
-        // Fast path: a value that ends within `SAFE_BYTES` is too short to exceed the limits of `json_size` on objects
-        // and values, so one pass is enough. It must end before the slice does, or it may be a number that was cut off.
+        // Fast path: a value that ends within `SAFE_BYTES` is too short to exceed the limits of `json_size` on the
+        // number of objects and values, so one pass is enough. It must end before the slice does, or it may be a number
+        // that was cut off.
         let start = &self.unread()[..self.unread().len().min(SAFE_BYTES)];
         let mut values = serde_json::Deserializer::from_slice(start).into_iter();
         match values.next() {

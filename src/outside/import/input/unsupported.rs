@@ -1,4 +1,4 @@
-//! Names the formats that are not read, and says how to convert them.
+//! Names the formats that `import` cannot read, and says how to convert them.
 
 use crate::import::ImportError;
 
@@ -16,7 +16,7 @@ const RECORD_SEPARATOR: u8 = 0x1e;
 /// How much of a file is searched for [mentions of calls](mentions_calls).
 pub(in crate::import) const SEARCHED_BYTES: u64 = 1 << 20;
 
-/// A format that is not read. It becomes an [`ImportError::Unsupported`], which omits the category.
+/// A format that `import` cannot read. It becomes an [`ImportError::Unsupported`], which omits the category.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::import) struct UnsupportedFormat {
     category: Category,
@@ -54,7 +54,8 @@ impl UnsupportedFormat {
         advice: "add the file exporter to the collector's traces pipeline",
     };
 
-    /// Such a file is reported even without another sign of a log, because skipping it could hide a duplicate.
+    /// In a directory, a file with no sign of a log is skipped. If this is true, the file is reported instead, because
+    /// skipping it could hide a duplicate.
     pub(in crate::import) const fn is_packed_or_mentions_calls(self) -> bool {
         matches!(self.category, Category::Packed | Category::UnreadCalls)
     }
@@ -144,7 +145,7 @@ const fn is_binary_byte(byte: u8) -> bool {
     byte < b' ' && !byte.is_ascii_whitespace() && byte != ESCAPE && byte != RECORD_SEPARATOR
 }
 
-/// The known format of a JSON object that is not read, judged by its keys.
+/// The known format of a JSON object that `import` cannot read, judged by its keys.
 pub(super) fn by_keys(keys: &[String]) -> Option<UnsupportedFormat> {
     let has_all = |wanted: &[&str]| wanted.iter().all(|wanted| keys.iter().any(|key| key == wanted));
     let (found, advice) = if has_all(&["traceEvents"]) || has_all(&["ph", "pid", "ts"]) {
@@ -161,7 +162,7 @@ pub(super) fn by_keys(keys: &[String]) -> Option<UnsupportedFormat> {
         ("a Datadog trace", TO_OTLP)
     } else if has_all(&["mapping", "current_node"]) {
         ("a ChatGPT data export", "convert it to an array of OpenAI chat messages")
-    } else if has_all(&["strategy"]) && has_all(&["fault"]) {
+    } else if has_all(&["strategy", "fault"]) {
         let found = "a scenario or the result of a run";
         return Some(UnsupportedFormat {
             category: Category::NoLog,

@@ -10,9 +10,16 @@
 //!  "version": 2}                                        skipped
 //! ```
 //!
-//! A member's name decides what its value is [`Expected`] to hold: `Records` under `spans`, OTLP's containers
-//! (`SpanGroups`) under `resourceSpans`, and `Anything` under `data`. For `Anything`, and for a whole `Document`, an
-//! object's own keys decide whether it is a record.
+//! A value's place decides what it is [`Expected`] to hold:
+//!
+//! | Place | Expected | An object there is |
+//! |---|---|---|
+//! | Under `spans` | `Records` | A record |
+//! | Under OTLP's `resourceSpans` | `SpanGroups` | A container |
+//! | Under `data` | `Anything` | Either, depending on its keys |
+//! | At the top level | `Document` | Either, depending on its keys |
+//!
+//! The outer loop, `read_documents`, is in [`documents`]. It passes each document to `read_value`.
 
 mod documents;
 
@@ -61,8 +68,8 @@ pub(in crate::import) trait Sink {
     /// Takes the metadata of a container that has ended, such as the service name for the spans from `first_span` on.
     fn end_container(&mut self, id: usize, first_span: usize, metadata: Map<String, Value>) -> Result<(), ImportError>;
 
-    /// Takes the line numbers of text that is not JSON. The spans from index `first_span` on came from those lines.
-    /// Their container may not have ended, so they may lack the service name in its metadata.
+    /// Takes the line numbers of text that is not JSON. The spans from index `first_span` on came from those lines. The
+    /// sink must drop them, because their container may have broken off before it named their service.
     fn skip_damaged(&mut self, lines: Range<usize>, first_span: usize);
 
     /// Notes that the file is meant to be a log, even if no record follows.
@@ -179,7 +186,8 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
     }
 
     fn read_record_or_container(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
-        // A member that holds records may be most of the file, so the look-ahead may stop there.
+        // Peek at the object's keys to see whether it is a record. A member that holds records may be most of the file,
+        // so peeking may stop there.
         let may_stop_at = |key: &str| Expected::under(key).is_some();
         let keys = self.stream.peek_keys(may_stop_at)?;
         if let Some(kind) = record_kind(&keys, expected) {

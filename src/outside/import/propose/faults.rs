@@ -100,7 +100,8 @@ impl CallEvidence<'_> {
     fn request_delivery(&self) -> RequestDelivery {
         let call = self.call;
         let Some(first) = self.first_delivery else { return self.request_by_client_outcome() };
-        // A reset without an effect is simulated on the request, even if the service logged an arrival.
+        // A simulated request that arrives would normally have an effect. This one was reset and had none, so it is
+        // simulated as reset on its way, even though the service logged its arrival.
         if self.is_known_to_have_no_effect() && call.outcome() == Some(Outcome::Reset) {
             return self.request_by_client_outcome();
         }
@@ -143,18 +144,18 @@ impl CallEvidence<'_> {
         let strategy = &self.baseline.strategy;
         let delay = rounded(effect_at.saturating_sub(self.call.sent_at + processing.as_ms() * MILLISECOND_NS));
 
-        // The baseline has `BothRun` if the log shows two requests racing, so the simulated ones must race too. This
-        // request must then arrive no later than halfway through the processing of the retry, measured from when this
-        // call was sent.
+        // The baseline has `BothRun` if the log shows two requests racing, so the simulated ones must race too.
+        let must_race = self.next_sent_at.is_some() && self.baseline.contract.in_progress == InProgress::BothRun;
+        // To race, this request must arrive by the time that the retry is half processed. Like `delay`, that time is
+        // measured from the sending of this call.
         let middle_of_retry =
             strategy.timeout + strategy.backoff.first + latency + SimDuration::ms(processing.as_ms() / 2);
-        let must_race = self.next_sent_at.is_some() && self.baseline.contract.in_progress == InProgress::BothRun;
         let delay = if must_race { delay.min(middle_of_retry) } else { delay };
         (delay > latency).then_some(delay)
     }
 
     fn response_delivery(&self) -> MessageDelivery {
-        // If both sides logged the exchange, the response can only have been delayed.
+        // If both sides logged the exchange, the response can only have been delayed, and not lost.
         if let Some(received) = received_response(self.call)
             && received.outcome.status().is_some()
             && let Some(delivery) = self.first_delivery

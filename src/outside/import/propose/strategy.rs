@@ -151,7 +151,7 @@ impl Proposal {
     fn infer_key(&mut self, task: &Task) {
         let (policy, certainty, reason) = key_policy(task);
         self.scenario.strategy.key = policy;
-        self.explain("strategy.key", unquoted_text(&json!(policy)), certainty, reason);
+        self.explain("strategy.key", name_in_file(policy), certainty, reason);
     }
 
     fn infer_verify(&mut self, task: &Task) {
@@ -164,7 +164,7 @@ impl Proposal {
             _ => (Verify::LookAlike, format!("{reads} followed a call")),
         };
         self.scenario.strategy.verify = verify;
-        self.explain("strategy.verify", unquoted_text(&json!(verify)), Certainty::Inferred, reason);
+        self.explain("strategy.verify", name_in_file(verify), Certainty::Inferred, reason);
     }
 
     /// Infers what the client does after a refusal, such as HTTP 409 or 429.
@@ -182,14 +182,8 @@ impl Proposal {
                 Some(Report::UnknownEscalate) => Reaction::Escalate,
                 _ => Reaction::Fail,
             };
-            let field = (setting.field)(&mut self.scenario.strategy);
-            *field = reaction;
-            self.explain(
-                setting.path,
-                unquoted_text(&json!(reaction)),
-                Certainty::Inferred,
-                "the task ended with a refusal",
-            );
+            setting.set(&mut self.scenario.strategy, reaction);
+            self.explain(setting.path, name_in_file(reaction), Certainty::Inferred, "the task ended with a refusal");
         }
     }
 
@@ -209,12 +203,18 @@ impl Proposal {
             _ => (OnExhausted::Failed, Certainty::Default, "the log does not show the client running out of attempts"),
         };
         self.scenario.strategy.on_exhausted = exhausted;
-        self.explain("strategy.onExhausted", unquoted_text(&json!(exhausted)), certainty, reason);
+        self.explain("strategy.onExhausted", name_in_file(exhausted), certainty, reason);
     }
+}
+
+/// How a scenario file spells the value of a setting.
+fn name_in_file(value: impl serde::Serialize) -> String {
+    unquoted_text(&json!(value))
 }
 
 /// The policy that explains a task's idempotency keys, how certain it is, and why.
 fn key_policy(task: &Task) -> (KeyPolicy, Certainty, &'static str) {
+    // The log hides a key, so the keys cannot be compared. One key for all attempts is only an assumption.
     if task.calls.iter().any(|call| call.key == Key::Unknown) {
         return (KeyPolicy::PerIntent, Certainty::Default, "the log does not show the keys");
     }
@@ -264,6 +264,10 @@ struct ReactionSetting {
 }
 
 impl ReactionSetting {
+    fn set(&self, strategy: &mut Strategy, reaction: Reaction) {
+        *(self.field)(strategy) = reaction;
+    }
+
     /// `None` unless the attempt ended with a refusal: 503, or a status below 500 that is not a success.
     fn for_refused(attempt: &[Call]) -> Option<Self> {
         let status = attempt.last()?.status().filter(|status| refusal(*status).is_some())?;

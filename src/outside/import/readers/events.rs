@@ -308,7 +308,7 @@ fn emit_tasks(name: TaskName<'_>, events: Vec<&Event>, emit: &mut dyn FnMut(Task
     let calls = collect_calls(events);
 
     // `history::group` compares calls on the same route, and puts those with the same `name` in one task. An event log
-    // has no routes, so all of these calls get the same one.
+    // has no routes, so any value will do, if these calls share it.
     let name_fingerprint = Fingerprint::of(name.as_str());
     let shared_route = name_fingerprint;
     let logged: Vec<_> = calls

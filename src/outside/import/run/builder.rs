@@ -122,12 +122,12 @@ impl<'a> TraceBuilder<'a> {
             if attempt == 0 || !call.is_transport_retry {
                 attempt += 1;
             }
-            let mut learn = |key: &str| Key::Given(trace.learn_key(Text::new(key)));
+            let mut assign_id = |key: &str| Key::Given(trace.learn_key(Text::new(key)));
             let key = match &call.key {
                 task::Key::Absent => None,
                 // Two keys that the log hides may differ, so each gets an id of its own.
-                task::Key::Unknown => Some(learn("[not known]")),
-                task::Key::Known(key) => Some(*known_keys.entry(key).or_insert_with(|| learn(key))),
+                task::Key::Unknown => Some(assign_id("[not known]")),
+                task::Key::Known(key) => Some(*known_keys.entry(key).or_insert_with(|| assign_id(key))),
             };
             let args = scenario_args(call.argument_map());
             // A call without logged arguments is shown with those of the task, which have the default id.
@@ -249,6 +249,7 @@ impl<'a> TraceBuilder<'a> {
     fn add_response(&mut self, pending: &PendingResponse) {
         let PendingResponse { call, request, is_from_service, outcome, sent_at, arrives_at, .. } = *pending;
         let (answer, service_event) = if outcome.status().is_none() {
+            // Without a status, the connection broke or was refused. `Refused` below is a response, such as 409.
             (Response::Broken { refused: outcome == Outcome::NotSent }, None)
         } else if let Some(refusal) = outcome.status().and_then(refusal) {
             (Response::Refused(refusal), Some(EventKind::Refused { refusal, request }))
@@ -277,6 +278,7 @@ impl<'a> TraceBuilder<'a> {
             );
         }
 
+        // A broken connection is not a message from the service, so no log could show its sending.
         let has_both_ends = is_from_service && arrives_at.is_some();
         if outcome.status().is_some() && !has_both_ends {
             self.half_logged.push(id);
@@ -310,6 +312,7 @@ impl<'a> TraceBuilder<'a> {
         for index in 0..self.commits.len() {
             let Commit { at, request, key } = self.commits[index];
             let charge = ChargeId::from_index(saturating_u32(index));
+            // `earlier` would mean an unobserved effect that is known only from a replay.
             let kind =
                 EventKind::Committed { charge, request, key, task: TaskId::default(), nth: None, earlier: false };
             self.add_event(at, Phase::ServiceActs, kind);
@@ -393,7 +396,7 @@ impl<'a> TraceBuilder<'a> {
         self.half_logged.sort_unstable();
 
         self.trace.observe(Observed {
-            ledger_known: self.task.effect_visibility.gives_verdict(),
+            ledger_known: self.task.effect_visibility.shows_all_effects(),
             report_known: self.task.report.is_some(),
             // A log does not state the service's contract.
             promise_known: false,

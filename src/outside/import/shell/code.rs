@@ -36,6 +36,7 @@ pub(super) fn direct_write(code: &str, literals: &[String], interpreter: &str) -
     }
 
     let key_name = literals.iter().find(|literal| fields::is_key(literal)).cloned();
+    // Two writes are compared by their `Identity` to find a retry, which may have a longer timeout.
     let mut identity = Identity { key: idempotency_key(code, literals), key_name, ..Identity::default() };
     identity.add("code", without_timeouts(code).into());
     Some(ProgramWrite { kind: ProgramKind::Script, ..ProgramWrite::new(interpreter, Access::MayWrite, identity) })
@@ -134,7 +135,7 @@ fn writes_rows(code: &str, calls: &[&str], literals: &[String]) -> bool {
 /// Whether an MCP tool that may write is called. Some agents call tools from code: `tools.mcp__shop__pay(...)`.
 fn calls_writing_tool(calls: &[&str]) -> bool {
     let mut tools = calls.iter().filter_map(|call| call.strip_prefix("tools.")).filter(|tool| tool.contains("__"));
-    tools.any(|tool| Access::of_name(access::base_name(tool)).is_none_or(Access::may_write))
+    tools.any(|tool| Access::of_name(access::base_name(tool)).is_none_or(Access::may_duplicate))
 }
 
 /// Whether the first function that is named like `create_issue` comes from a library. As a heuristic, later ones are
@@ -178,6 +179,7 @@ fn are_all_posts_reads(literals: &[String]) -> bool {
     }
 
     let documents: Vec<&str> = literals.iter().map(String::as_str).filter(|text| is_graphql(text)).collect();
+    // Classify the documents as if they were sent in a GraphQL request, whose body has this shape.
     match query::body_access(&json!({ "query": documents.join("\n") })) {
         Some(access) => access == Access::Read,
         // The code has no GraphQL document.

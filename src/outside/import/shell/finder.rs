@@ -24,7 +24,7 @@ const INFALLIBLE: &str = "echo printf cat head tail tee true sleep date done fi 
 
 pub(super) fn find_writes(source: &Source) -> WriteList {
     let mut finder = Finder {
-        parser: Parser::new(source.text()),
+        parser: Parser::with_limits_for(source.text()),
         budget: Budget::for_source(source.text()),
         list: WriteList::default(),
         written_files: HashMap::new(),

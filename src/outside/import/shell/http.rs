@@ -218,7 +218,7 @@ impl Request {
         let method = self.method.as_deref().unwrap_or(if self.has_body { "POST" } else { "GET" });
         let url = self.url().to_owned();
         let body = Value::Object(self.body);
-        if !query::request_access(method, &url, &body).may_write() {
+        if !query::request_access(method, &url, &body).may_duplicate() {
             return None;
         }
 

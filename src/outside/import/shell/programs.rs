@@ -98,16 +98,16 @@ pub(super) fn write_of(command: &Command) -> Option<ProgramWrite> {
     } else if let Some((_, subcommand_words_max)) = service {
         service_write(program, arguments, *subcommand_words_max)?
     } else if is_runner(program) {
-        runner_write(arguments).or_else(|| write_of_input(command))?
+        runner_write(arguments).or_else(|| write_from_stdin(command))?
     } else if program == "grpcurl" {
         // The last argument is the method, as in `shop.Orders/CreateOrder`.
         let method = arguments.last()?.rsplit(['/', '.']).next()?;
-        let access = Access::of_name(method).filter(|access| access.may_write())?;
+        let access = Access::of_name(method).filter(|access| access.may_duplicate())?;
         ProgramWrite::new(program, access, Identity::of_arguments(arguments))
     } else if has_script_extension(path) || is_path_without_extension {
-        script_write(path, arguments).or_else(|| write_of_input(command))?
+        script_write(path, arguments).or_else(|| write_from_stdin(command))?
     } else {
-        unknown_program_write(program, arguments).or_else(|| write_of_input(command))?
+        unknown_program_write(program, arguments).or_else(|| write_from_stdin(command))?
     };
 
     match input {
@@ -131,7 +131,8 @@ fn is_dry_run_option(word: &str) -> bool {
 fn script_write(path: &str, arguments: &[String]) -> Option<ProgramWrite> {
     let has_outward_verb =
         arguments.first().is_some_and(|word| words::list_contains(OUTWARD_VERBS, word.trim_start_matches("--")));
-    // `cli.py` and `./cli` are files, but in `npm run cli`, `path` is only the name of a task.
+    // `cli.py` and `./cli` are files, but in `npm run cli`, `path` is only the name of a task. The dot is a heuristic,
+    // and misses `bin/cli`.
     let looks_like_file = path.contains('.');
     let access = match access::of_script(base_name(path)) {
         Some(access) => access,
@@ -169,7 +170,7 @@ fn unknown_program_write(program: &str, arguments: &[String]) -> Option<ProgramW
 
 /// The write of a program that sends its standard input. Its verb may be the last argument, as in
 /// `mailer -a work message send < note.eml`.
-fn write_of_input(command: &Command) -> Option<ProgramWrite> {
+fn write_from_stdin(command: &Command) -> Option<ProgramWrite> {
     let (path, arguments) = command.words.split_first()?;
     let program = base_name(path);
     let is_filter = program.ends_with("grep") || words::list_contains(FILTERS, &program.to_lowercase());
@@ -300,8 +301,8 @@ fn is_http_or_database_client(program: &str) -> bool {
     words::list_contains("curl wget", program) || words::list_contains(DATABASE_CLIENTS, unversioned(program))
 }
 
-/// Whether some arguments of another program are certainly a client's write. Those in `retry gh issue create` are, but
-/// those in `brew install gh aws` are not, although [`write_of`] assumes that an unknown subcommand may write.
+/// Whether `words`, found inside another command, are certainly a client's write. Those in `retry gh issue create` are,
+/// but those in `brew install gh aws` are not, although [`write_of`] assumes that an unknown subcommand may write.
 pub(super) fn is_certain_write(words: &[String]) -> bool {
     let Some(path) = words.first().filter(|path| is_client(path)) else { return false };
     let write = write_of(&Command { words: words.to_vec(), ..Command::default() });

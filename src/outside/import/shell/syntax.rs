@@ -26,7 +26,8 @@ pub(super) enum Separator {
     Sequence,
     And,
     /// `&&` after an assignment that starts a chain, as in `A=1 && curl ...`. Assignments are not kept as commands, so
-    /// this marks `curl` as the start of the chain.
+    /// this marks `curl` as the start of the chain. Unlike after `Sequence`, it may be skipped, because `A=$(false)`
+    /// fails.
     AndAfterAssignment,
     /// `||`, or an unknown separator, because `||` promises the least about which commands ran.
     #[default]
@@ -91,7 +92,7 @@ pub(super) struct Parser {
 
 impl Parser {
     /// `source` is the whole text that the tool runs.
-    pub(super) fn new(source: &str) -> Self {
+    pub(super) fn with_limits_for(source: &str) -> Self {
         Self { variables: HashMap::new(), budget: Budget::for_source(source), limits: BTreeSet::new() }
     }
 
@@ -139,9 +140,9 @@ impl Parser {
         for token in tokens {
             match *token {
                 Token::Redirection(operator) => {
-                    // In `mail < <(render)`, a second `<` comes in place of a file name. `render` is not parsed yet, so
-                    // the operator's fingerprint is a placeholder for its output. All such inputs therefore compare as
-                    // equal.
+                    // `<(` is two tokens, `<` and `(`. So in `mail < <(render)`, a second `<` comes in place of a file
+                    // name. `render` is not parsed yet, so the operator's fingerprint is a placeholder for its output.
+                    // All such inputs therefore compare as equal.
                     if pending_redirection == Some("<") {
                         command.input = Some(Input::Output(Fingerprint::of(operator)));
                     }

@@ -13,8 +13,9 @@ const OPERATORS: [&str; 21] = [
     "<<<", "<<-", "&>>", "<<", ">>", "<&", ">&", "<>", ">|", "&>", "&&", "||", "|&", ";;", "<", ">", "&", "|", ";",
     "(", ")",
 ];
-/// Replaces a `<` or `>` that redirects neither standard input nor standard output, as in `2>log`. This operator is
-/// invented, and contains `<` so that it still counts as a redirection.
+/// Replaces a `<` or `>` that redirects neither standard input nor standard output, as in `2>log`. Otherwise `log`
+/// would be taken for the command's output file. `2>>` needs no replacement, because the parser ignores the file after
+/// `>>`. This operator is invented, and contains `<` so that it still counts as a redirection.
 const OTHER_STREAM: &str = "n<>";
 /// The characters that end an unquoted word.
 const WORD_ENDS: [char; 11] = [' ', '\t', '\r', '\n', '<', '>', '&', '|', ';', '(', ')'];
@@ -181,7 +182,7 @@ impl<'a> Tokenizer<'a> {
         }
     }
 
-    /// The lines before the delimiter. They are not expanded.
+    /// The lines before the delimiter. They are not expanded. Stops before the delimiter's line break.
     fn read_here_document(&mut self, delimiter: &str) -> Result<String, Error> {
         let mut lines = Vec::new();
         while !self.rest.is_empty() {

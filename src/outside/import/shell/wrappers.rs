@@ -96,8 +96,8 @@ pub(super) fn wrapped_command(command: &Command) -> Option<Wrapped> {
         return container_command(arguments);
     }
 
-    if let Some(words) = WRAPPERS.iter().find_map(|wrapper| wrapper.inner_words(program, arguments)) {
-        return Some(Wrapped::without_target(Inner::Command(words.to_vec())));
+    if let Some(inner) = WRAPPERS.iter().find_map(|wrapper| wrapper.inner_words(program, arguments)) {
+        return Some(Wrapped::without_target(Inner::Command(inner.to_vec())));
     }
 
     // `kubectl exec POD -- COMMAND`, `doppler run -- COMMAND` and many more. In `npm run test -- ARGUMENTS`, however,
@@ -125,14 +125,14 @@ fn container_command(arguments: &[String]) -> Option<Wrapped> {
     let takes_value = |option: &str| !option.contains('=') && !words::list_contains(CONTAINER_FLAGS, option);
     let (container, rest) = skip_options(after_exec_or_run(arguments)?, takes_value).split_first()?;
 
-    let mut words = Vec::new();
+    let mut command = Vec::new();
     // If options follow the image, as in `curlimages/curl -d a=1 URL`, the image's name is taken for the program.
     if rest.first().is_some_and(|word| word.starts_with('-')) {
         let image_without_tag = container.split(':').next()?;
-        words.push(image_without_tag.to_owned());
+        command.push(image_without_tag.to_owned());
     }
-    words.extend_from_slice(rest);
-    Some(Wrapped { target: container.clone(), inner: Inner::Command(words) })
+    command.extend_from_slice(rest);
+    Some(Wrapped { target: container.clone(), inner: Inner::Command(command) })
 }
 
 fn after_exec_or_run(arguments: &[String]) -> Option<&[String]> {
@@ -140,8 +140,7 @@ fn after_exec_or_run(arguments: &[String]) -> Option<&[String]> {
     Some(&arguments[position + 1..])
 }
 
-/// Finds a client such as `curl` or `psql` that writes, among the arguments of an unknown program, which is then taken
-/// for a wrapper: `retry curl ...`.
+/// Treats an unknown program as a wrapper if its arguments hold a client that writes, as in `retry curl ...`.
 pub(super) fn client_in_arguments(command: &Command) -> Result<Option<Inner>, Limit> {
     let Some((program, arguments)) = command.words.split_first() else { return Ok(None) };
     // `find . -exec curl ...` runs the client, but `grep curl ...` only searches for its name.

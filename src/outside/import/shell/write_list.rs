@@ -29,9 +29,11 @@ impl WriteList {
         let Identity { fields, key, key_name } = write.identity;
         let url = fields.get("url").and_then(Value::as_str).and_then(|url| url.split('?').next());
         let operation = format!("{program} {subcommand} {}", url.unwrap_or_default());
-        let identity = comparable_arguments(target, &subcommand, &fields);
+        let arguments = comparable_arguments(target, &subcommand, &fields);
 
-        let same_write = self.writes.iter_mut().find(|write| write.program == program && write.identity == identity);
+        // Equal writes in one line become one entry. They share one result, which does not show how many of them ran.
+        let same_write =
+            self.writes.iter_mut().find(|earlier| earlier.program == program && earlier.identity == arguments);
         if let Some(earlier) = same_write {
             // In `cd app && curl X; curl X`, one entry stands for both requests. A failed `cd` stops only the first, so
             // the entry must no longer depend on it.
@@ -42,7 +44,7 @@ impl WriteList {
                 operation,
                 tool_kind,
                 access,
-                identity,
+                identity: arguments,
                 key,
                 key_name,
                 place_in_command,

@@ -7,6 +7,8 @@
 //! └ POST /charges         the client's span: the call
 //!   └ POST /charges       the server's span: its delivery
 //! ```
+//!
+//! If a tool's span has no call below it, that span is itself the call.
 
 mod deliveries;
 mod routes;
@@ -44,7 +46,7 @@ pub(super) struct CallNode {
     /// If a service made this call while it handled another one, the delivery of that other call.
     pub outer_delivery: Option<DeliveryRef>,
     pub is_from_tool: bool,
-    /// When the tool that made it failed. The agent then learns of no success, and may retry at once.
+    /// When the tool that made it failed, in nanoseconds. The agent then learns of no success, and may retry at once.
     pub tool_failed_at: Option<u64>,
 }
 
@@ -110,6 +112,7 @@ impl Calls {
     }
 }
 
+/// `roles` says of each span whether it is a call, a wrapper, a delivery or something else.
 pub(super) fn collect(tree: &SpanTree, roles: &[SpanRole]) -> Calls {
     let enclosing_requests = roles::enclosing_requests(tree, roles);
     let mut builder =
@@ -169,7 +172,7 @@ impl<'a> Builder<'a> {
             for wrapper in self.wrappers(index) {
                 self.nodes_by_wrapper.entry(wrapper).or_default().push(node);
             }
-            if request.access.may_write() && self.has_too_many_wrappers(index) {
+            if request.access.may_duplicate() && self.has_too_many_wrappers(index) {
                 self.calls.limits.push(span.reached_limit(Limit::SpanDepth));
             }
         }

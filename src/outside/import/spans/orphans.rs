@@ -1,4 +1,4 @@
-//! Finds the writes whose client span is missing, and that may have been repeated.
+//! Finds the writes in OpenTelemetry traces whose client span is missing, and that may have been repeated.
 //!
 //! A span is exported only when it ends, so a request that its client abandons may have none. The server's span is then
 //! an *orphan*: it names a parent that is not in the log. Without that parent, nothing shows that the call failed.
@@ -67,7 +67,7 @@ fn orphaned_write<'a>(tree: &'a SpanTree, node: &CallNode) -> Option<(&'a Span, 
     }
 
     let was_rejected = request.outcome.and_then(Outcome::status).is_some_and(failure::is_rejection);
-    let may_write = node.access.may_write() && request.protocol != Protocol::Message && !was_rejected;
+    let may_write = node.access.may_duplicate() && request.protocol != Protocol::Message && !was_rejected;
     if may_write { Some((span, request)) } else { None }
 }
 
@@ -89,7 +89,7 @@ impl<'a> Traffic<'a> {
         let mut traffic = Self::default();
         for node in nodes {
             let span = &tree.spans[node.span];
-            if node.access.may_write() && node.call.is_ambiguous() {
+            if node.access.may_duplicate() && node.call.is_ambiguous() {
                 traffic.first_failure_in_trace.entry(&span.trace).or_insert(span.start);
             }
         }
@@ -118,7 +118,7 @@ impl<'a> Traffic<'a> {
             return false;
         }
 
-        // A later request may be the orphan's retry if it comes soon (`ORDER_WINDOW_NS`), or in the same trace.
+        // A later request may be the orphan's retry if it comes within five minutes, or in the same trace.
         let arrivals = &self.arrivals[&route];
         // The `+ 1` skips the orphan's own arrival.
         let next_arrival = arrivals.get(arrivals.partition_point(|at| *at < orphan.start) + 1);

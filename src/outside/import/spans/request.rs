@@ -64,6 +64,7 @@ pub(super) struct Request {
     /// The route without the IDs that the caller made up, such as `client_order_id`. `None` if the query has none.
     pub route_without_ids: Option<Fingerprint>,
     pub host: Option<Fingerprint>,
+    /// Whether it reads or writes.
     pub access: Access,
     /// Whether it may be imported. See [`Inclusion`].
     pub is_selected: bool,
@@ -113,12 +114,14 @@ impl Request {
             (Some(method), Some(path)) => strings.intern(&format!("{} {path}", method.to_uppercase())),
             _ => strings.intern(operation.trim_start_matches('/')),
         };
+        // The query is part of the route. It is hashed like a payload, with and without the IDs that the caller made
+        // up.
         let parameters = query.arguments.as_deref();
         let query_fingerprints = parameters.and_then(|parameters| parameters.payload);
         let query_fingerprints_without_ids = parameters.and_then(Arguments::payload_without_ids);
 
         let ending = Ending::of(record);
-        if access.may_write() && ending.is_too_deep {
+        if access.may_duplicate() && ending.is_too_deep {
             limits.push(Limit::ResultDepth);
         }
         let arguments = payload.arguments.or_else(|| attributes::as_arguments(record, &key, options, &mut limits));
@@ -245,6 +248,7 @@ impl Ending {
         let result = record.tool_result();
 
         let response = match &result {
+            // A result is kept only if it names an object, as `{"id": "ch_1"}` does.
             Some(result) if has_succeeded => response_with_object_id(&result.text),
             _ => record.response.map(Box::new),
         };

@@ -92,11 +92,11 @@ fn handler_role(request: &Request, caller: Option<&Request>, upstream: SpanRole,
     }
 
     let is_below_call = matches!(upstream, SpanRole::Call | SpanRole::Wrapper | SpanRole::Proxy);
-    // The server's side of an imported request is needed even if `--match` names only the client's span. A tool run
-    // is not a request, so a handler below it is not its server's side.
-    let answers_call = is_below_call && caller.is_some_and(|caller| caller.protocol != Protocol::Tool);
+    // If `--match` names only the client's `POST /charges`, the server's span below it is still needed, as its
+    // delivery. That does not hold directly below a tool run, which may send any request.
+    let handles_imported_request = is_below_call && caller.is_some_and(|caller| caller.protocol != Protocol::Tool);
     // A request `is_selected` if `--match` names it. Without that option, all are, except requests to a model.
-    let is_imported = request.is_selected || answers_call;
+    let is_imported = request.is_selected || handles_imported_request;
     if request.is_read_by_method() || !is_imported {
         SpanRole::Unrelated
     } else if is_below_call && only_forwards {

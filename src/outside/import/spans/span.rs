@@ -108,7 +108,8 @@ impl Span {
             activity: activity(record, options, strings),
             start: record.start,
             end: record.end,
-            // A span that never ended has no outcome. It counts as a lost connection, which leaves its effect open.
+            // A failed span that never ended has no outcome. It counts as a lost connection, which leaves its effect
+            // open.
             failure: has_failed.then(|| record.outcome().unwrap_or(Outcome::Reset)),
             annotations: (annotations != Annotations::default()).then(|| Box::new(annotations)),
             format: source.format,
@@ -236,11 +237,12 @@ fn statement(record: &SpanRecord, options: &TrackedOptions) -> Option<Statement>
     let texts =
         [record.statement(), record.string_attribute(&["db.operation.name", "db.operation"]), Some(&record.name)];
     match texts.into_iter().flatten().find_map(sql::classify)? {
-        // A commit that failed may still have been applied.
+        // A failed commit proves neither a commit nor a rollback. Its writes are judged as if it had not been logged.
         Statement::Transaction(Boundary::Commit) if record.has_failed => None,
         // With `--effect`, only the spans that it names count as writes.
         Statement::Write(_) if options.has_effect_option() => None,
-        // A write that timed out or lost its connection may have been applied. After any other error, it wrote nothing.
+        // A write that timed out or lost its connection may have been applied. After any other error, it wrote nothing,
+        // and so counts as a read.
         write @ Statement::Write(_) if record.has_failed => {
             let outcome = failure::of_span_error(&record.error_message());
             Some(if matches!(outcome, Some(Outcome::TimedOut | Outcome::Reset)) { write } else { Statement::Read })

@@ -1,4 +1,5 @@
-//! What the spans around a task's calls add: lookups, deletions and the reported status.
+//! Finds what the other spans of an OpenTelemetry trace say about a task's calls: lookups, deletions and the reported
+//! status.
 //!
 //! A *lookup* is a read with which the client may have checked on a failed call. A *deletion* makes a repeat a new
 //! task: after `DELETE /orders/7`, another `POST /orders` is intended. `/orders` is the *collection* of both.
@@ -24,7 +25,8 @@ const READS_MAX: usize = 200;
 
 pub(super) struct Surroundings<'a> {
     tree: &'a SpanTree,
-    // A span inherits annotations, such as its task's name. These three find the nearest span that has each annotation.
+    // A span inherits some attributes (`Annotations`) from its ancestors, such as its task's name. These three find the
+    // nearest span that has each annotation.
     tasks: Nearest<'a>,
     conversations: Nearest<'a>,
     complete_ledgers: Nearest<'a>,
@@ -93,6 +95,7 @@ impl<'a> Surroundings<'a> {
             return 0;
         }
 
+        // A call can be in two collections: a `DELETE` on its path may undo it, and so may a tool such as `refund`.
         let path_collection = request.target.strip_prefix("POST ").map(Collection::Path);
         let tool_collection = match self.tree.spans[node.outermost_span].tool_request() {
             // A refund may undo a charge, but not an earlier refund.

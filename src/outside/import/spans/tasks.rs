@@ -10,8 +10,8 @@
 //! Calls are grouped from the top down, because a retry above explains a repeat below. Effects are counted from the
 //! bottom up, because an effect below is also an effect of the call above.
 //!
-//! One duplicate may thus show at several levels. It is reported only at the level with the most severe finding, and
-//! of equally severe levels at the highest.
+//! One duplicate may thus show at several levels. It is reported only at the level with the most severe finding. In a
+//! tie, the level nearest the top wins.
 
 mod grouping;
 mod reruns;
@@ -84,7 +84,8 @@ pub(super) fn build(tree: &SpanTree, nodes: Vec<CallNode>, options: &TrackedOpti
     while let Some(level) = levels.pop() {
         let depth = levels.len();
         let nodes_with_top_task = level.nodes.into_iter().zip(level.top_tasks).collect();
-        for task_calls in split_into_tasks(nodes_with_top_task, &level.memberships, |(node, _)| &mut node.call) {
+        let calls_by_task = split_into_tasks(nodes_with_top_task, &level.memberships, |(node, _)| &mut node.call);
+        for task_calls in calls_by_task {
             let (_, top_task) = task_calls[0];
             let nodes = task_calls.into_iter().map(|(node, _top_task)| node).collect();
             let task = builder.build_task(nodes, levels.last_mut());
@@ -132,8 +133,9 @@ fn nesting_depths(tree: &SpanTree, nodes: &[CallNode]) -> Vec<usize> {
     let mut ancestors_first: Vec<NodeIndex> = (0..nodes.len()).collect();
     ancestors_first.sort_unstable_by_key(|node| top_down_rank[nodes[*node].outermost_span]);
 
-    // In this order, an outer call's depth is set before it is read. The exception is an outer call that was matched to
-    // its server by content instead of by ancestry. That outer call is never nested itself, so the initial 0 is right.
+    // In this order, an outer call's depth is set before it is read. The exception is a client that passed on no trace
+    // context. Its call is matched to the server's span by key or payload, so it is no ancestor, and may come later.
+    // Only calls at depth 0 are matched in that way, so the initial 0 is right.
     let mut depths = vec![0; nodes.len()];
     for node in ancestors_first {
         depths[node] = nodes[node].outer_delivery.map_or(0, |outer| depths[outer.node] + 1);
@@ -180,10 +182,10 @@ impl Builder<'_> {
         }
         let outer_deliveries: Vec<Option<DeliveryRef>> = nodes.iter().map(|node| node.outer_delivery).collect();
         task.calls = nodes.into_iter().map(|node| self.finished_call(node)).collect();
-        // A resend belongs to the attempt before it, and the first call has none.
+        // A task's first call cannot be a transport retry, even if its span says so.
         task.calls[0].is_transport_retry = false;
 
-        count::suspect_repeated_errors(&mut task.calls);
+        count::mark_repeated_errors_ambiguous(&mut task.calls);
         let may_write = count::count_effects_unless_read_only(&mut task, coverage);
         if !may_write {
             return None;
@@ -243,6 +245,7 @@ impl Builder<'_> {
             let got_no_response = call.is_logged_by_client && call.status().is_none();
             let server_would_show_key = server_records_keys && !call.deliveries.is_empty();
             if got_no_response && !server_would_show_key {
+                // This keeps a key that is known.
                 call.key.fill_from(&Key::Unknown);
             }
         }

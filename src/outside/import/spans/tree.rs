@@ -11,7 +11,7 @@ use crate::evidence::Fingerprint;
 use crate::import::format::Format;
 use crate::import::input::time::LATEST_NS;
 
-/// How many of a service's latest tool runs are checked for being in progress.
+/// How many of a service's latest tool runs are tried as the sender of a request without a parent.
 const RECENT_TOOLS_MAX: usize = 10;
 
 /// An index into [`SpanTree::spans`].
@@ -44,7 +44,7 @@ impl Nearest<'_> {
 impl SpanTree {
     pub(super) fn new(mut spans: Vec<Span>) -> Self {
         place_untimed(&mut spans);
-        // Sorting the keys alone moves each large span only once.
+        // Caching the sort keys moves each large span only once.
         spans.sort_by_cached_key(|span| (span.start, span.end, span.id, span.kind));
         // An exporter that retries a batch writes its spans twice.
         spans.dedup_by_key(|span| (span.id, span.kind, span.start));

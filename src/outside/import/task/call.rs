@@ -43,7 +43,8 @@ pub(in crate::import) struct Call {
     /// Why it belongs to the task. `None` for the first call.
     pub link: Option<Link>,
     /// Calls that certainly belong together, as under one key, share this number. A reworded call gets a new number,
-    /// because it may be another task. A call, its exact retry and a reworded retry thus form two parts.
+    /// because it may be another task. A call, its exact retry and a reworded retry thus form two parts: the first two
+    /// calls, and the third.
     pub part: usize,
     /// Whether the search for its retry stopped at a limit.
     pub may_have_unfound_retry: bool,
@@ -196,7 +197,7 @@ impl Call {
         Some(self.arguments.as_ref()?.payload?.stable)
     }
 
-    /// Identifies the payload, apart from its key and any IDs that the caller made up.
+    /// All hashes of the payload, from exact to loose. They leave out its key and any IDs that the caller made up.
     pub(in crate::import) fn payload_ignoring_caller_ids(&self) -> Option<Fingerprints> {
         let arguments = self.arguments.as_ref()?;
         arguments.payload_without_ids().or(arguments.payload)
@@ -226,7 +227,8 @@ impl Call {
     pub(in crate::import) fn client_view(&self) -> evidence::Response {
         let outcome = match self.outcome() {
             Some(Outcome::Status(status)) if is_success(status) => evidence::Outcome::Success,
-            // Such a redirect may follow a successful form post, or only say that the URL has moved.
+            // Such a redirect may follow a successful form post, or only say that the URL has moved. `Unreadable` is
+            // the outcome for a response that may pass for a success, but proves none.
             Some(Outcome::Status(301 | 302)) => evidence::Outcome::Unreadable,
             Some(outcome) if !outcome.is_ambiguous() => evidence::Outcome::Rejected,
             _ => evidence::Outcome::Ambiguous,
@@ -245,8 +247,9 @@ impl Call {
 
     /// The facts by which calls are grouped into tasks. `route` is a hash of the method and path, or of the tool.
     ///
-    /// A `Call` does not know its `client`, `scope` or `turn`. They are set to `route` as a placeholder, so that they
-    /// are equal for all calls of that route. A caller that knows the real values replaces them.
+    /// A `Call` does not know who sent it (`client`), in which trace or conversation (`scope`), or after which user
+    /// message (`turn`). These are set to `route` as a placeholder, so that they are equal for all calls of that route.
+    /// A caller that knows the real values replaces them.
     pub(in crate::import) fn grouping_facts(&self, route: Fingerprint) -> LoggedCall<'_> {
         let last_delivery = self.deliveries.last();
         let (ended_at, succeeded) = match (self.end, last_delivery) {
@@ -268,6 +271,7 @@ impl Call {
             arguments: self.arguments.as_deref(),
             scope: route,
             turn: Some(route),
+            // By default, a repeat may come at any later time, and a retry is expected in the same scope.
             repeat_window: u64::MAX,
             origin: Origin::Contained,
             sent_at: self.sent_at,

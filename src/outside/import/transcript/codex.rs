@@ -18,6 +18,7 @@ pub(super) fn parse(line: &Value) -> Option<ParsedRecord> {
     let entries = match line["type"].as_str()? {
         "response_item" if is_injected_prompt(payload) => vec![Entry::UserMessage],
         "response_item" => {
+            // The payload is an item of OpenAI's Responses API, or else a chat message.
             let parsed = responses::parse(payload).or_else(|| messages::parse(payload));
             parsed.map(|parsed| parsed.entries).unwrap_or_default()
         }
@@ -129,6 +130,7 @@ fn result_entry(id: &Value, item: &Value) -> Entry {
         let outputs = [&item["error"], &item["result"], &item["content_items"]];
         ToolResult::from_output(id, outputs.into_iter().find(|output| !output.is_null()).unwrap_or(&Value::Null))
     } else {
+        // `from_output` recognises a command's output and exit code by this shape.
         ToolResult::from_output(
             id,
             &json!({ "output": command_output(item), "metadata": { "exit_code": item["exit_code"] } }),

@@ -89,7 +89,7 @@ pub(super) struct Conversation {
     tool_names: HashSet<Fingerprint>,
     /// The range in `writes` of each command that was left running, by the handle with which the agent can poll it.
     running_commands: HashMap<String, Range<usize>>,
-    /// The `tool_call_index` of each operation's latest write.
+    /// The `tool_call_index` of the latest write with each `Write::operation`.
     latest_call_by_operation: HashMap<Arc<str>, usize>,
 
     // For deciding whether anything changed between a write and its repeat.
@@ -116,6 +116,7 @@ struct Write {
     call: Call,
     /// An index into `call_identities`. The writes of one command share it.
     tool_call_index: usize,
+    /// What was called, such as the tool `create_issue`. Several tasks may share it.
     operation: Arc<str>,
     access: Access,
     tool_kind: ToolKind,

@@ -105,15 +105,25 @@ impl Runs {
 
         // Nested runs belong to their parent's trace. A parent without a trace id lends them its own id.
         let trace = if run.trace.is_null() { record["id"].clone() } else { run.trace.clone() };
-        if let Some(Value::Array(children)) = record.get_mut("child_runs").map(Value::take) {
-            for mut child in children.into_iter().filter(Value::is_object) {
-                child["trace_id"] = trace.clone();
-                let child_usage = self.add(child, line, options).unwrap_or_default();
-                usage.weight += child_usage.weight;
-                usage.text_bytes += child_usage.text_bytes;
-            }
-        }
+        self.add_children(&mut record, &trace, line, options, &mut usage);
         Some(usage)
+    }
+
+    fn add_children(
+        &mut self,
+        parent: &mut Value,
+        trace: &Value,
+        line: usize,
+        options: &TrackedOptions,
+        usage: &mut MemoryUsage,
+    ) {
+        let Some(Value::Array(children)) = parent.get_mut("child_runs").map(Value::take) else { return };
+        for mut child in children.into_iter().filter(Value::is_object) {
+            child["trace_id"] = trace.clone();
+            let child_usage = self.add(child, line, options).unwrap_or_default();
+            usage.weight += child_usage.weight;
+            usage.text_bytes += child_usage.text_bytes;
+        }
     }
 
     fn find_or_insert(&mut self, id: Option<&str>, format: Format, line: usize) -> usize {

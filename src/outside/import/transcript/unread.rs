@@ -55,7 +55,8 @@ pub(super) struct UnreadCalls {
     /// is read, so `read_ids` are subtracted at the end.
     unread_ids: HashSet<Fingerprint>,
     unread_without_id: usize,
-    /// The `CALL_TAGS` in the model's text, and the lookalikes outside all records. They count if no call was read.
+    /// The `CALL_TAGS` in the model's text, and the declared calls and lookalikes outside all records. They count if no
+    /// call was read.
     possible_calls: usize,
 }
 
@@ -74,16 +75,16 @@ impl UnreadCalls {
             }
         }
 
-        // Lookalikes prove nothing in a known format, which also describes its calls in other lines.
-        // Nor do they in a tool's result, which may hold any data.
+        // A known format may mention a call again, as in a progress line, and a tool's result may hold any data. So in
+        // those, only declared calls count.
         let is_known_format = parsed.is_some_and(|parsed| parsed.format.is_some());
         let has_result = entries.iter().any(|entry| matches!(entry, Entry::Result(_)));
         let search = if is_known_format || has_result { Search::DECLARED } else { Search::WITH_LOOKALIKES };
         self.add_calls(&find_calls(record, search), read_count);
     }
 
-    /// Searches a part of the file that no reader was given. `member` is `{key: value}`. Its declared calls are
-    /// unread. Its lookalikes go to `possible_calls`, which count only if no call at all is read.
+    /// Searches a part of the file that no reader was given. `member` is `{key: value}`. Its declared calls are unread.
+    /// Those and its lookalikes also go to `possible_calls`, which count only if no call at all is read.
     pub(super) fn add_skipped(&mut self, member: &Value) {
         self.add_calls(&find_calls(member, Search::DECLARED), 0);
         self.possible_calls += find_calls(member, Search::OUTSIDE_RECORDS).len();
@@ -104,6 +105,7 @@ impl UnreadCalls {
 
     pub(super) fn count(&self) -> usize {
         let count = self.unread_without_id + self.unread_ids.difference(&self.read_ids).count();
+        // Both numbers may include the same declared calls, so they are not added up.
         if self.read_ids.is_empty() { count.max(self.possible_calls) } else { count }
     }
 }
@@ -122,7 +124,8 @@ pub(in crate::import) fn may_have_call(json: &[u8]) -> bool {
         .any(|part| memchr::memmem::find(json, part.as_bytes()).is_some())
 }
 
-/// The tool's name and the id of each call in a model's output, which may be JSON in a string.
+/// The tool's name and the id of each call in a model's output, which may be JSON in a string. The reader of Langfuse
+/// and `LangSmith` logs uses this to notice calls that were requested, but never traced.
 pub(super) fn requested_calls(output: &Value) -> Vec<(String, String)> {
     let parsed = output.as_str().and_then(crate::evidence::json_size::parse);
     let output = parsed.as_ref().unwrap_or(output);

@@ -13,18 +13,19 @@ const CURL_COULD_NOT_CONNECT: i64 = 7;
 const CURL_HTTP_ERROR: i64 = 22;
 const CURL_TIMED_OUT: i64 = 28;
 
-/// `None` if curl reports no failure. `prints_status` says whether it ran with `-w '%{http_code}'`.
+/// `None` if curl reports no failure of a known kind. `prints_status` says whether it ran with `-w '%{http_code}'`.
 pub(super) fn failure(place: &PlaceInCommand, output: Output<'_>, prints_status: bool) -> Option<Outcome> {
     let printed = output.printed();
     let failure = match curl_exit_code(place, output) {
         Some(CURL_TIMED_OUT) => request_failure_in(printed).unwrap_or(Outcome::TimedOut),
-        // A bad option or URL, no address, no connection, an unreadable file, or a failed TLS handshake. That
-        // request was not sent, but the text may also report another that was.
+        // A bad option (2) or URL (3), no address (5, 6), no connection (7), an unreadable file (26), or a failed TLS
+        // handshake (35, 60). That request was not sent, but the text may also report another that was.
         Some(2 | 3 | 5..=7 | 26 | 35 | 60) => ambiguous_request_failure_in(printed).unwrap_or(Outcome::NotSent),
+        // This code covers both 404 and 503. If the text names no status, the rules for other programs apply.
         Some(CURL_HTTP_ERROR) => request_failure_in(printed)?,
-        // A partial or empty response, or a failure while sending or receiving.
+        // A partial (18) or empty (52) response, or a failure in sending (55), receiving (56) or HTTP/2 (92).
         Some(18 | 52 | 55 | 56 | 92) => Outcome::Reset,
-        // Without `-w`, a final number may be no status, as in "Timed out on order 404". It can then raise a doubt,
+        // Without `-w`, a final number may not be a status, as in "Timed out on order 404". It can then raise a doubt,
         // but cannot rule out an effect.
         _ => failure_in_trailing_status(printed).filter(|failure| prints_status || failure.is_ambiguous())?,
     };

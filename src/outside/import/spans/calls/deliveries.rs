@@ -49,7 +49,7 @@ impl Builder<'_> {
             }
 
             let has_untried_callers = candidates.len() > CALLERS_MAX;
-            if has_untried_callers && request.access.may_write() {
+            if has_untried_callers && request.access.may_duplicate() {
                 self.calls.limits.push(span.reached_limit(Limit::Callers));
             }
             let caller = self.add_call_without_client(index, span, request);
@@ -111,10 +111,10 @@ impl Builder<'_> {
     /// Adds a call of which the log has only the server's span.
     fn add_call_without_client(&mut self, index: SpanIndex, span: &Span, request: &Request) -> NodeIndex {
         let mut node = CallNode::new(index, span, request);
-        // Consumed messages and inner spans of unknown protocol are taken for reads, so that they become tasks only if
-        // the log shows their effects.
-        let is_unknown_inner_span = request.protocol == Protocol::Unknown && !span.is_root();
-        if request.protocol == Protocol::Message || is_unknown_inner_span {
+        // Consumed messages, and spans of unknown protocol that name a parent, are taken for reads, so that they become
+        // tasks only if the log shows their effects.
+        let is_unknown_child_span = request.protocol == Protocol::Unknown && !span.is_root();
+        if request.protocol == Protocol::Message || is_unknown_child_span {
             node.access = Access::Read;
         }
         self.calls.nodes.push(node);
@@ -143,7 +143,9 @@ impl Builder<'_> {
             responded_at: span.end,
             status: request.outcome.and_then(Outcome::status),
             is_replay: request.is_replay,
+            // Two direct deliveries show that the client's library resent the request, since no proxy could copy it.
             is_direct: request.protocol == Protocol::Http && !has_span_in_between,
+            // Deliveries of one message to different consumers are no duplicates.
             consumer: is_message.then(|| Fingerprint::of((&span.service, span.name, request.message_id))),
             ..Delivery::default()
         };

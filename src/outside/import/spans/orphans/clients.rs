@@ -61,12 +61,13 @@ impl<'a> Clients<'a> {
     }
 }
 
-/// The traces that start at a client. A topmost span is taken for a client's if it is a true root, which names no
-/// parent, or if its service received none of that trace's orphans.
+/// The traces that start at a client. A span is *topmost* if it has no parent in the log. It is taken for a client's if
+/// it names no parent at all. It is also taken for one if its service received none of that trace's orphans, which
+/// suggests that the service is on the calling side.
 fn traces_with_client<'a>(tree: &'a SpanTree, orphans: &[(&'a Span, &Request)]) -> HashSet<&'a str> {
     let servers: HashSet<_> = orphans.iter().map(|(span, _)| (&span.trace, &span.service)).collect();
-    let outermost = tree.spans.iter().enumerate().filter(|(index, _)| tree.parent(*index).is_none());
-    let clients = outermost.filter(|(_, span)| span.is_root() || !servers.contains(&(&span.trace, &span.service)));
+    let topmost = tree.spans.iter().enumerate().filter(|(index, _)| tree.parent(*index).is_none());
+    let clients = topmost.filter(|(_, span)| span.is_root() || !servers.contains(&(&span.trace, &span.service)));
     clients.map(|(_, span)| &*span.trace).collect()
 }
 

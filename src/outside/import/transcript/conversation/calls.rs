@@ -39,9 +39,11 @@ impl Conversation {
                 return;
             }
         }
+        // This list later finds the copies in other conversations.
         self.call_identities.push(identity);
 
         let ToolCall { id, mut name, input, logged_as } = call;
+        // The call counts towards the import's memory limit.
         self.memory.weight += CALL_WEIGHT;
         self.memory.text_bytes += memory::bytes_for_long_names([id.as_str()]);
 
@@ -82,8 +84,8 @@ impl Conversation {
             self.limits.extend(reached_parser_limits.into_iter().map(|limit| (limit, stamp.line)));
         }
 
-        // `uses` has one item for each write in a command, or else a single item. So the first shows whether any
-        // writes.
+        // `uses` has one item for each write in a command, or else a single item. So the first item shows whether the
+        // call writes.
         let first_use = &uses[0];
         if first_use.access == Access::Read && first_use.is_command() {
             // A command such as `gh auth login` is no write, but may explain why a failed write later succeeds.

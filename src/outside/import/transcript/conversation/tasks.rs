@@ -28,6 +28,7 @@ impl Conversation {
         emit: &mut dyn FnMut(Task),
     ) -> usize {
         let mut writes = std::mem::take(&mut self.writes);
+        // An error such as "something went wrong" becomes a possible effect if the agent repeated the call.
         repeats::revise_outcomes(&mut writes, &self.changes);
         let memberships = assign_to_tasks(&writes);
         let mut writes_by_task = split_into_tasks(writes, &memberships, |write| &mut write.call);
@@ -48,6 +49,7 @@ impl Conversation {
             write.call.is_counted_elsewhere = !counts_here;
         }
 
+        // Repeating a shell line with two writes gives two tasks, but should give only one finding.
         let candidates =
             writes_by_task.into_iter().map(|writes| Candidate::new(writes, |writes| self.build_task(writes, id)));
         overlaps::emit_distinct(candidates, emit);
@@ -94,7 +96,7 @@ fn assign_to_tasks(writes: &[Write]) -> Vec<Membership> {
     let mut calls = Vec::with_capacity(writes.len());
     for write in writes {
         let facts = write.call.grouping_facts(Fingerprint::of(&write.operation));
-        let mut call = LoggedCall { name: write.task_name, turn: repeat_scope(write), ..facts };
+        let mut call = LoggedCall { name: write.task_name, turn: turn_id(write), ..facts };
 
         // The model calls `pay()`, and the tool declines with "amount is required". Missing arguments normally count as
         // not logged, so any later `pay` would pass for a retry. After a refusal, assume that there really were none.
@@ -106,10 +108,10 @@ fn assign_to_tasks(writes: &[Write]) -> Vec<Membership> {
     history::group(&calls)
 }
 
-/// An equal call after a success, as in "charge, charge", is a duplicate only if both calls have the same scope.
+/// An equal call after a success, as in "charge, charge", is a duplicate only if both calls have the same turn id.
 /// `None` if such a call is always a new task.
-fn repeat_scope(write: &Write) -> Option<Fingerprint> {
-    // Agents repeat tools that create nothing on purpose.
+fn turn_id(write: &Write) -> Option<Fingerprint> {
+    // If a tool creates nothing, a repeat is usually deliberate.
     if write.access != Access::Create {
         return None;
     }

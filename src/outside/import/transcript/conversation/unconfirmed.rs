@@ -1,5 +1,5 @@
-//! Decides whether a write that reported no error really confirmed its work, given that the agent repeated it with
-//! success.
+//! A write in a transcript reported no error, but the agent repeated it. This file decides whether the first result
+//! still counts as a success.
 //!
 //! For example, `create_ticket` returns `{}`, so the agent calls it again and gets `{"id": 7}`. The agent evidently did
 //! not take `{}` for a success, so the first call becomes `Unconfirmed`, and the second is its retry.
@@ -74,7 +74,8 @@ fn success_looks_different(first: &Write, repeat: &Write, changes: &Changes) -> 
 fn should_have_same_result(first: &Write, repeat: &Write) -> bool {
     if first.is_command() {
         // `curl -d a=1 URL` and `curl -d a=1 URL | tail -1` make the same write, but print different text. So a message
-        // is compared only if the whole lines are equal. An empty output is always compared.
+        // is compared only if the whole lines are equal. As a heuristic, an empty output is suspect even if the lines
+        // differ.
         first.receipt == Receipt::Empty || command_line(first) == command_line(repeat)
     } else {
         // `send_email` should answer alike each time, whereas `browser_click` describes whichever page it leads to.

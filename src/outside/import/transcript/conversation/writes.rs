@@ -17,7 +17,8 @@ use crate::import::tool::{ToolUse, response_with_object_id};
 use crate::import::transcript::{Stamp, ToolResult};
 
 impl Conversation {
-    /// Stores one write for each of the `uses` of the latest tool call. Returns their range in `self.writes`.
+    /// Stores one write for each of the `uses` of the latest tool call, which are the requests that it makes. Returns
+    /// their range in `self.writes`.
     pub(super) fn add_writes(&mut self, uses: Vec<ToolUse>, stamp: Stamp, format: Format) -> Range<usize> {
         // The agent's last message is shown as its report, but a message from before these writes cannot report them.
         self.last_messages.remove(&self.turn);
@@ -39,6 +40,8 @@ impl Conversation {
 
         let operation: Arc<str> = tool.operation.into();
         self.latest_call_by_operation.insert(Arc::clone(&operation), tool_call_index);
+        // In "charge, refund, charge", the refund is an *undo*, so the second charge is intended. "Refund, refund" is
+        // still a duplicate, so undos by this write's own tool are not counted.
         let earlier_undo_count = self.undos.count_except(&operation);
         self.writes.push(Write {
             call: Call {
@@ -55,6 +58,7 @@ impl Conversation {
             access: tool.access.max(Access::MayWrite),
             tool_kind: tool.kind,
             place_in_command: tool.place_in_command,
+            // A placeholder until the write succeeds.
             receipt: Receipt::Content,
             parent_script: None,
             is_also_logged_directly: false,
