@@ -12,7 +12,8 @@
 //! The depth after `Action::Quiz` is 1, because a new quiz closes only the old quiz. The depth after `Action::Lesson`
 //! is 0, so that action would also discard the edit.
 //!
-//! A *prepared answer* is an advanced chapter of the lesson. Like a quiz, it opens as a place of its own.
+//! A *prepared answer* is an advanced chapter of the lesson, for a question from the audience. Like a quiz, it opens
+//! as a place of its own.
 
 use super::command::Command;
 use super::{App, Escape, Origin, View};
@@ -40,6 +41,7 @@ impl App {
         let top = self.depth();
         let top_without_quiz = self.depth_below(Origin::is_quiz);
         match action {
+            // Esc closes the top place, unless it has another job, such as stopping a search.
             Action::Close if matches!(self.next_escape(), Some(Escape::Back(_))) => top.saturating_sub(1),
 
             // These return to the lesson.
@@ -51,7 +53,7 @@ impl App {
                 self.depth_of_nearest(View::Page, self.depth_below(Origin::is_prepared_answer))
             }
 
-            // Only one quiz can be open at a time.
+            // Only one quiz can be open at a time: the menu's, or a workshop's quiz before or after the talk.
             Action::Quiz | Action::QuizBefore | Action::QuizAfter => top_without_quiz,
             // Going to the levels closes a workshop's quiz.
             Action::Challenges if self.lesson_or_quiz.workshop_quiz.is_some() => {
@@ -73,6 +75,7 @@ impl App {
     /// The depth just below the lowest place with such an origin, or the top depth if there is none. With a quiz opened
     /// over the lesson's page, `depth_below(Origin::is_quiz)` is 0.
     pub(super) fn depth_below(&self, is_wanted: fn(&Origin) -> bool) -> usize {
+        // `places()` starts at the bottom, so a position is a depth.
         match self.places().position(|place| is_wanted(&place.origin)) {
             // A quiz or a prepared answer is opened over another place, so its depth is at least 1.
             Some(depth) => depth - 1,

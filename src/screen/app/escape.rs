@@ -7,7 +7,7 @@
 //! 4. The screen uses the key itself, to stop a search or the grading of a fix, or to go from the result of Advice back
 //!    towards its questions.
 //! 5. The screen closes, and the screen from which it was opened returns as it was left. Open screens form a stack of
-//!    [`Place`]s. The user must confirm first if closing would discard edits or answers, or end a vote.
+//!    [`Place`]s. The module `risk` asks first if closing would discard edits or answers, or end a vote.
 //! 6. The first screen, which the command has opened, stays. Only a run of `import` returns to the list of findings.
 //!
 //! A talk has two exceptions. The first comes before rule 5, and the second replaces rule 6.
@@ -83,7 +83,8 @@ impl App {
 
             // Rule 6: nothing is below, so this is the first screen.
             (View::Page, None) => Some(Escape::ExplorePage),
-            // Another crate has set the public field `App::screen`, bypassing the stack. Return to the first screen.
+            // Another crate has set the public field `App::screen`, which changes `self.view()` but not the stack.
+            // Return to the screen that the stack has.
             (view, None) if view != self.place.view() => Some(Escape::Back(self.place.view())),
             (_, None) => (self.opener == Opener::Findings).then_some(Escape::BackToFindings),
         }
@@ -93,7 +94,10 @@ impl App {
         match self.next_escape() {
             Some(Escape::CloseList(_)) => self.modal = None,
             Some(Escape::UndoJump) => self.undo_jump(),
-            Some(Escape::StopSearch) => _ = self.evidence.stop(),
+            Some(Escape::StopSearch) => {
+                let search_screen = &mut self.evidence;
+                _ = search_screen.stop();
+            }
             Some(Escape::StopGrading) => self.analysis.challenges.grading.cancel_submission(),
             Some(Escape::PreviousAdvicePage) => self.analysis.advising.iter_mut().for_each(AdviceState::go_back),
             Some(Escape::Back(_)) if self.is_on_workshop_quiz() => {

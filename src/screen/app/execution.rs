@@ -1,4 +1,6 @@
-//! Runs a command that the app has accepted.
+//! Runs a command, which is the meaning of a key press or a click, after any check or confirmation has passed.
+//!
+//! For example, the second `q` after "Press q again" arrives as `Command::Act(Action::Quit)`, and sets `exit`.
 
 use super::command::Command;
 use super::exit::Exit;

@@ -132,7 +132,8 @@ impl App {
     /// What an action means on a page. Some clickers send arrows, so those turn the page unless there is something to
     /// select.
     pub(super) fn action_on_page(&self, action: Action) -> Action {
-        if self.layer() != Layer::Place(View::Page) {
+        let is_page_on_top = self.layer() == Layer::Place(View::Page);
+        if !is_page_on_top {
             return action;
         }
         let lesson = &self.lesson_or_quiz;
@@ -194,6 +195,7 @@ impl App {
         self.has_talk_begun() && (shows_summary || !self.main_lesson().is_first_page())
     }
 
+    /// Whether the lesson has ever been shown, even if only its first page. A quiz on its own is not a talk.
     fn has_talk_begun(&self) -> bool {
         let lesson = self.main_lesson();
         let is_quiz = lesson.is_quiz_in_any_phase();

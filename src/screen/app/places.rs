@@ -33,7 +33,7 @@ const DEPTH_MAX: usize = 30;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum View {
-    /// A page of the lesson, of a quiz or of a prepared answer.
+    /// A page of the lesson or of a quiz.
     Page,
     Run,
     Summary,
@@ -228,6 +228,7 @@ impl App {
         else {
             return;
         };
+        // The place below has left `self.stack`, and now takes over `self.place`.
         self.replace_top(place);
         self.future = future_setting;
         self.analysis.why = why;
@@ -242,7 +243,7 @@ impl App {
         }
     }
 
-    /// Closes the top place, and opens another at the same depth.
+    /// Closes the top place, and makes `place` the top one. The places below do not change.
     pub(super) fn replace_top(&mut self, place: Place) {
         let closed = mem::replace(&mut self.place, place);
         // Only the top place gets the new events of a recorded run, so hand that run on.

@@ -13,9 +13,10 @@ use super::message::hint;
 use super::{Analysis, App, View};
 use crate::frame::input::StatusMessage;
 use crate::keys::Action::{
-    self, Advise, Autoplay, Challenges, Chapter, Check, Close, Code, Compare, Details, Edit, Finer, Hand, Hint,
-    Incidents, LargeType, Lesson, Menu, Move, Notes, Nth, Open, PageBack, PageForward, SearchAndMap, SearchAndMapTab,
-    Summary, SwitchVotingRound, WhatIf, Why,
+    self, Advise, Autoplay, Challenges, Chapter, Check, Close, Code, Compare, Details, Edit, End, Finer, FirstPage,
+    Hand, Hint, Incidents, LargeType, Lesson, Lock, Menu, Move, Notes, Nth, Open, PageBack, PageForward, PickRun,
+    PreparedAnswers, Quiz, Replay, Save, SearchAndMap, SearchAndMapTab, StepClock, Summary, SwitchVotingRound, WhatIf,
+    Why,
 };
 use crate::keys::step::StepDirection;
 use crate::keys::{Context, Direction};
@@ -29,7 +30,7 @@ impl App {
         let action = match command {
             // The action stays inside the help, the details or a list, so the screen below has no say.
             Command::InPopup(action) => return self.refusal_of_seat(action).map(hint),
-            Command::RestartLesson | Command::Act(Action::FirstPage) if self.is_on_unsaved_quiz() => {
+            Command::RestartLesson | Command::Act(FirstPage) if self.is_on_unsaved_quiz() => {
                 // The first quiz of a workshop cannot be repeated after the lesson, so a double press must not lose it.
                 return Some(hint("To start this quiz again, first save it with Ctrl-S."));
             }
@@ -37,7 +38,8 @@ impl App {
             _ => command.action()?,
         };
 
-        // A hint replaces the footer, and `News` replaces the caption of a run. A seat's restriction is always a hint.
+        // A hint replaces the footer, and `News` replaces the caption of a run. `refusal` covers a seat's restrictions
+        // too, but those are picked out first, because they are always hints.
         if let Some(reason) = self.refusal_of_seat(action) {
             return Some(hint(reason));
         }
@@ -72,7 +74,7 @@ impl App {
 
         match action {
             // This key lists the advanced chapters, with which a speaker answers the audience's questions.
-            Action::PreparedAnswers if self.lesson_or_quiz.advanced_chapters().is_empty() => {
+            PreparedAnswers if self.lesson_or_quiz.advanced_chapters().is_empty() => {
                 Some("This lesson has no prepared questions.")
             }
             // The keys act on the list of prepared answers, so the rules for the page below it do not apply.
@@ -80,14 +82,14 @@ impl App {
             // The arrows scroll the details.
             Move(_) if self.context() == Context::Details => None,
             Code if !self.has_code() => Some("This screen has no code to show."),
-            Action::Quiz if self.has_phone_voting() => {
-                Some("This room has no other quiz. retryscope --room has both quizzes.")
-            }
+            // A room votes only on what it was opened with, so the menu's quiz is unavailable.
+            Quiz if self.has_phone_voting() => Some("This room has no other quiz. retryscope --room has both quizzes."),
             // In the menu, this key saves the results of a workshop's quizzes.
-            Action::Save if self.context() == Context::Menu => self.reason_not_to_save(),
-            Action::Save if self.is_on_workshop_quiz() => Some("A quiz saves only its results."),
+            Save if self.context() == Context::Menu => self.reason_not_to_save(),
+            Save if self.is_on_workshop_quiz() => Some("A quiz saves only its results."),
             // The host may leave a workshop's quiz at any time, because it keeps its page and its votes.
             Menu | Challenges if self.is_on_workshop_quiz() => None,
+            // This arm covers a quiz too. For Why and Compare, `refusal_on_page` does that, with another message.
             WhatIf if self.drawn_view() != View::WhatIf && self.would_reveal_answer() => {
                 Some("What if would give the answer away. It opens after the answer.")
             }
@@ -113,9 +115,9 @@ impl App {
             PageForward if self.is_page_unfinished() => None,
             PageBack if self.back_key_rewinds_to_stop() => None,
 
-            Action::Replay if !self.can_page_play() => Some("This page has no run to play."),
-            Action::StepClock(_) if self.slide().is_some() => Some("This page has no clock."),
-            // From a quiz's results, this key goes on to the answers, or to the lesson.
+            Replay if !self.can_page_play() => Some("This page has no run to play."),
+            StepClock(_) if self.slide().is_some() => Some("This page has no clock."),
+            // A quiz is exempt, because from its results this key goes on to the answers, or to the lesson.
             PageForward if lesson.next_index().is_none() && !lesson.hides_quiz_answers() => {
                 Some("This is the last page.")
             }
@@ -127,20 +129,8 @@ impl App {
             Nth(_) if lesson.is_answer_final() => Some("Already revealed. Press Home twice to start over."),
 
             // These screens would give the answer away.
-            Close
-            | Menu
-            | Action::End
-            | Details
-            | Summary
-            | Incidents
-            | SearchAndMap
-            | SearchAndMapTab(_)
-            | Challenges
-            | Advise
-            | Autoplay
-            | Why
-            | Compare
-            | Edit
+            Close | Menu | End | Details | Summary | Incidents | SearchAndMap | SearchAndMapTab(_) | Challenges
+            | Advise | Autoplay | Why | Compare | Edit
                 if is_quiz_question =>
             {
                 if lesson.workshop_quiz.is_some() {
@@ -165,12 +155,11 @@ impl App {
                 }
             }
             // On the summary, this key lists the prepared answers.
-            Chapter(StepDirection::Forward) if drawn_view == View::Summary => self.refusal(Action::PreparedAnswers),
-            Chapter(_) | Action::FirstPage | Autoplay | Action::Lock => {
-                Some("That key works in the lesson. Press l to open it.")
-            }
+            Chapter(StepDirection::Forward) if drawn_view == View::Summary => self.refusal(PreparedAnswers),
+            Chapter(_) | FirstPage | Autoplay | Lock => Some("That key works in the lesson. Press l to open it."),
             // The editor shares its keys with the challenges, but those are `View::Game` and `View::Fix`.
             Hint | Check if self.view() == View::Editor => Some("No challenge is open. Press j to pick one."),
+            // The map plots the outcome against two settings, and `Finer` changes the size of its cells.
             Move(_) | Finer(_) if self.is_on_uniform_map() => {
                 Some("This map has only one outcome. X and Y vary other settings.")
             }
@@ -229,9 +218,9 @@ impl App {
     fn refusal_for_recording(&self, action: Action) -> Option<&'static str> {
         let changes_run = action.reruns() && self.context() == Context::Recorded;
         let needs_simulation =
-            changes_run || matches!(action, Action::PickRun | WhatIf | Edit | SearchAndMap | SearchAndMapTab(_));
+            changes_run || matches!(action, PickRun | WhatIf | Edit | SearchAndMap | SearchAndMapTab(_));
         let opens_other_run =
-            matches!(action, Summary | Incidents | Lesson | Action::Quiz | Notes | Compare | Challenges | Advise);
+            matches!(action, Summary | Incidents | Lesson | Quiz | Notes | Compare | Challenges | Advise);
         if self.live.is_some() && (needs_simulation || opens_other_run) {
             // Another run would disconnect the view from the lab.
             Some("Not available in the lab. Run retryscope without arguments to see it.")

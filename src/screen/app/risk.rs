@@ -2,8 +2,6 @@
 //!
 //! For example, Esc on an edited run shows "Press Esc again to leave and discard your edits." A *place* is an entry in
 //! the stack of open screens.
-//!
-//! A quiz shows its questions, its results, and then each right answer. So the results page still hides those answers.
 
 use super::command::Command;
 use super::gate::Confirmation;
@@ -71,6 +69,7 @@ impl App {
         if command.action() == Some(Action::Autoplay) && self.has_voting_audience() && lesson.has_answers() {
             return Some(Risk::AutoplayClearsVotes);
         }
+        // A quiz shows its questions, its results, and only then the right answers. So the results page hides them too.
         let hides_answer = lesson.hides_quiz_answers() || (self.has_voting_audience() && lesson.has_open_question());
         if hides_answer { self.risk_to_hidden_answer(lesson, command) } else { None }
     }
@@ -108,7 +107,7 @@ impl App {
             }
             // Turning the page is the intended way on. A quiz opens over the question, and returns to it afterwards.
             Action::PageForward | Action::PageBack | Action::Quiz | Action::QuizBefore | Action::QuizAfter => true,
-            // These stay among the questions of a quiz.
+            // These are safe only while a quiz is being taken, because it has no answer pages to jump to yet.
             Action::Chapter(Forward | Back) | Action::FirstPage | Action::End => lesson.hides_quiz_answers(),
             // The key that opens the lesson is safe if the lesson is already open.
             Action::Lesson => self.is_on_screen_of(action),
@@ -120,7 +119,7 @@ impl App {
     }
 
     /// Which second press confirms the prompt: any press, any but the repeat of a held key, or only one after a pause
-    /// for reading. The more there is to lose, the more deliberate the press must be.
+    /// for reading. Only a press that would disturb the vote of an audience needs the pause.
     pub(super) fn confirmation_for(&self, risk: Risk) -> Confirmation {
         match risk {
             Risk::RevealsRightAnswer | Risk::LeavesQuiz | Risk::ReopensVote if self.has_voting_audience() => {

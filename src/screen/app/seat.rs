@@ -1,6 +1,6 @@
 //! A seat: one browser's own [`App`], which runs on the host's computer.
 //!
-//! Its input is hostile, so a seat is built from nothing of the host's but the challenges. It has no `Runtime`, so
+//! Its input is untrusted, so a seat gets only the challenges from the host. It has no `Runtime`, so
 //! nothing carries out a request to save, quit or suspend. It has no presenter, watched file or phones, and its lesson
 //! is one blank page. The app also refuses every action that [`Action::works_in_seat`] does not list.
 
@@ -56,7 +56,9 @@ impl SeatTemplate {
     /// Takes the challenges of a list, without its progress.
     pub fn new(challenges: &Challenges) -> Self {
         // An app also needs a run to start with, although a seat opens a challenge at once.
-        let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[1].clone());
+        let naive_retry = Strategy::presets()[0].clone();
+        let lost_ack = Fault::presets()[1].clone();
+        let scenario = Scenario::new(naive_retry, lost_ack);
         Self {
             catalogue: challenges.catalogue(),
             lesson: LessonState::of_talk(Talk::from_json(BLANK_LESSON).expect("a valid lesson")),

@@ -54,7 +54,7 @@ impl App {
         }
     }
 
-    /// Replaces the grid, keeping the clock and any run that was recorded from a real client.
+    /// Replaces the grid, keeping the clock and any run that was recorded from a real client (the released `seen`).
     pub(super) fn replace_grid(&mut self, mut grid: Grid) -> Result<(), TooManyEvents> {
         let shows_recorded_run = grid.shows_seen;
         // A cell has no run if its simulation exceeds the event limit. A recorded run needs no simulation.

@@ -86,7 +86,8 @@ impl App {
         self.sync_phones();
     }
 
-    /// Sends any changes to the server, and shows any problem that the server reports. `sync_phones` ends with this.
+    /// Sends any changes to the server, clears the join screen's notice once that screen is closed, and shows any
+    /// problem that the server reports. `sync_phones` calls this after it has exchanged the votes and results.
     pub(super) fn sync_workshop(&mut self) {
         if self.workshop.is_none() {
             return;
@@ -150,6 +151,7 @@ impl App {
         } else if is_vote_open {
             Activity::Vote
         } else if self.lesson_or_quiz.page().kind == PageKind::Text {
+            // Any ordinary page, with or without a picture.
             Activity::Talk
         } else {
             // An answer, a quiz's results, or a question whose vote is not open.
@@ -169,7 +171,8 @@ impl App {
 
     /// Names the picture of the current page: at the start of its run, at its pause for the speaker, or at its end.
     pub(crate) fn still(&self) -> Still {
-        let moment = if !self.is_page_unfinished() {
+        let has_finished = !self.is_page_unfinished();
+        let moment = if has_finished {
             Moment::End
         } else if self.has_reached_planned_stop() {
             Moment::Stop

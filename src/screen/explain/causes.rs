@@ -89,7 +89,9 @@ impl<'a> History<'a> {
             ));
         };
 
-        // With two effects, both questions are about `original`. With more, each picks its own earlier effect.
+        // The explanation answers two questions, each by comparing the duplicate with an earlier effect. That effect
+        // is always `original`, unless the task has three or more effects.
+
         // "Why was it sent again?" prefers an effect of the same request or agent.
         let senders_earlier_effect = self.earlier_effect_from_closest_sender(duplicate).unwrap_or(original);
         let Repeat { reason, mut causes } = self.explain_repeat(senders_earlier_effect, duplicate);

@@ -76,7 +76,8 @@ pub(crate) fn summary_fault_descriptions(fault: &Fault) -> Option<[&'static str;
     Fault::presets().iter().zip(WORDS).find(|(preset, _)| preset.plan == fault.plan).map(|(_, words)| words)
 }
 
-/// A strategy's title as the head of a column. A title that an earlier column has too becomes `own pinned key`.
+/// A strategy's title as the head of a column. If the user's strategy repeats an earlier column's title, it gets the
+/// prefix `own`, as in `own pinned key`.
 pub(crate) fn column_title(strategies: &[Strategy], column: usize) -> String {
     let strategy = &strategies[column];
     let title = names::of_strategy(strategy);
@@ -148,7 +149,7 @@ pub(crate) fn agent_name(trace: &Trace, agent: AgentId) -> String {
 
 /// `request 1`, or `request 1 of invoice-8` or `agent 2's request 1` if there are several agents.
 ///
-/// The name may start a sentence, so the user's operation ID never comes first.
+/// The name may start a sentence, and get a capital. That would alter the operation ID, so the ID never comes first.
 pub(crate) fn message_name(trace: &Trace, message: &Message) -> String {
     let name = trace.message_label(message.id);
     match distinguishing_operation_id(trace, message.agent) {
@@ -198,7 +199,7 @@ pub(crate) fn uneven_counts(effect: &Effect, counts: &[u32], is_final: bool) -> 
 pub(crate) fn key_name(trace: &Trace, key: Key) -> String {
     /// The length of the hash.
     const DIGITS: usize = 4;
-    /// A real client's key is its own short name up to this width.
+    /// A real client's key up to this width is shown as it is.
     const OWN_NAME_MAX: usize = 8;
 
     let text = trace.key_text(key);

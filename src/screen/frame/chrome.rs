@@ -109,7 +109,7 @@ pub(crate) fn headline(
     text: &str,
     rows_needed: usize,
 ) -> Rect {
-    // User text can be of any length.
+    // User text can be of any length, so cut it to the allowed rows before laying it out.
     let text = wrap_to_rows(appearance, text, headline_columns(area), HEADLINE_ROWS_MAX).join(" ");
     let lines = headline::lines(appearance, &text, columns_in(area));
 
@@ -141,8 +141,8 @@ fn parts(area: Rect, input: &ViewInput<'_>) -> [Rect; 3] {
 }
 
 /// The lines of the status message that replaces the key bar, if any. A screen with a caption, the sentence that
-/// narrates its run, shows errors and confirmations there instead. A hint about a key (`Elsewhere`) is always in the
-/// footer.
+/// narrates its run, shows errors and confirmations there instead. A hint about a key (`Elsewhere`), such as "This is
+/// the last page.", is always in the footer.
 fn footer_message(input: &ViewInput<'_>, area: Rect) -> Vec<Line<'static>> {
     let (role, text) = match input.message {
         Some(StatusMessage::Elsewhere(text)) => (StyleRole::WARNING, text),

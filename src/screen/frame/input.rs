@@ -123,12 +123,12 @@ pub(crate) struct Clock {
     pub(crate) at: Time,
     /// `at`, plus the part of the next step that has passed during playback.
     pub(crate) animated_at: Time,
-    /// The details of playback, such as its caption and the playing time that is left. It is set while the run plays,
-    /// is paused, or waits at a lesson page's stop.
+    /// How far the animation has got, with its caption and the playing time that is left. It is set while the run
+    /// plays, is paused, or waits at a lesson page's stop.
     pub(crate) position: Option<Position>,
     /// The end of the longest run on screen.
     pub(crate) end: Time,
-    /// The present time of a live run.
+    /// The present time of a *live* run, which the lab is still recording from a real client.
     pub(crate) live_end: Option<Time>,
     /// The time until the next event, if stepping there would take several presses.
     pub(crate) long_wait: Option<SimDuration>,
@@ -171,9 +171,10 @@ pub(crate) struct Presentation<'a> {
     pub(crate) evidence: Option<Pane>,
 }
 
+/// Whether a frame is interactive or exported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Medium {
-    /// An interactive terminal.
+    /// An interactive terminal, either local or in a seat's browser.
     Terminal,
     /// An export, which has its own title, text and controls. Only the picture is drawn, on the whole screen.
     Page,

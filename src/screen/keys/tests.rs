@@ -12,7 +12,7 @@ fn action_of_char(context: Context, key: char, modifiers: KeyModifiers) -> Optio
     action(context, &KeyEvent::new(KeyCode::Char(key), modifiers))
 }
 
-/// The actions that share the meaning of a key in [`CONVENTIONS`].
+/// [`CONVENTIONS`] lists the keys whose action depends on the screen. These are the actions that such a key may have.
 fn equivalent_actions(key: &str) -> Vec<Action> {
     match key {
         "→" => vec![Action::StepClock(Forward), Action::PageForward, Action::Move(Right)],
@@ -68,6 +68,7 @@ fn modifiers_other_than_shift_change_the_key() {
 
 #[test]
 fn a_capital_with_its_own_meaning_never_acts_as_the_lowercase_letter() {
+    // `c` compares, and `C` shows the code. A recorded run binds only `c`, and the lesson only `C`.
     assert_eq!(action_of_char(Context::Recorded, 'c', KeyModifiers::NONE), Some(Action::Compare));
     assert_eq!(action_of_char(Context::Recorded, 'C', KeyModifiers::SHIFT), None);
     assert_eq!(action_of_char(Context::Lesson, 'c', KeyModifiers::NONE), None);
@@ -133,6 +134,7 @@ fn every_action_has_a_key_on_every_keyboard() {
     }
 }
 
+/// An alias belongs to one binding. An alternative, such as Ctrl-A for Home, replaces a key in all its bindings.
 #[test]
 fn an_alternative_acts_like_its_key_on_every_screen() {
     // AZERTY's digit keys type these without Shift.

@@ -78,6 +78,7 @@ pub(crate) fn interim_text(
     let mut text = TextBlock::default();
     text.is_tall = is_tall;
     let appearance = input.view.appearance;
+    // The sentence has no background before the stop, is a full headline at the stop, and is grey afterwards.
     match input.stop {
         StopProgress::NotReached => headline::add_quiet(&mut text, appearance, sentence, columns),
         StopProgress::Waiting => headline::add(&mut text, appearance, sentence, columns),
@@ -145,14 +146,13 @@ pub(crate) fn add_sentences(
 /// Adds the score and the links of a lesson's last page. Other pages, and a quiz with hidden answers, have neither.
 pub(super) fn add_score_and_links(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, link_style: LinkStyle) {
     let lesson = input.lesson;
-    if lesson.hides_quiz_answers() {
+    if lesson.hides_quiz_answers() || !lesson.is_at_end() {
         return;
     }
-    if lesson.is_at_end() {
-        text.add(Priority::Required, score_lines(input.view.appearance, lesson, columns));
-        text.add(Priority::Required, handout_notice(input, columns));
-        text.add_space();
-    }
+    text.add(Priority::Required, score_lines(input.view.appearance, lesson, columns));
+    text.add(Priority::Required, handout_notice(input, columns));
+    text.add_space();
+
     for Link { key, label, .. } in lesson.links() {
         let Some(binding) = keys::binding_of_key(Context::Lesson, key) else { continue };
         let key_label = LineBuilder::new(input.view.appearance).text(StyleRole::Key, format!("{key}  "));

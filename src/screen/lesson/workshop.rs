@@ -64,12 +64,13 @@ impl Checkpoint {
         self.lesson.has_same_option_counts_as(lesson)
     }
 
-    /// Whether `questions` has one entry for each question that had been asked when the workshop was saved.
+    /// Whether `questions` has one entry for each question that had been asked when the workshop was saved. For an old
+    /// save file, these positions in the lesson are inferred from the votes, so a question without votes is missing.
     pub fn matches_asked_questions(&self, questions: &QuestionBeats) -> bool {
         self.lesson.matches_asked_questions(questions)
     }
 
-    /// Finds the page in a lesson that has been edited. `saved` has the positions of its questions before the edit.
+    /// Moves the saved position to the same page of an edited lesson. `saved` says where its questions were before.
     pub fn follow_moved_pages(&mut self, saved: &QuestionBeats, lesson: &LessonState) {
         self.lesson.follow_moved_pages(saved, lesson);
     }

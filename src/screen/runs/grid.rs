@@ -95,7 +95,7 @@ pub struct Grid {
     outcomes: Vec<Option<(Tally, OutcomeKind)>>,
     /// The full traces in the same order as `outcomes`, simulated on first use.
     traces: Vec<OnceLock<Option<Arc<Trace>>>>,
-    /// The cache of [`Self::hashed_and_pinned_outcomes`].
+    /// Two extra outcomes with which the summary compares a hashed and a pinned key, simulated on first use.
     hashed_and_pinned_outcomes: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
     /// The time that was requested at the last change of cell, and the time that was shown. See `select_cell`.
     pub clock: [Time; 2],
@@ -154,7 +154,7 @@ impl Grid {
         self.current_run().spec()
     }
 
-    /// Selects a cell and returns the last clock stop of its run at or before `at`.
+    /// Selects a cell and returns the last clock stop of its run at or before the requested time, usually `at`.
     ///
     /// A *clock stop* is a time at which the arrow keys can leave the clock.
     ///
@@ -172,6 +172,11 @@ impl Grid {
             clock::stop_before(&[self.current_run()], requested.min(self.current_run().end()) + SimDuration::ms(1));
         self.clock = [requested, actual];
         actual
+    }
+
+    /// Makes [`Self::select_cell`] forget any time that was requested earlier.
+    pub(crate) const fn set_time_for_next_cell(&mut self, at: Time) {
+        self.clock = [at; 2];
     }
 
     /// The cell of `other` with the current strategy and fault. For a missing one, `other`'s selection is used.

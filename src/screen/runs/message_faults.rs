@@ -6,6 +6,9 @@
 //!
 //! A key press takes two calls, and the caller must make both. [`WhatIf::move_selection`] changes only the selection,
 //! so `runs` still shows the previous choice until [`WhatIf::update_comparison`] rebuilds it.
+//!
+//! The deprecated *fault picker* of a challenge uses the same type. It keeps the present alternative in its list, does
+//! not sort that list, and compares no runs.
 
 use std::sync::Arc;
 
@@ -49,13 +52,13 @@ impl WhatIf {
 
         // `messages` is complete, so a message's ID is also its index in the list.
         let mut what_if = Self { asked_at, ..Self::with_selection(trace, messages, selected.index()) };
-        what_if.list_changes_by_impact(trace);
+        what_if.keep_changes_sorted_by_impact(trace);
         what_if.update_comparison(trace);
         Some(what_if)
     }
 
     /// Drops the present alternative, moves those that change the run's outcome to the top, and selects the first.
-    fn list_changes_by_impact(&mut self, trace: &Trace) {
+    fn keep_changes_sorted_by_impact(&mut self, trace: &Trace) {
         if let Ok(alternatives) = &mut self.alternatives {
             alternatives.retain(|alternative| !alternative.is_present());
             alternatives.sort_by_key(|alternative| !changes_outcome(trace, alternative));
@@ -108,6 +111,7 @@ impl WhatIf {
             Action::Move(direction @ (Direction::Up | Direction::Down)) => {
                 self.alternative = clamped_step(self.alternative, self.alternative_count(), direction.way());
             }
+            // The app has already refused a digit beyond the end of the list.
             Action::Nth(alternative) => self.alternative = alternative,
             _ => return false,
         }
@@ -122,13 +126,12 @@ impl WhatIf {
         if self.is_fault_picker() {
             self.select_first_where(|alternative| !alternative.is_present());
         } else {
-            self.list_changes_by_impact(trace);
+            self.keep_changes_sorted_by_impact(trace);
         }
     }
 }
 
-// The deprecated fault picker of a challenge uses the same type. Unlike the screen, it keeps the actual delivery in
-// its list, does not sort that list, and compares no runs.
+// The deprecated fault picker.
 impl WhatIf {
     /// Lists all messages except the network's copies of requests, and selects `chosen` or the last one before it.
     pub(crate) fn for_fault_picker(trace: &Trace, chosen: MessageId) -> Self {
@@ -146,7 +149,7 @@ impl WhatIf {
         self.runs.is_none()
     }
 
-    /// Selects the message's actual delivery if `is_present`, and otherwise the first different one.
+    /// Selects the message's present alternative if `is_present`, and otherwise the first different one.
     pub fn choose_first(&mut self, is_present: bool) {
         self.select_first_where(|alternative| alternative.is_present() == is_present);
     }

@@ -88,6 +88,7 @@ pub struct Position {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Schedule {
     span: Span,
+    /// What moves on screen, such as the stage, or a chat between the agent and its user.
     picture: Picture,
     segments: Vec<Segment>,
     captions: Vec<Caption>,
@@ -101,7 +102,8 @@ impl Schedule {
         let span = Span { start, stop, ..span };
 
         let segments = divide::divide_span(runs, &pace, span);
-        let captions = if pace.caption.is_zero() { Vec::new() } else { captions::schedule(&segments) };
+        let reading_time = pace.caption;
+        let captions = if reading_time.is_zero() { Vec::new() } else { captions::schedule(&segments) };
         let stop_time = segments.iter().find(|segment| segment.kind == SegmentKind::Stop).map(|stop| stop.start);
         Self { span, picture: pace.picture, segments, captions, stop_time }
     }
@@ -115,7 +117,7 @@ impl Schedule {
         self.segments.last().map_or(Duration::ZERO, Segment::end)
     }
 
-    /// The playing time at which the stop is reached. It is always less than the duration.
+    /// The playing time at which the stop is reached. A stop has a length, so this is less than the duration.
     pub const fn stop_time(&self) -> Option<Duration> {
         self.stop_time
     }

@@ -1,4 +1,7 @@
-//! How the key bar writes a key. One hint may cover several keys, such as `1-4` or `←→`.
+//! How a key is written in the key bar, the bottom line of the screen.
+//!
+//! Usually that is the binding's main key, as in `space play`. But one hint may cover several keys, such as `1-4` or
+//! `←→`.
 
 use crate::app::App;
 use crate::keys::{self, Action, Binding, Context, DIGITS};

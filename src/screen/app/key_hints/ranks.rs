@@ -1,4 +1,4 @@
-//! Which hints a narrow key bar keeps.
+//! The key bar at the bottom of the screen has hints such as `space play`. If they do not all fit, ranks decide.
 //!
 //! From the first to be kept to the first to be dropped, the ranks are `Exit`, `Core`, `Important`, `Menu`, `Screen`
 //! and `Extra`. A key's rank is a judgement of how much its screen needs it.

@@ -54,10 +54,10 @@ fn is_worth_showing(app: &App, context: Context, action: Action) -> bool {
         (Context::Lesson, Action::Quit) => {
             let is_title_page = app.is_on_title_page_with_run();
             let is_last_page = app.lesson_if_on_page().is_some_and(LessonState::is_at_end);
-            (is_title_page || is_last_page) && !app.is_locked()
+            is_title_page || is_last_page
         }
         // A question page may play a run first, under a sentence that stands in for the question. The keys for
-        // answering appear with the question. So does `q`, which would otherwise fill one of their slots until then.
+        // answering wait for the question. `q` is hidden too, or it would briefly take one of their slots.
         (Context::Question, Action::Nth(_) | Action::HandsOrVotes | Action::Quit) => app.interim_sentence().is_none(),
 
         // Stepping is for a run that is paused.

@@ -19,6 +19,7 @@ pub(super) fn is_suggested(app: &App, input: &ViewInput<'_>, action: Action) -> 
             is_next_event_far_off && app.trace().events_at(app.clock_time()).is_empty()
         }
         Action::Play => app.context() == Context::Run && input.clock.at == Time::ZERO && !app.player.playing,
+        // At a planned stop, a lesson page has paused its run, and waits for the speaker.
         Action::PageForward => {
             app.is_at_planned_stop() || app.lesson_if_on_page().is_some_and(LessonState::is_title_page)
         }
@@ -33,7 +34,7 @@ pub(super) fn offer_next_steps(entries: &mut Vec<Entry>, app: &App, input: &View
             offer_fix(entries, input);
             offer_next_screen(entries, app);
         }
-        // What if has a next screen only if it was opened from a lesson page, to which `→` then returns.
+        // If the "What if" screen was opened from a lesson page, `→` returns to that page.
         Context::WhatIf if app.is_side_screen_of_page() && app.clock_time() >= app.end_on_screen() => {
             offer_next_screen(entries, app);
         }
@@ -48,8 +49,8 @@ fn offer_fix(entries: &mut [Entry], input: &ViewInput<'_>) {
         return;
     }
     let fixing_strategy = fix::recommended_strategy(input.grid);
-    let replaced = if fixing_strategy.is_some() { Action::Play } else { Action::Why };
-    let Some(hint) = hint_mut(entries, replaced) else { return };
+    let hint_to_change = if fixing_strategy.is_some() { Action::Play } else { Action::Why };
+    let Some(hint) = hint_mut(entries, hint_to_change) else { return };
 
     if let Some(index) = fixing_strategy {
         hint.key = (index + 1).to_string();

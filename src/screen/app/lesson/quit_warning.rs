@@ -48,12 +48,13 @@ impl App {
         self.has_anyone_joined().then_some(QUIT_CLOSES_ROOM)
     }
 
-    /// An audience's votes always matter. A single user's answers matter only in the middle of a quiz, or if there is a
-    /// file for the results.
+    /// An audience's votes always matter. A single user's answers matter only in the middle of a quiz, or if `--out`
+    /// was given.
     fn has_answers_worth_keeping(&self) -> bool {
         let current = &self.lesson_or_quiz;
         let is_mid_quiz = current.hides_quiz_answers() && current.page().kind == PageKind::Question;
-        let answers_matter = self.has_voting_audience() || is_mid_quiz || self.analysis.quiz_out.is_some();
+        let has_out_option = self.analysis.quiz_out.is_some();
+        let answers_matter = self.has_voting_audience() || is_mid_quiz || has_out_option;
 
         // If a quiz has interrupted the lesson, the lesson may have votes too.
         let lesson_has_audience = self.main_lesson().room;

@@ -1,4 +1,6 @@
 //! Opens and closes the levels of the game, which the code also calls challenges.
+//!
+//! A player can leave a level with half a fix, and finds that edit again on coming back.
 
 use crate::app::{App, View};
 use crate::screens::challenges::state::Challenges;

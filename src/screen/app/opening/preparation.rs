@@ -1,7 +1,9 @@
-//! Computes the state that a screen needs when it opens, such as the causes that Why lists.
+//! Computes the state that a screen needs when it opens, such as the list of causes for the Why screen.
 //!
-//! The screen's run is `trace()`, which ends at `end_of_run()`. Compare and What if show several runs, the longest of
-//! which ends at `end_on_screen()`.
+//! State in `place` ends when the screen closes. The other fields of the app, such as `analysis`, can outlast it.
+//!
+//! The screen's run is `trace()`, which ends at `end_of_run()`. The screens "Compare" and "What if" have several runs,
+//! the longest of which ends at `end_on_screen()`.
 
 use retryscope_core::model::Time;
 use retryscope_core::trace::Snapshot;
@@ -26,7 +28,7 @@ impl App {
             View::Compare => self.prepare_comparison(CompareBy::Strategies),
             View::Editor => self.prepare_editor(),
             View::Advice => self.prepare_advice(),
-            // The levels are retold about the user's task, but not in a room with seats, where all play the same ones.
+            // The levels use the user's task, but not in a room with seats, where all play the same ones.
             View::Levels if matches!(self.role, Role::Alone) => {
                 let task = self.task_for_exercises();
                 self.analysis.challenges.adopt_task(&task);
@@ -39,7 +41,7 @@ impl App {
         }
     }
 
-    /// Compares the runs in the current row or column. A clock at the end moves to the end of those runs.
+    /// Compares the current run with the other strategies or faults. A clock at its end moves to the end of them all.
     pub(in crate::app) fn prepare_comparison(&mut self, by: CompareBy) {
         let was_at_end = self.clock_time() >= self.end_of_run();
         self.analysis.compare = Some(Compare::new(self.grid(), self.grid().chosen, by));
@@ -52,6 +54,7 @@ impl App {
         let is_lessons_task = self.lesson_or_quiz.begun && task.tool == self.lesson_or_quiz.beat().scenario.task.tool;
         let rewording = self.lesson_or_quiz.rewording().filter(|words| is_lessons_task && words.applies_to(task));
         self.place.questions = Some(QuestionList::new(self.grid(), rewording.as_ref()));
+        // Start on the questions. While this field is set, the screen lists one message's faults instead.
         self.analysis.what_if = None;
         self.pause_at(self.end_on_screen());
     }

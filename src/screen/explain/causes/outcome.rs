@@ -73,6 +73,7 @@ impl<'a> History<'a> {
         let is_decided_by_person = decision.is_some();
         let has_shortcut = shortcut.is_some();
         let mut causes = self.troubles(agent, kind);
+        // As with a success, a person's decision takes the shortcut's place.
         causes.extend(decision.or(shortcut));
 
         let last_cause = causes.last().map(|cause| cause.sentence.clone()).unwrap_or_default();
@@ -85,7 +86,8 @@ impl<'a> History<'a> {
 
         // `reason_for_report` would say "without a successful response". Leave it out if the agent may have
         // seen a success: from a shortcut or, for a recorded client, from one of its other operations.
-        let may_have_seen_success = kind == OutcomeKind::FalseSuccess && (has_shortcut || self.trace.has_more_tasks());
+        let has_other_operations = self.trace.has_more_tasks();
+        let may_have_seen_success = kind == OutcomeKind::FalseSuccess && (has_shortcut || has_other_operations);
         if !may_have_seen_success {
             causes.extend(self.reason_for_report(agent, kind));
         }
@@ -192,6 +194,7 @@ impl<'a> History<'a> {
                 format!("{name} reports \"failed\", but there is {}{of_task}.", effect.noun_with_article())
             }
             OutcomeKind::FalseSuccess => format!("{name} reports \"completed\", but there is no {noun}{of_task}."),
+            // Only a fallback: the parent module explains a duplicate in the ledger.
             OutcomeKind::LoudDuplicate | OutcomeKind::QuietDuplicate => "A task took effect more than once.".to_owned(),
         }
     }

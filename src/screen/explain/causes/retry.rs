@@ -95,9 +95,9 @@ impl<'a> History<'a> {
         }
 
         let took_effect_in_sending_order = self.request_as_sent(original_delivery).id == first.id;
-        let effect = if took_effect_in_sending_order { original } else { duplicate };
+        let effect_of_first = if took_effect_in_sending_order { original } else { duplicate };
         let key_expired_early = self.has_key_expired_early(original, duplicate);
-        self.explain_retry(&RepeatedRequest { request: first, effect, key_expired_early }, second)
+        self.explain_retry(&RepeatedRequest { request: first, effect: effect_of_first, key_expired_early }, second)
     }
 
     fn explain_redelivery(self, request: &Message, copy: MessageId) -> Repeat {
@@ -144,7 +144,8 @@ impl<'a> History<'a> {
     /// Why the request that ends an interval was sent. The causes are the previous request's obstacle, if it had one,
     /// and then the decision to send again.
     ///
-    /// If requests 1 and 3 took effect, the last interval lies between requests 2 and 3, and `first` is request 1.
+    /// If requests 1 and 3 took effect, the last interval lies between requests 2 and 3. Then `first` is request 1,
+    /// `previous` is request 2, and `retry` is request 3.
     ///
     /// The first of these that the interval contains is the reason:
     ///
@@ -192,7 +193,7 @@ impl<'a> History<'a> {
             } else {
                 format!("{agent} could not know whether {first_name} had taken effect, and retried")
             };
-            // A request with an obstacle always has an end to its wait, so only an SDK's retry takes the second arm.
+            // The agent decides to retry when its wait ends. An SDK retries unseen, so that cause points at the retry.
             causes.push(match self.end_of_wait(previous) {
                 Some(end) if !is_sdk_retry => Cause::of_agent(end, &retry_clause),
                 _ => Cause::of_sender(retry, &format!("the SDK sent the request again, without telling {agent}")),

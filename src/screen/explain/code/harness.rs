@@ -57,11 +57,14 @@ pub(super) enum LineId {
     RecordCompleted,
     /// `if op was always refused: return "failed"`
     RecordFailed,
-    /// The record blocks a key that the service may have forgotten.
+    /// The record blocks a key that the service may have forgotten. `if amount changed or key too old` has this ID too.
     KeyTooOld,
     Call,
+    /// `if success: return "completed"`
     Complete,
+    /// `if refused: return "failed"`
     Fail,
+    /// `if timeout: return "unknown: escalate"`
     Escalate,
     Backoff,
     /// `if lookup(args): return "completed"`
@@ -130,6 +133,7 @@ pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<LineId>> {
 fn indented_statement(run: &RunSpec, id: LineId, text: String) -> Statement<LineId> {
     let is_in_loop = LineId::Loop < id && id < LineId::ExhaustedWithoutEffect;
     let text = if is_in_loop { format!("  {text}") } else { text };
+    // Details are among the first lines to be hidden if the listing is too long for its area.
     let is_detail = run.key().pin().is_some_and(|pin| record::is_detail(id, pin));
     Statement { id, text, flaw: None, is_detail }
 }

@@ -53,7 +53,7 @@ impl Facts<'_> {
     }
 
     /// Whether the operation would have had more effects with a hash in place of the record.
-    pub(super) fn pinning_prevents_effect(self) -> bool {
+    pub(super) fn pinning_prevents_duplicate(self) -> bool {
         self.holds_without_record(|hashed| hashed.effect_count() > self.effect_count())
     }
 

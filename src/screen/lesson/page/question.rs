@@ -30,6 +30,9 @@ use crate::widgets::headline;
 use crate::widgets::lines::{self, LineBuilder, best_fit};
 use crate::widgets::text_block::{Priority, TextBlock, prose};
 
+/// Marks the option that the user picked, if nothing longer fits.
+const SHORTEST_OWN_MARK: &str = "you";
+
 /// The speaker is warned if at least this many votes come from one IP address.
 const SAME_ADDRESS_WARNING: usize = 10;
 const BAR_COLUMNS_MAX: usize = 16;
@@ -43,7 +46,7 @@ pub(super) fn add_above_stage(
     question: &ResolvedQuestion,
     columns: usize,
 ) {
-    // A question without a picture gains a stage while the run that answers it plays. Its premise was written for a
+    // Some questions show the stage only while the run that answers them plays. Their premise was written for a
     // whole page, and is too long to stay above the stage.
     let sentences = match &input.lesson.beat().say[..] {
         [.., last_sentence] if input.lesson.asks_without_picture() => std::slice::from_ref(last_sentence),
@@ -144,7 +147,7 @@ fn revealed_option(input: &PageInput<'_>, index: usize, option: &Choice, columns
     let mut row = LineBuilder::new(appearance).text(role, label);
     if is_picked {
         let spare = columns.saturating_sub(row.width());
-        row = row.text(StyleRole::Text, best_fit(appearance, &[" (your answer)", "(yours)", "you"], spare));
+        row = row.text(StyleRole::Text, best_fit(appearance, &[" (your answer)", "(yours)", SHORTEST_OWN_MARK], spare));
     }
     with_votes(row, lesson, index, columns)
 }
@@ -160,7 +163,7 @@ fn option_label(appearance: Appearance, glyph: Glyph, index: usize, option: &Cho
 
 /// `The answer is 3: Two`, or a shorter form. It leaves room to mark the user's own answer.
 fn answer_label(input: &PageInput<'_>, index: usize, option: &Choice, columns: usize) -> String {
-    let mark_columns = if is_picked_by_user(input.lesson, index) { "you".len() } else { 0 };
+    let mark_columns = if is_picked_by_user(input.lesson, index) { SHORTEST_OWN_MARK.len() } else { 0 };
     let forms = ["The answer is", "Answer"].map(|start| format!("{start} {}: {} ", index + 1, option.text));
     let fitting = lines::first_fitting(forms, columns.saturating_sub(mark_columns));
     fitting.unwrap_or_else(|| option_label(input.view.appearance, Glyph::Chosen, index, option))
@@ -179,8 +182,7 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
     let poll = lesson.poll();
     let is_first_round = !poll.is_second_round();
     if let Some(option) = lesson.option_being_counted() {
-        let round = poll.count;
-        let hands = poll.hands[option][round];
+        let hands = poll.hands[option][poll.round()];
         return format!("Hands for answer {}: {hands}. Type the number, and press Enter.", option + 1);
     }
     if lesson.phones {

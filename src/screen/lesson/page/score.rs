@@ -58,7 +58,7 @@ pub(super) fn add_quiz_results(text: &mut TextBlock, input: &PageInput<'_>, colu
         None => {}
     }
 
-    // If the answers are hidden, their pages are added only when this page is turned, so `is_at_end` is not enough.
+    // Hidden answers have no pages yet, so this looks like the last page although they follow.
     let answers_follow = lesson.hides_quiz_answers() || !lesson.is_at_end();
     if lesson.workshop_quiz == Some(WorkshopQuiz::Before) {
         add_footnote(StyleRole::Text, "The lesson follows on the next page.");
@@ -105,7 +105,7 @@ fn quiz_headline(lesson: &LessonState) -> String {
     }
 }
 
-/// Appends a bar, if there is room, and the count. All counts are as wide as `votes_max`, so that the bars line up.
+/// Appends a bar, if it fits, and the count. All counts are as wide as `votes_max`, so that the bars line up.
 fn with_right_votes(topic: LineBuilder, score: QuestionScore, votes_max: u32, columns: usize) -> LineBuilder {
     let QuestionScore { right, of: votes } = score;
     if votes == 0 {

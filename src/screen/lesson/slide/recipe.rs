@@ -42,6 +42,7 @@ const EXTRA_GAP_MAX: usize = 4;
 const NUMBER_COLUMNS: usize = 4;
 const BORDER_ROWS: usize = 2;
 /// The colours of the verbs, in order. Other screens use them for an operation ID, a key, a request and a person.
+/// (`StyleRole::Key` is for a key on the keyboard.)
 const VERB_ROLES: [StyleRole; 4] = [StyleRole::Title, StyleRole::Other, StyleRole::Request, StyleRole::Unknown];
 
 pub(super) fn draw(
@@ -142,13 +143,15 @@ fn decision_lines(appearance: Appearance, decisions: &[RecipeDecision], columns:
     let short_result_columns = widest(result_labels.map(|[_, short]| width(short)));
     let detailed_columns = widest(decisions.iter().map(|decision| width(&decision.after) + width(&decision.detail)));
 
+    // Choose the texts: first whether the details fit, and then whether the long results still do.
     let has_details = detailed_columns + GAP + short_result_columns <= columns;
     let widest_response =
         if has_details { detailed_columns } else { widest(decisions.iter().map(|decision| width(&decision.after))) };
     let has_long_results = widest_response + GAP + long_result_columns <= columns;
+
+    // Place the columns. The results get their full width, and the responses get what remains.
     let result_columns = if has_long_results { long_result_columns } else { short_result_columns };
     let response_columns = widest_response.min(columns.saturating_sub(GAP + result_columns));
-
     let spare_columns = columns.saturating_sub(response_columns + GAP + result_columns);
     let result_start = response_columns + GAP + (spare_columns / 2).min(EXTRA_GAP_MAX);
 

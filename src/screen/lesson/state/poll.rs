@@ -25,7 +25,7 @@ pub struct Poll {
     pub picked: Option<usize>,
     /// Whether the answer has been revealed, which makes `picked` final.
     pub is_closed: bool,
-    /// The index of the selected option. In a room, hands are counted for this option.
+    /// The index of the option under the cursor. In a room, hands are counted for this option.
     pub choice: Option<usize>,
     /// The voting round: 0 before discussion, 1 after it. The name is released.
     pub count: usize,
@@ -46,7 +46,8 @@ pub struct Score {
     pub skipped: usize,
     /// How many questions the lesson has.
     pub all: usize,
-    /// Hands plus phone votes: the first round of all questions, then each round of those that had two.
+    /// Three totals of hands plus phone votes: `ALL_FIRST_ROUNDS`, `BEFORE_DISCUSSION` and `AFTER_DISCUSSION`. The last
+    /// two cover only the questions that had a second round.
     pub hands: [u32; 3],
     /// The right votes among each of those three totals.
     pub hands_right: [u32; 3],
@@ -101,6 +102,7 @@ impl LessonState {
             return None;
         }
         let question = self.beat().question.as_ref()?;
+        // In a lesson file, an option's `see` names the pane with the evidence.
         self.option_to_explain(question)?.see
     }
 
@@ -153,7 +155,7 @@ impl LessonState {
     pub(crate) fn move_selection(&mut self, way: StepDirection) {
         let room = self.room;
         let Some(poll) = self.asked_poll_mut() else { return };
-        let choice = poll.choice.map_or(0, |choice| clamped_step(choice, poll.hands.len(), way));
+        let choice = poll.choice.map_or(0, |choice| clamped_step(choice, poll.option_count(), way));
         poll.choice = Some(choice);
         if !room {
             poll.pick_unless_closed(choice);
@@ -249,7 +251,7 @@ impl Poll {
 
     /// The number of hands and phone votes in the current round.
     pub(crate) fn turnout_this_round(&self) -> u32 {
-        self.turnout(self.count)
+        self.turnout(self.round())
     }
 
     /// The number of hands and phone votes in a round.
@@ -257,13 +259,18 @@ impl Poll {
         self.totals_by_option().map(|votes| u32::from(votes[round])).sum()
     }
 
+    pub(crate) const fn round(&self) -> usize {
+        self.count
+    }
+
     pub(crate) const fn is_second_round(&self) -> bool {
-        self.count == SECOND_ROUND
+        self.round() == SECOND_ROUND
     }
 
     /// The raised hands for an option in the current round.
     pub(super) fn hands_mut(&mut self, option: usize) -> &mut u16 {
-        &mut self.hands[option][self.count]
+        let round = self.round();
+        &mut self.hands[option][round]
     }
 
     /// Whether there is no pick, hand or vote.

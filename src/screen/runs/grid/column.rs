@@ -1,6 +1,6 @@
 //! A column of the grid of runs: a strategy, and how it makes its key.
 //!
-//! The *recipe* is the preset with the pinned key, under either of its names: `pinned-key` or `pinned-intent-key`.
+//! One preset follows the recipe, so "recipe" here means that preset: `pinned-key` or `pinned-intent-key`.
 
 use retryscope_core::internal::spec::{KeySource, Parts, Policy, RunSpec};
 use retryscope_core::model::{SimDuration, Strategy};
@@ -67,6 +67,7 @@ impl Column {
     }
 }
 
+/// Whether pinning the key with the default options would change nothing.
 fn has_default_pinned_key(spec: &RunSpec) -> bool {
     let with_default_pin = spec.with(Parts::pin_key);
     spec.key() == with_default_pin.key()

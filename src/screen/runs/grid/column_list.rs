@@ -30,6 +30,7 @@ pub(super) fn list_columns(
         }
     }
 
+    // If `selected` is among `own`, it keeps that position. Adding it a second time only replaces its column.
     for column in own.iter().chain([selected]) {
         if column == selected {
             replace_or_push(&mut columns, column.clone());
@@ -40,7 +41,7 @@ pub(super) fn list_columns(
         }
 
         // The user may have opened "naive retry" and then edited the timeout. The unedited version would appear as a
-        // second "naive retry" with the old timeout, so it takes the new timeout like every other preset.
+        // second "naive retry" with the old timeout, so it takes the new timeout, and merges with the preset's column.
         let timeout = if is_preset(sets, &column.strategy) { preset_timeout } else { None };
         replace_or_push(&mut columns, column.clone().with_timeout(timeout));
     }
@@ -59,6 +60,7 @@ fn preset_columns(sets: &Sets, timeout: Option<SimDuration>) -> Vec<Column> {
     columns
 }
 
+/// `is_same_column` is equality, except that it takes `pinned-key` and `pinned-intent-key` as one strategy.
 fn is_preset(sets: &Sets, strategy: &Strategy) -> bool {
     sets.strategies.iter().any(|preset| Policy::is_same_column(preset, strategy))
 }

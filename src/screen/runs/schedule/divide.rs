@@ -64,7 +64,7 @@ fn hold_at(instant: &Instant, pace: &Pace, span: Span) -> Segment {
     if instant.has_caption {
         Segment::still(SegmentKind::Caption, instant.at, length.max(pace.caption))
     } else {
-        Segment::still(SegmentKind::Hold, instant.at, length)
+        Segment::still(SegmentKind::Event, instant.at, length)
     }
 }
 
@@ -109,7 +109,7 @@ fn hold_before_arrival(movements: &mut Vec<Segment>, length: Duration) {
     let near_end = last.from + SimDuration::ms(last.to.since(last.from).as_ms() * 3 / 4);
     movements.extend([
         Segment { to: near_end, length: last.length * 3 / 4, ..last },
-        Segment { latest_instant: last.latest_instant, ..Segment::still(SegmentKind::Hold, near_end, length) },
+        Segment { latest_instant: last.latest_instant, ..Segment::still(SegmentKind::Event, near_end, length) },
         Segment { from: near_end, length: last.length / 4, ..last },
     ]);
 }

@@ -22,7 +22,7 @@ pub(super) fn fit_to_pace(segments: &mut [Segment], pace: &Pace) {
         segments.iter().filter(|segment| kinds.contains(&segment.kind)).map(|segment| segment.length).sum()
     };
     let fixed = length_of(&[SegmentKind::Lead, SegmentKind::Stop]);
-    let holding = length_of(&[SegmentKind::Hold, SegmentKind::Caption]);
+    let holding = length_of(&[SegmentKind::Event, SegmentKind::Caption]);
     let moving = length_of(&[SegmentKind::Steady, SegmentKind::Hurried]);
 
     // If the run is too long, its holds shrink first. They may keep a fifth of the time, so that it still has a rhythm.
@@ -39,7 +39,7 @@ pub(super) fn fit_to_pace(segments: &mut [Segment], pace: &Pace) {
         segment.start = start;
         segment.length = match segment.kind {
             SegmentKind::Lead | SegmentKind::Stop => segment.length,
-            SegmentKind::Hold | SegmentKind::Caption => {
+            SegmentKind::Event | SegmentKind::Caption => {
                 scaled(segment.length, fitted_holding.as_nanos(), holding.as_nanos())
             }
             SegmentKind::Steady | SegmentKind::Hurried => {

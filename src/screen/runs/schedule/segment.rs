@@ -13,7 +13,8 @@ const EDGE_SPEED: f64 = 0.35;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Segment {
     pub(super) kind: SegmentKind,
-    /// The time of the latest event or stop up to `from`. Before the first, the time at which playback began.
+    /// The time of the latest event or [`SegmentKind::Stop`] up to `from`, or else the time at which playback began.
+    /// The clock on screen rounds down to a whole tick, but never to before this time.
     pub(super) latest_instant: Time,
     pub(super) from: Time,
     pub(super) to: Time,
@@ -27,8 +28,8 @@ pub(super) enum SegmentKind {
     Lead,
     /// The point at which a lesson page waits for the speaker.
     Stop,
-    /// The hold at an event. Its length may be zero.
-    Hold,
+    /// The hold at an event, or shortly before a message arrives. Its length may be zero.
+    Event,
     /// The hold in which the caption of an event, such as a timeout or a retry, is read.
     Caption,
     /// A movement at normal speed, at which one network latency takes the playing time `Pace::message`.

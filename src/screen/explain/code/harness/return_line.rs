@@ -1,5 +1,14 @@
 //! Works out which `return` in the harness's pseudocode made the first agent's report.
 //!
+//! ```text
+//! for attempt in 1 to 3:
+//!   send(args)
+//!   if success: return "completed"         LineId::Complete
+//!   if refused: return "failed"            LineId::Fail
+//!   if lookup(args): return "completed"    LineId::Verify
+//! return "failed"                          LineId::Exhausted
+//! ```
+//!
 //! The trace does not say, so the line is inferred from the agent's last action. For example, the last attempt timed
 //! out, and the strategy retries timeouts. The attempts must have run out, so the line is the `return` after the loop.
 //!
@@ -43,6 +52,7 @@ fn line_of_unsent_call(trace: &Trace, reported_at: Time) -> Option<LineId> {
     let last_step_of_harness = steps::at(trace, AgentId::default(), reported_at)
         .rfind(|step| !matches!(step.what, StepKind::PersonWaits(_) | StepKind::PersonDecides { .. }))?;
     match last_step_of_harness.what {
+        // A harness "refuses" a call with another material argument, and "blocks" one whose key may be forgotten.
         StepKind::Refuses(_) => Some(record::line_of_stopped_call(spec, LineId::ArgsChanged)),
         StepKind::Blocks => Some(record::line_of_stopped_call(spec, LineId::KeyTooOld)),
         StepKind::ReturnsStoredResult(RecordState::Completed) => Some(LineId::RecordCompleted),
@@ -84,6 +94,7 @@ fn exit_without_record(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Exit> {
             let (_, end) = snapshot.lookup(index).ended?;
             Some(match end {
                 LookupEnd::Found(Some(_)) => Exit { line: LineId::Verify, reaction: Reaction::Completed },
+                // The lookup found nothing, or a crash cut it off.
                 LookupEnd::Found(None) | LookupEnd::Abandoned => out_of_attempts,
                 LookupEnd::TimedOut | LookupEnd::Failed => after_failed_lookup,
             })
@@ -100,6 +111,7 @@ fn exit_without_record(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Exit> {
 const fn reaction_to(strategy: &Strategy, end: AttemptEnd) -> Reaction {
     match end {
         AttemptEnd::TimedOut => strategy.on_timeout,
+        // The agent crashed while it was waiting.
         AttemptEnd::Abandoned => Reaction::Retry,
         AttemptEnd::Answered(answer) => match answer {
             Response::Success { .. } => Reaction::Completed,

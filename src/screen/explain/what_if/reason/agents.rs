@@ -112,7 +112,7 @@ fn effect_despite_equal_arguments(changed: Facts<'_>, second_agent: AgentId) -> 
                 "{id} has its own operation ID, so it gets its own key and its own {noun}, although the arguments are equal."
             );
         }
-        // As a precaution, never credit the key if the service ignores keys.
+        // A hash is not expected to matter if the service ignores keys. This is only a fallback that names no key.
         return harness_sends_it;
     }
 

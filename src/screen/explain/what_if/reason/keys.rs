@@ -83,7 +83,7 @@ pub(super) fn key_expiry(before: Facts<'_>, after: Facts<'_>) -> Option<String> 
 }
 
 /// A harness resends for as long as it believes that the service keeps a key: the key's *lifetime*. This simulates the
-/// run with that belief corrected. `None` if that does not fix the run.
+/// run with that belief corrected. If that fixes the run, it returns advice such as "tell the harness to send once".
 fn advice_to_stop_resending(after: Facts<'_>) -> Option<String> {
     let OutcomeWithTrueLifetime { sends_once, asks_person } = after.with_true_lifetime()?;
     let limit = if sends_once { "send once" } else { "stop in time" };
@@ -93,7 +93,7 @@ fn advice_to_stop_resending(after: Facts<'_>) -> Option<String> {
 
 /// What if the model rewords its retry?
 pub(super) fn rewording(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
-    const TO_COMPARE: &str = "New words break a hashed key: open the run, and compare.";
+    const TRY_HASHED_KEY: &str = "New words break a hashed key: open the run, and compare.";
     let task = &after.trace.scenario().task;
     if !after.has_changed_call() {
         return Some("The model writes no retry in this run, so it has nothing to reword.".to_owned());
@@ -111,7 +111,7 @@ pub(super) fn rewording(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
     let sentence = if after.has_harness_step(|step| matches!(step, StepKind::Refuses(_))) {
         "This harness counts those words as material, so it asks a person. State `material` to let it resend."
             .to_owned()
-    } else if after.has_resent_saved_args() && after.pinning_prevents_effect() {
+    } else if after.has_resent_saved_args() && after.pinning_prevents_duplicate() {
         "The harness resends the saved key with the first arguments, so the new words are never sent.".to_owned()
     } else if after.has_resent_saved_args() {
         format!("The new words are never sent. {}", after.general_explanation())
@@ -120,9 +120,9 @@ pub(super) fn rewording(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
     } else if after.has_effects_with_different_hashes() && after.same_key_would_help() {
         "New words make a new hash, so the service sees a new key.".to_owned()
     } else if after.has_no_key() && has_reworded_duplicate && after.same_key_would_help() {
-        format!("Without a key, a retry looks new in any words. {TO_COMPARE}")
+        format!("Without a key, a retry looks new in any words. {TRY_HASHED_KEY}")
     } else if after.has_key_per_attempt() && has_reworded_duplicate && after.same_key_would_help() {
-        format!("With a new key, a retry looks new in any words. {TO_COMPARE}")
+        format!("With a new key, a retry looks new in any words. {TRY_HASHED_KEY}")
     } else {
         return None;
     };
