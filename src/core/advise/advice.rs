@@ -1,9 +1,23 @@
-//! The result of `retryscope advise`: how the user's retry policy fares, and what would make it safe.
+//! The result of `retryscope advise`: whether the user's retry policy is safe, and what to change if it is not.
 //!
-//! For example, a naive retry duplicates against a service without keys. The remedy is a service with keys and a client
-//! that pins them. Until the service has changed, the recommendation is to send once.
+//! For example, a user's client retries after a timeout, and their service ignores keys.
+//! [`advise`](super::advise()) simulates that under many faults, and fills in an [`Advice`]:
 //!
-//! These types are released, and hold only a [`Scenario`]. Methods that need a whole spec go through [`SpecAdvice`].
+//! | Field | Says | In the example |
+//! |---|---|---|
+//! | `now` | How the policy fares today | A lost response causes a duplicate. |
+//! | `mend` | What would make it safe | The service honours keys, and the client pins its key. |
+//! | `meanwhile` | What the client can do until then | It sends once, and asks a person after a timeout. |
+//!
+//! A user may have to wait for the service's owner, so the *recommended* policy is always one for today's service:
+//!
+//! | `mend` | The recommended policy | Is it safe? |
+//! |---|---|---|
+//! | `Unneeded` | The current one | Yes |
+//! | `Policy(fix)` | `fix` | Yes |
+//! | `Answers` (the service has to change too), or `None` | `meanwhile` | No |
+//!
+//! These types are released. Newer code wraps them in a [`SpecAdvice`], to which some methods forward.
 
 use super::Answer;
 use super::spec::SpecAdvice;
@@ -17,22 +31,22 @@ pub struct Advice {
     pub scenario: Scenario,
     /// The outcomes of the current policy under all the faults that were tried.
     pub now: SweepResult,
-    /// What has to change.
+    /// What has to change. Ignore it in a result of [`judge`](super::judge), which computes only `now`.
     pub mend: Remedy,
-    /// The best policy for today's service, with its outcomes. It is set if changing the client is not enough.
+    /// The best policy for today's service, with its outcomes. It is set if `mend` is `Answers` or `None`.
     pub meanwhile: Option<Fix>,
 }
 
 /// What has to change for a client to be safe.
 #[derive(Clone, Debug)]
 pub enum Remedy {
-    /// Nothing: the policy is safe already. [`judge`](super::judge) looks for no remedy, and always leaves this value.
+    /// Nothing, because the policy is safe already.
     Unneeded,
     /// Only the retry policy. The [`Fix`] holds the new policy and its outcomes.
     Policy(Fix),
-    /// The retry policy, and something else that the questionnaire asks about.
+    /// The retry policy, and some of the answers with which the user described their system.
     Answers {
-        /// The new answers. Each is about the service (it keeps keys longer) or the client (its SDK does not retry).
+        /// The new answers, such as that the service honours keys.
         answers: Vec<Answer>,
         /// The user's scenario with the new answers applied.
         scenario: Box<Scenario>,
@@ -54,28 +68,30 @@ impl Advice {
         SpecAdvice::from(self).counterexample().map(|run| run.to_scenario())
     }
 
-    /// The best scenario that the user can have with today's service. It only comes close to the recipe, because a
-    /// [`Scenario`] cannot hold a pinned key's record.
+    /// The user's scenario with the recommended policy. It has a `per-intent` key in place of a pinned one, because a
+    /// [`Scenario`] cannot hold a record.
     pub fn recommended(&self) -> Scenario {
         Scenario { fault: self.scenario.fault.clone(), ..SpecAdvice::from(self).recommended_scenario() }
     }
 
     /// The results of the recommended policy against today's service.
     pub(super) fn recommended_results(&self) -> &SweepResult {
-        if let Remedy::Policy(fix) = &self.mend {
-            return &fix.swept;
-        }
-        match &self.meanwhile {
-            Some(stopgap) => &stopgap.swept,
+        let recommended_fix = match &self.mend {
+            Remedy::Policy(fix) => Some(fix),
+            Remedy::Unneeded | Remedy::Answers { .. } | Remedy::None => self.meanwhile.as_ref(),
+        };
+        match recommended_fix {
+            Some(Fix { swept: results, .. }) => results,
             None => &self.now,
         }
     }
 
-    /// Whether the recommended scenario is safe. This needs the result of [`advise`](super::advise), not of `judge`.
+    /// Whether the recommended policy is safe. This needs the result of [`advise`](super::advise()), not of `judge`.
     pub fn is_recommendation_safe(&self) -> bool {
         match &self.mend {
             Remedy::Unneeded | Remedy::Policy(_) => true,
-            // The recommendation keeps today's service, so it lacks any change that the service has to make.
+            // These two are false for every result of `advise`. The conditions are kept for compatibility with callers
+            // that fill in the public fields themselves.
             Remedy::Answers { answers, .. } => !answers.iter().any(Answer::is_of_service),
             Remedy::None => self.is_safe(),
         }

@@ -1,23 +1,26 @@
-//! Applies the recipe to the user's client, and searches for faults that still break it.
+//! `retryscope advise` has found that the user's retry policy is unsafe. Would the recipe make it safe?
 //!
-//! [`Changes`] says what the client and the service have to change. For example, a naive retry against a service
-//! without keys is checked twice:
+//! [`Changes`] lists what the client and the service have to change to follow the recipe. This file makes those
+//! changes, and runs the safety check again. For example, a naive retry against a service without keys is checked
+//! twice:
 //!
-//! 1. Only the client changes: it sends once. A copied request still charges twice, so this is a stopgap.
-//! 2. The service supports keys too, and the client resends a pinned key. This passes, so it is the remedy.
+//! 1. Only the client changes: it sends once. The network can still deliver that request twice, so this is a stopgap.
+//! 2. The service honours keys too, and the client resends a pinned key. This passes, so it is the remedy.
+//!
+//! A model may reword its retries, which the recipe is meant to survive. So both checks add a rewording if they can.
 
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use serde_json::json;
 
-use super::spec::search_input;
+use super::spec::ready_for_fault_injection;
 use super::{Answer, Remedy, bounds};
 use crate::model::circumstance::CircumstanceKind;
 use crate::model::spec::RunSpec;
 use crate::model::{Scenario, Text};
 use crate::recipe::fix::service::ServiceChange;
 use crate::recipe::fix::{self, Changes};
-use crate::search::fix::Fix;
+use crate::search::fix::{Fix, SweepResult};
 use crate::search::safety::sweep;
 
 pub(super) struct RecipeCheck {
@@ -26,70 +29,85 @@ pub(super) struct RecipeCheck {
     pub(super) stopgap: Option<Fix>,
 }
 
-/// Checks the client's changes alone, and then together with the service's changes if there are any.
 pub(super) fn check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> RecipeCheck {
-    let client_fix = safety_checked_fix(&fixed_client(spec), stop, progress);
+    // 1. Only the client changes.
+    let client_fix = run_safety_check(&fixed_client(spec), stop, progress);
     let changes = Changes::for_check(spec);
     if changes.service().is_empty() {
-        if client_fix.swept.is_right() {
-            return RecipeCheck { remedy: Remedy::Policy(client_fix), stopgap: None };
-        }
-        return RecipeCheck { remedy: Remedy::None, stopgap: Some(client_fix) };
+        let is_safe = client_fix.swept.is_right();
+        return if is_safe {
+            RecipeCheck { remedy: Remedy::Policy(client_fix), stopgap: None }
+        } else {
+            RecipeCheck { remedy: Remedy::None, stopgap: Some(client_fix) }
+        };
     }
 
-    let both_fixed = changes.complete();
-    let full_fix = safety_checked_fix(&prepared_for_check(&both_fixed), stop, progress);
-    // `is_right` above makes these two tests, and also demands that the policy completes if there is no fault. Here, a
-    // policy that gives up honestly without a fault still passes.
-    let has_wrong_outcome = full_fix.swept.wrong.is_some();
-    let has_skipped_runs = full_fix.swept.too_long > 0;
-    if has_wrong_outcome || has_skipped_runs {
-        return RecipeCheck { remedy: Remedy::None, stopgap: Some(client_fix) };
-    }
-
-    // The user described the service in a questionnaire, so the remedy lists the answers that have to change.
-    let answers = changes.service().iter().map(|change| as_answer(*change, spec, &both_fixed)).collect();
-    let contract = both_fixed.settings().contract.clone();
-    let scenario = Box::new(Scenario { contract, ..super::without_fault(&spec.to_scenario()) });
-    RecipeCheck { remedy: Remedy::Answers { answers, scenario, mend: full_fix }, stopgap: Some(client_fix) }
+    // 2. The service changes too.
+    let spec_with_all_changes = changes.complete();
+    let full_fix = run_safety_check(&named_and_reworded(&spec_with_all_changes), stop, progress);
+    let remedy = if rules_out_harm(&full_fix.swept) {
+        service_remedy(spec, &spec_with_all_changes, changes.service(), full_fix)
+    } else {
+        Remedy::None
+    };
+    RecipeCheck { remedy, stopgap: Some(client_fix) }
 }
 
-/// Runs the safety check, and returns the policy together with its results (`swept`).
-fn safety_checked_fix(fixed: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Fix {
-    let swept = sweep::check(fixed, &bounds(fixed.settings()), stop, progress);
-    Fix { strategy: closest_scenario(fixed).strategy, swept }
+/// Returns the policy of `spec`, with the check's results in the field `swept`.
+fn run_safety_check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Fix {
+    let swept = sweep::check(spec, &bounds(spec.settings()), stop, progress);
+    Fix { strategy: closest_scenario(spec).strategy, swept }
 }
 
-/// The client after its own changes, against today's service.
+/// Whether every run was simulated, and none has a duplicate or a false report.
+///
+/// A safe policy must also complete if nothing fails. Step 2 does not demand that, so a change that stops the service's
+/// duplicates is a remedy even if the client still has to ask a person.
+const fn rules_out_harm(results: &SweepResult) -> bool {
+    let SweepResult { wrong: harmful_run, too_long: skipped_runs, .. } = results;
+    harmful_run.is_none() && *skipped_runs == 0
+}
+
+/// The user described the service in a questionnaire, so this remedy lists the answers that have to change.
+fn service_remedy(before: &RunSpec, after: &RunSpec, changes: &[ServiceChange], new_policy: Fix) -> Remedy {
+    let answers = changes.iter().map(|change| as_answer(*change, before, after)).collect();
+    // `scenario` shows only what the answers change. It keeps the old client, as the new policy has its own field.
+    let contract = after.settings().contract.clone();
+    let scenario = Box::new(Scenario { contract, ..super::without_fault(&before.to_scenario()) });
+    Remedy::Answers { answers, scenario, mend: new_policy }
+}
+
+/// The run of step 1: the changed client against today's service. The user can also save it as a file.
 pub(super) fn fixed_client(spec: &RunSpec) -> RunSpec {
-    prepared_for_check(&fix::with_client_changes_for_check(spec))
+    named_and_reworded(&fix::with_client_following_recipe(spec))
 }
 
-/// The run as it is checked and saved: without a fault, named "recipe", and with reworded retries if possible.
-fn prepared_for_check(fixed: &RunSpec) -> RunSpec {
-    let named = search_input(fixed).with(|parts| {
+/// Names the strategy "recipe", and rewords its retries. It also drops the run's fault, as the check injects its own.
+fn named_and_reworded(spec: &RunSpec) -> RunSpec {
+    let named = ready_for_fault_injection(spec).with(|parts| {
         parts.base_scenario.strategies_mut().for_each(|strategy| strategy.name = Text::new("recipe"));
     });
     try_add_rewording(&named).unwrap_or(named)
 }
 
-/// The run with a model that rewords every retry. `None` if the run should stay as it is.
+/// The run with a model that rewords every retry. `None` if the run has a rewording already, or cannot take one.
 fn try_add_rewording(run: &RunSpec) -> Option<RunSpec> {
     if run.rewording().is_some() {
         return None;
     }
     let reworded = run.with(|parts| parts.add(CircumstanceKind::Rewording.with_default_options(&parts.base_scenario)));
 
-    // A call that changes a material argument is not a retry. If a record treats `description` as material, new words
-    // would make the harness ask a person, so such a run gets no rewording.
+    // Suppose that the user's record treats `description` as material. A call with a new description is then no retry,
+    // and the harness would ask a person instead of resending. So such a run gets no rewording.
     for argument in reworded.rewording()?.retry().keys() {
-        if fix::client::pins(run).flatten().any(|pin| pin.is_material(argument)) {
+        let mut pins = run.agents().filter_map(|agent| run.key_of(agent).pin());
+        if pins.any(|pin| pin.is_material(argument)) {
             return None;
         }
     }
-    // The rewording may add an argument, and the run is invalid if its task cannot take another.
-    reworded.check().ok()?;
-    Some(reworded)
+    // The rewording may add an argument, which can take the task over its size limit.
+    let is_valid = reworded.check().is_ok();
+    is_valid.then_some(reworded)
 }
 
 /// The same run with a model that repeats its words exactly.
@@ -97,9 +115,9 @@ pub(super) fn without_rewording(run: &RunSpec) -> RunSpec {
     run.with(|parts| parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording))
 }
 
-/// The closest `Scenario` to a run that follows the recipe. That type holds no record, without which a rewording could
-/// break the policy, so the rewording is left out.
+/// Converts a run that follows the recipe to a `Scenario`, which the released types need.
 pub(super) fn closest_scenario(recipe: &RunSpec) -> Scenario {
+    // A `Scenario` cannot hold a record, so a rewording could break its policy.
     let mut scenario = without_rewording(recipe).to_scenario();
     for strategy in scenario.strategies_mut() {
         // A `drift` would change the arguments in a retry, but the record resends the first ones.

@@ -49,7 +49,7 @@ impl SpecAdvice {
 
     /// Like [`Self::judge`]. It adds each simulated run to `progress`.
     pub fn judge_with_progress(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Self {
-        let input = search_input(spec);
+        let input = ready_for_fault_injection(spec);
         let mut outcomes = sweep::check(&input, &bounds(spec.settings()), stop, progress);
         add_failure_under_file_fault(&mut outcomes, &input.with_fault(spec.base_scenario().fault.clone()));
 
@@ -110,7 +110,7 @@ impl SpecAdvice {
     /// The smallest failing run, if the policy is not safe.
     /// Each call rebuilds that run from the results of the search.
     pub fn failure(&self) -> Option<Failure> {
-        sweep::rebuild_failure(&search_input(&self.spec), &self.bounds(), &self.results.now)
+        sweep::rebuild_failure(&ready_for_fault_injection(&self.spec), &self.bounds(), &self.results.now)
     }
 
     /// The conditions that the current policy relies on, such as unexpired keys, and which of them have failed.
@@ -132,16 +132,17 @@ impl SpecAdvice {
 
     /// The current policy under the fault that the user's scenario file states.
     pub(super) fn run_with_file_fault(&self) -> RunSpec {
-        search_input(&self.spec).with_fault(self.spec.base_scenario().fault.clone())
+        ready_for_fault_injection(&self.spec).with_fault(self.spec.base_scenario().fault.clone())
     }
 
     pub(super) fn extra_runs(&self) -> &ExtraRuns {
-        self.extra_runs.get_or_init(|| ExtraRuns::of(&search_input(&self.spec), &self.bounds()))
+        self.extra_runs.get_or_init(|| ExtraRuns::of(&ready_for_fault_injection(&self.spec), &self.bounds()))
     }
 
     /// The run to save and to check in CI: the fixed client, or else the policy that is safe already.
     pub fn recommended(&self) -> RunSpec {
-        let policy = if self.needs_fix() { recipe::fixed_client(&self.spec) } else { search_input(&self.spec) };
+        let policy =
+            if self.needs_fix() { recipe::fixed_client(&self.spec) } else { ready_for_fault_injection(&self.spec) };
         if self.results.is_recommendation_safe() {
             return policy;
         }
@@ -183,7 +184,7 @@ pub fn faultless(spec: &RunSpec) -> RunSpec {
 }
 
 /// The run into which the search injects its faults.
-pub(super) fn search_input(spec: &RunSpec) -> RunSpec {
+pub(super) fn ready_for_fault_injection(spec: &RunSpec) -> RunSpec {
     spec.with(|parts| parts.base_scenario = allowing_concurrent_requests(&without_fault(&parts.base_scenario)))
 }
 

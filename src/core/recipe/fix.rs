@@ -79,8 +79,8 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
 
 /// The run with its client fixed for all the faults that `explore` tries. This is cheaper than building [`Changes`],
 /// which also finds the service's changes.
-pub(crate) fn with_client_changes_for_check(run: &RunSpec) -> RunSpec {
-    with_fix(run, &client::recipe_for_check(run).into_iter().map(FixChange::Client).collect::<Vec<_>>())
+pub(crate) fn with_client_following_recipe(run: &RunSpec) -> RunSpec {
+    with_fix(run, &client::recipe_for_all_faults(run).into_iter().map(FixChange::Client).collect::<Vec<_>>())
 }
 
 /// Whether a run failed, truthfully, only because the service insists on a key or takes none. That has a fix too.

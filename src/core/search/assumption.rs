@@ -4,11 +4,11 @@
 //! needing an [`Assumption`]. For example, a service that locks a key for 1 min needs the assumption "the service's
 //! work never outlasts its 60 s lock".
 //!
-//! A *witness* is a run in which an assumption is false: here, 61 s of work, and a copy of the request after 60 s. If
-//! it breaks the policy, the verdict depends on the processing time that the contract states:
+//! A *witness* is a run in which an assumption is false: here, the work outlasts the lock, and a copy of the request
+//! arrives meanwhile. If that causes a duplicate, the verdict depends on how plausible the run is:
 //!
-//! - With 70 s, such a run is to be expected. The witness is *ordinary*, and the safety check fails.
-//! - With 5 s, the check passes, and its verdict names the assumption: "Safe, if …".
+//! - If the contract says that work takes longer than the lock, such a run is to be expected, and the check fails.
+//! - If it says that work takes 5 s, the check passes, and its verdict names the assumption: "Safe, if …".
 //!
 //! | Module | Job |
 //! |---|---|
@@ -72,7 +72,8 @@ pub enum AssumptionKind {
     PersonWaits,
     /// The last resend of a pinned key arrives and ends before the service forgets that key.
     RequestTime,
-    /// Every retry arrives while the service still has its key.
+    /// Every retry arrives while the service still has its key. This takes the place of `RequestTime` unless a pinned
+    /// key's resends end before that expiry.
     KeyRetention,
     /// Two requests with one key never overlap.
     NoOverlap,
@@ -129,9 +130,9 @@ impl Assumption {
     }
 
     /// The first run in which this assumption is false and the policy does harm. It may be a run that the safety check
-    /// would not count, because it is not ordinary, or is beyond a search limit such as `--faults`.
+    /// would not count, because it is far-fetched, or is beyond a search limit such as `--faults`.
     pub fn breaking_run(&self) -> Option<RunSpec> {
-        let mut runs = self.witnesses().filter_map(Witness::run_with_full_delays);
+        let mut runs = self.witnesses().filter_map(Witness::run_ignoring_search_limits);
         runs.find(|run| self.kind.is_broken_in(run)).map(|run| run.trace.spec().clone())
     }
 

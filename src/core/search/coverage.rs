@@ -132,12 +132,12 @@ pub(crate) enum FileFault {
 
 /// Everything that a check with these extra runs leaves out, as a comma-separated list.
 pub fn untested(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
-    untested_given(FileFault::Ignored, spec, bounds, extra)
+    list_untested(FileFault::Ignored, spec, bounds, extra)
 }
 
 /// Like [`untested`], for a caller that may also have run the fault in the scenario file. If it has, and that fault is
 /// an outage, the list says "outages beyond the file's own".
-pub(crate) fn untested_given(file_fault: FileFault, spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
+pub(crate) fn list_untested(file_fault: FileFault, spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
     let mut names: Vec<String> = main_gaps(spec, bounds, extra).into_iter().map(str::to_owned).collect();
     if bounds.faults > 0 {
         names.extend(untested_faults(spec, bounds, extra).map(|hazard| name_of_fault(hazard, spec, file_fault)));

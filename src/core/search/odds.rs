@@ -1,4 +1,4 @@
-//! Outcome probabilities by weighted enumeration.
+//! The user says how often each fault occurs. How likely is each outcome of their retry policy, such as a duplicate?
 //!
 //! The search builds a tree with one branch for each fault that a message can have, in sending order. Each leaf is a
 //! run, weighted by the product of the probabilities above it. If 10 % of responses are lost, a naive retry gives:
@@ -14,8 +14,11 @@
 //! only the order of events matters. If a request takes 40 s to 2 h and the lookup comes at 60 s, all lengths below
 //! 60 s may share one branch. It is simulated once, at its mean length, and weighted by the probability of its range.
 //!
-//! Only one delay of a branch is split into ranges, so a run with several is inexact. So is a branch less likely than
-//! `cut`, which is *pruned*: it counts as a leaf. [`Odds::error`] is the total weight of both.
+//! Three shortcuts keep the tree small. [`Odds::error`] is the total weight of the leaves that they affect.
+//!
+//! 1. A branch that is less likely than `cut` is *pruned*: it counts as a leaf.
+//! 2. If a pause follows another random delay, the pause is not split into ranges. The simulator draws one length.
+//! 3. If a late message follows another random delay, only the message's delay is split from then on.
 
 mod delay;
 
@@ -146,7 +149,7 @@ fn enumerate_runs(spec: &RunSpec, chances: &Chances, cut: f64, stop: &AtomicBool
     };
     let root =
         Branch { decided_calls: 0, decided_lookups: 0, delay: None, probability_without_delay: 1.0, is_exact: true };
-    tree.follow(&mut FaultPlan::default(), root);
+    tree.visit(&mut FaultPlan::default(), root);
 
     // A cancelled enumeration has incomplete sums.
     if stop.load(Ordering::Relaxed) {
@@ -169,7 +172,7 @@ struct Branch {
     /// The product of the probabilities of all choices so far, except the range of `delay`, which may still shrink.
     /// If 10 % of requests are late and the range covers half of those, this is 0.1, and [`Self::probability`] is 0.05.
     probability_without_delay: f64,
-    /// False once a delay was fixed at its mean without a full split. All leaves below then add to [`Odds::error`].
+    /// False once a shortcut was taken. All leaves below then add to [`Odds::error`].
     is_exact: bool,
 }
 
@@ -198,7 +201,17 @@ enum Choice {
     LengthOf(JitteredPause),
 }
 
-/// The state of the enumeration.
+/// Visits the tree depth first. Each level of the tree is one round of this recursion:
+///
+/// ```text
+/// visit                        for each range of the branch's random delay:
+/// └─ simulate_and_descend      runs the plan, and finds the next random choice
+///    ├─ none:      add_leaf
+///    ├─ a pause:   visit, with the pause as the random delay
+///    └─ a message: visit_each_fault, which ends in a visit for each
+/// ```
+///
+/// To avoid copies, all levels edit one plan. The level that chooses a pause or a fault removes it again afterwards.
 struct Tree<'a> {
     participants: &'a Participants<'a>,
     chances: &'a Chances,
@@ -214,58 +227,71 @@ struct Tree<'a> {
 }
 
 impl Tree<'_> {
-    /// Adds every leaf below `branch` to the sums, after splitting its random delay if it has one.
-    ///
-    /// The range is split again after every choice, because a new fault causes new events. For example, a lost retry
-    /// adds a timeout, and a late request can arrive before or after that timeout.
-    fn follow(&mut self, plan: &mut FaultPlan, branch: Branch) {
+    /// Adds every leaf below `branch` to the sums.
+    fn visit(&mut self, plan: &mut FaultPlan, branch: Branch) {
         if self.problem.is_some() || self.stop.load(Ordering::Relaxed) {
             return;
         }
-        let Some(delay) = branch.delay else { return self.simulate_and_divide(plan, branch) };
+        let Some(delay) = branch.delay else { return self.simulate_and_descend(plan, branch) };
         if branch.probability(self.chances) < self.cut {
             // This branch will be pruned, so splitting it is wasted work.
             delay.fix_at_mean(plan);
-            return self.simulate_and_divide(plan, Branch { is_exact: false, ..branch });
+            return self.simulate_and_descend(plan, Branch { is_exact: false, ..branch });
         }
+
+        // Every level splits the range again, because a new fault causes new events. For example, a lost retry adds a
+        // timeout, and the late request can arrive before or after that timeout.
         for range in self.split_by_event_order(plan, delay) {
             let narrowed = RandomDelay { range, ..delay };
             narrowed.fix_at_mean(plan);
-            self.simulate_and_divide(plan, Branch { delay: Some(narrowed), ..branch });
+            self.simulate_and_descend(plan, Branch { delay: Some(narrowed), ..branch });
         }
     }
 
-    /// Simulates the plan, and divides the branch at its next random choice. Without such a choice, it is a leaf.
-    fn simulate_and_divide(&mut self, plan: &mut FaultPlan, branch: Branch) {
+    fn simulate_and_descend(&mut self, plan: &mut FaultPlan, branch: Branch) {
         self.events.clear();
         let seed = self.participants.scenario.seed;
         if let Err(problem) = self.simulator.run_under(self.participants, plan, seed, &mut self.events) {
             self.problem = Some(problem);
             return;
         }
-        let probability = branch.probability(self.chances);
-        let is_likely_enough = probability >= self.cut;
 
-        match self.next_choice(plan, branch) {
-            Some(Choice::LengthOf(pause)) if is_likely_enough => self.divide_by_pause(plan, branch, pause),
-            Some(Choice::FaultOf(target)) if is_likely_enough => self.divide_by_fault(plan, branch, target),
-            skipped_choice => {
-                // If the plan does not fix a pause, the simulator draws one length, which stands in for all others.
-                let are_pauses_fixed = self.simulator.jittered_pauses().len() <= plan.pauses.len();
-                let is_exact = branch.is_exact && skipped_choice.is_none() && are_pauses_fixed;
-                if !is_exact {
-                    self.sums.error.add(probability);
-                }
-                self.sums.add_run(&self.events, self.participants, probability);
+        let probability = branch.probability(self.chances);
+        let Some(choice) = self.next_choice(branch) else {
+            // A pause whose length is not in the plan was drawn by the simulator (shortcut 2).
+            let are_all_pauses_planned = self.simulator.jittered_pauses().len() <= plan.pauses.len();
+            return self
+                .add_leaf(Branch { is_exact: branch.is_exact && are_all_pauses_planned, ..branch }, probability);
+        };
+        let is_likely_enough = probability >= self.cut;
+        if !is_likely_enough {
+            // Prune the branch (shortcut 1).
+            return self.add_leaf(Branch { is_exact: false, ..branch }, probability);
+        }
+
+        match choice {
+            Choice::LengthOf(pause) => {
+                let source = DelaySource::FirstPause { pause, starts_at: self.events[pause.event_index as usize].at };
+                let delay = RandomDelay::new(source, pause.shortest, pause.longest);
+                self.visit(plan, Branch { delay: Some(delay), ..branch });
+                plan.pauses.clear();
             }
+            Choice::FaultOf(target) => self.visit_each_fault(plan, branch, target),
         }
     }
 
+    /// Adds the last run to the sums.
+    fn add_leaf(&mut self, leaf: Branch, probability: f64) {
+        if !leaf.is_exact {
+            self.sums.error.add(probability);
+        }
+        self.sums.add_run(&self.events, self.participants, probability);
+    }
+
     /// The earliest choice in the last run that `branch` has not made yet.
-    fn next_choice(&self, plan: &FaultPlan, branch: Branch) -> Option<Choice> {
-        // A branch splits only one random delay, so a pause is a choice only if it would be the first.
-        let has_random_delay = branch.delay.is_some() || !plan.pauses.is_empty();
-        let pause = if has_random_delay { None } else { self.simulator.jittered_pauses().first().copied() };
+    fn next_choice(&self, branch: Branch) -> Option<Choice> {
+        // A pause is a choice only if it is the branch's first random delay (shortcut 2).
+        let pause = if branch.delay.is_none() { self.simulator.jittered_pauses().first().copied() } else { None };
 
         let events_before_pause = pause.map_or(self.events.len(), |pause| pause.event_index as usize);
         let mut sent = self.events.iter().take(events_before_pause).filter_map(Target::sent_in);
@@ -275,16 +301,8 @@ impl Tree<'_> {
         }
     }
 
-    /// Follows every length of `pause`.
-    fn divide_by_pause(&mut self, plan: &mut FaultPlan, branch: Branch, pause: JitteredPause) {
-        let source = DelaySource::FirstPause { pause, starts_at: self.events[pause.event_index as usize].at };
-        let delay = RandomDelay::new(source, pause.shortest, pause.longest);
-        self.follow(plan, Branch { delay: Some(delay), ..branch });
-        plan.pauses.clear();
-    }
-
-    /// Follows the branch in which `target` has no fault, and one for each fault that it can have.
-    fn divide_by_fault(&mut self, plan: &mut FaultPlan, mut branch: Branch, target: Target) {
+    /// Visits the branch in which `target` has no fault, and one for each fault that it can have.
+    fn visit_each_fault(&mut self, plan: &mut FaultPlan, mut branch: Branch, target: Target) {
         match target {
             Target::Call(number) => branch.decided_calls = number,
             Target::Lookup(number) => branch.decided_lookups = number,
@@ -296,62 +314,62 @@ impl Tree<'_> {
         let any_fault = chances.sum(target.is_lookup());
         let no_fault = (1.0 - any_fault).max(0.0);
         if no_fault > 0.0 {
-            self.follow(plan, branch.scaled(no_fault));
+            self.visit(plan, branch.scaled(no_fault));
         }
 
         let possible_faults = chances.likely(target.is_lookup());
         for (kind, probability) in possible_faults {
-            // The previous sibling may have left the mean of a narrower range in the shared plan.
-            if let Some(delay) = branch.delay {
-                delay.fix_at_mean(plan);
-            }
-            self.follow_fault(plan, branch.scaled(probability), target, kind);
+            self.visit_with_fault(plan, branch.scaled(probability), target, kind);
+            // Remove that fault again.
             plan.calls.truncate(earlier_call_faults);
             plan.lookups.truncate(earlier_lookup_faults);
         }
     }
 
-    /// Gives `target` a fault of this kind, and follows each delay that the fault can have.
-    fn follow_fault(&mut self, plan: &mut FaultPlan, branch: Branch, target: Target, kind: FaultKind) {
+    /// Gives `target` a fault of this kind, and visits each delay that the fault can have.
+    fn visit_with_fault(&mut self, plan: &mut FaultPlan, branch: Branch, target: Target, kind: FaultKind) {
         let chances = self.chances;
         if kind == FaultKind::Copied {
             target.set_fault(plan, kind, chances.copies_apart);
-            return self.follow(plan, branch);
+            return self.visit(plan, branch);
         }
         if !kind.is_late() {
             target.set_fault(plan, kind, SimDuration::ZERO);
-            return self.follow(plan, branch);
+            return self.visit(plan, branch);
         }
 
         match &chances.lateness {
             Lateness::Listed(delays) => {
                 for &(delay, probability) in delays {
                     target.set_fault(plan, kind, delay);
-                    self.follow(plan, branch.scaled(probability));
+                    self.visit(plan, branch.scaled(probability));
                 }
             }
             Lateness::Tail { from, to } => {
-                // A branch can split only one random delay. An earlier one stays at its mean, which is approximate.
-                // Its range is then final, so the probability of that range joins the product.
+                // This message becomes the branch's random delay (shortcut 3). An earlier delay stays at the mean of
+                // its range from now on, so the probability of that range moves into `probability_without_delay`.
+                if let Some(earlier_delay) = branch.delay {
+                    earlier_delay.fix_at_mean(plan);
+                }
                 let late_branch = Branch {
                     delay: Some(RandomDelay::new(DelaySource::LateMessage(target, kind), *from, *to)),
                     probability_without_delay: branch.probability(chances),
                     is_exact: branch.is_exact && branch.delay.is_none(),
                     ..branch
                 };
-                self.follow(plan, late_branch);
+                self.visit(plan, late_branch);
             }
         }
     }
 
-    /// Splits a delay into ranges with the same order of events. The sweep picks the lengths to simulate, and gives
-    /// each as a `Time` since zero.
+    /// Splits a delay into ranges with the same order of events.
     fn split_by_event_order(&mut self, plan: &FaultPlan, delay: RandomDelay) -> Vec<TimeRange> {
         let participants = self.participants;
         let mut trial_plan = plan.clone();
         let lengths = (delay.range.first, delay.range.last);
-        let (ranges, is_complete) = self.sweep.stretches(participants, plan, lengths, |length, events| {
-            // Runs without events are all alike, which ends the sweep.
+        // The sweep calls this for each length that it wants to try, and compares the resulting `events`.
+        let simulate_length = |length: Time, events: &mut Vec<Event>| {
+            // After a cancellation, leave `events` empty, so that the sweep finds nothing more to split.
             if self.stop.load(Ordering::Relaxed) {
                 return;
             }
@@ -360,10 +378,12 @@ impl Tree<'_> {
             // If the run exceeds the event limit, the events up to that limit are compared.
             self.simulator.run_under(participants, &trial_plan, participants.scenario.seed, events).ok();
             if let DelaySource::FirstPause { starts_at, .. } = delay.source {
-                // The sweep sees only events. During a longer `Retry-After`, no real event marks the end of the pause.
+                // A pause of 2 s ends unseen during a `Retry-After` of 20 s. The sweep sees only events, and would miss
+                // that a pause of 21 s delays the retry. So mark the end with a dummy event.
                 add_end_of_pause(events, starts_at + length);
             }
-        });
+        };
+        let (ranges, is_complete) = self.sweep.stretches(participants, plan, lengths, simulate_length);
         if !is_complete {
             self.problem = Some(TooManyEvents);
         }

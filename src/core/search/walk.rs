@@ -162,7 +162,7 @@ impl<'a> Walk<'a> {
             self.branch_on_faults(node, end_index, children);
             self.branch_on_outage_start(node, end_index, children);
         }
-        let mut is_complete = self.branch_on_late_arrivals(node, end_index, children);
+        let mut is_complete = self.branch_on_late_arrivals(node, pause, children);
         self.branch_on_outage_end(node, end_index, children);
         if let Some(pause) = pause {
             is_complete &= self.branch_on_pause(node, pause, children);

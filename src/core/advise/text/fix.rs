@@ -1,8 +1,15 @@
-//! Describes how to fix the user's client and service, in three parts:
+//! `retryscope advise` has found a retry policy unsafe, chosen changes, and run the safety check on the changed client.
+//! This file tells the user the result, in three parts. For a naive retry against a service without keys, they are:
 //!
-//! 1. The client's changes.
-//! 2. How the changed client fares against today's service: "With these changes it is safe …", or "It can still …".
-//! 3. The service's changes, if it needs any.
+//! ```text
+//! 1. The client's changes    Your service takes no keys, so send once:
+//!                            - Save the call under its operation ID, and send it once. …
+//! 2. What they achieve       A queue or a proxy can still deliver that one request twice. …
+//! 3. The service's changes   Only the service can remove the remaining risk:
+//!                            - The service must honour idempotency keys. …
+//! ```
+//!
+//! If the client's changes are enough, part 2 says "With these changes it is safe …", and part 3 is empty.
 
 use super::general_caveats;
 use crate::advise::bounds;
@@ -30,30 +37,16 @@ impl SpecAdvice {
     /// The client's changes, what a check of them shows, and the service's changes.
     pub fn fix_outline(&self) -> Vec<FixLine> {
         let Some(changes) = self.changes() else { return vec![FixLine::Remark("No changes are needed.".to_owned())] };
-        let fixed_client = self.recommended();
-        let outcomes = self.results().recommended_results();
-        let service_lines = changes.service_lines();
-        let only_client_changes = service_lines.is_empty();
 
         let mut lines = changes.client_lines();
-        lines.extend(changes.material_remark());
+        let list_of_material_arguments = changes.material_remark();
+        lines.extend(list_of_material_arguments);
 
-        if outcomes.is_right() && only_client_changes {
-            lines.push(FixLine::Remark(describe_safe_fix(&fixed_client, outcomes)));
-            lines.push(FixLine::Remark(self.not_tested_after_fix(&changes, &fixed_client)));
-        }
-        // The fixed client was checked with reworded retries. If it also fails without rewording, show that simpler
-        // example.
-        let remaining_harm = describe_remaining_harm(&without_rewording(&fixed_client), outcomes)
-            .or_else(|| describe_remaining_harm(&fixed_client, outcomes));
-        lines.extend(remaining_harm.map(FixLine::Remark));
-        if let Some(problem_without_faults) = outcomes.baseline_problem() {
-            lines.push(FixLine::Remark(problem_without_faults.to_owned()));
-        }
+        lines.extend(self.describe_fixed_client(&changes).into_iter().map(FixLine::Remark));
 
-        lines.extend(service_lines);
+        lines.extend(changes.service_lines());
         if self.results().found_no_remedy() {
-            let warning = if only_client_changes {
+            let warning = if changes.service().is_empty() {
                 "No change to the service's handling of keys helps with that."
             } else {
                 "The check could not confirm that these changes are enough."
@@ -63,20 +56,40 @@ impl SpecAdvice {
         lines
     }
 
-    /// A sentence that names the faults under which the fixed client was not simulated.
-    fn not_tested_after_fix(&self, changes: &Changes, fixed_client: &RunSpec) -> String {
-        // The user's scenario file may state a fault of its own. It counts as tested if the fixed client survives it.
-        let under_file_fault = fixed_client.with_fault(self.spec().base_scenario().fault.clone());
-        let file_fault = if changes.client_corrects(self.spec()) { FileFault::Tested } else { FileFault::Ignored };
+    /// Part 2: how the changed client fares against today's service.
+    fn describe_fixed_client(&self, changes: &Changes) -> Vec<String> {
+        let fixed_client = self.recommended();
+        let outcomes = self.results().recommended_results();
+        let passed_check = outcomes.is_right();
+        if passed_check && changes.service().is_empty() {
+            return vec![describe_safe_fix(&fixed_client, outcomes), self.not_tested_after_fix(changes, &fixed_client)];
+        }
 
-        // The check has also tried all faults within the search's bounds, and extra runs such as an agent crash.
-        let bounds = bounds(fixed_client.settings());
-        let extra_runs = ExtraRuns::of(fixed_client, &bounds);
-        let untested = coverage::untested_given(file_fault, &under_file_fault, &bounds, &extra_runs);
-        format!("Not tested: {untested}.")
+        // The check reworded every retry. If the client also fails without that, show the simpler example.
+        let remaining_harm = describe_remaining_harm(&without_rewording(&fixed_client), outcomes)
+            .or_else(|| describe_remaining_harm(&fixed_client, outcomes));
+        // For example, "It escalates to a person even without faults."
+        let problem_without_faults = outcomes.baseline_problem().map(str::to_owned);
+        remaining_harm.into_iter().chain(problem_without_faults).collect()
     }
 
-    /// The condition that goes before the recipe, if its step "resend" would not be safe today.
+    /// The limits of the check, such as "Not tested: more faults, other crashes, outages, …".
+    fn not_tested_after_fix(&self, changes: &Changes, fixed_client: &RunSpec) -> String {
+        // The check has tried every plan within these bounds, and a few extra runs, such as an agent crash.
+        let bounds = bounds(fixed_client.settings());
+        let extra_runs = ExtraRuns::of(fixed_client, &bounds);
+
+        // The user's file may state a fault that the check never tries, such as an outage. If the fixed client survives
+        // that outage, the list says "outages beyond the file's own".
+        let survives_file_fault = changes.client_corrects(self.spec());
+        let file_fault = if survives_file_fault { FileFault::Tested } else { FileFault::Ignored };
+
+        // `coverage` reads the file's fault from the spec, but `fixed_client` comes without it, so put it back.
+        let fixed_file = fixed_client.with_fault(self.spec().base_scenario().fault.clone());
+        format!("Not tested: {}.", coverage::list_untested(file_fault, &fixed_file, &bounds, &extra_runs))
+    }
+
+    /// A warning to print above the recipe's four steps, if the step "resend" is unsafe with today's service.
     pub fn recipe_condition(&self) -> Option<&'static str> {
         Some(match self.changes()?.reason_to_send_once()? {
             SendOnceReason::NoKeys => "Send once for now. Resend only once the service takes keys.",
@@ -85,15 +98,14 @@ impl SpecAdvice {
     }
 }
 
-/// The claim that the changed client is safe, with its assumptions.
+/// For example: "With these changes it is safe in all 500 simulated runs, with a restart, if the service's work never
+/// outlasts its 60 s lock. This assumes that keys never expire."
 fn describe_safe_fix(fixed_client: &RunSpec, outcomes: &SweepResult) -> String {
-    let included = if fixed_client.rewording().is_some() { "a reworded retry and a restart" } else { "a restart" };
-    format!(
-        "With these changes it is safe in all {} simulated runs, with {included}{}.{}",
-        thousands(outcomes.plans),
-        proviso(&assumption::of(fixed_client)),
-        general_caveats(fixed_client.settings(), outcomes),
-    )
+    let runs = thousands(outcomes.plans);
+    let also_tried = if fixed_client.rewording().is_some() { "a reworded retry and a restart" } else { "a restart" };
+    let if_clauses = proviso(&assumption::of(fixed_client));
+    let caveats = general_caveats(fixed_client.settings(), outcomes);
+    format!("With these changes it is safe in all {runs} simulated runs, with {also_tried}{if_clauses}.{caveats}")
 }
 
 /// The harm that a policy can still do, with an example. `None` if no run has failed.
@@ -110,5 +122,6 @@ pub(in crate::advise) fn describe_remaining_harm(run: &RunSpec, outcomes: &Sweep
     }
 
     let sentences = format!("It can still {}. Example: {}.", harm_of(&failure), failure.describe());
+    // If the task is not a payment, replace words such as "charge".
     Some(run.settings().task.effect().substitute_nouns(&sentences))
 }

@@ -9,7 +9,7 @@
 //! *extra runs*, such as an agent crash.
 
 use super::general_caveats;
-use crate::advise::spec::{SpecAdvice, search_input};
+use crate::advise::spec::{SpecAdvice, ready_for_fault_injection};
 use crate::model::kind::words::words;
 use crate::model::spec::HasSpec as _;
 use crate::search::assumption::proviso;
@@ -74,12 +74,12 @@ impl SpecAdvice {
     /// A sentence that names what the check has left out. The fault in the user's scenario file was run too.
     pub fn not_tested(&self) -> String {
         let run = self.run_with_file_fault();
-        let untested = coverage::untested_given(FileFault::Tested, &run, &self.bounds(), self.extra_runs());
+        let untested = coverage::list_untested(FileFault::Tested, &run, &self.bounds(), self.extra_runs());
         format!("Not tested: {untested}.")
     }
 
     /// The complete bounds of the check.
     pub fn describe_bounds(&self) -> String {
-        coverage::describe_bounds(&search_input(self.spec()), &self.bounds(), self.extra_runs())
+        coverage::describe_bounds(&ready_for_fault_injection(self.spec()), &self.bounds(), self.extra_runs())
     }
 }

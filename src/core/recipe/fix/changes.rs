@@ -75,7 +75,7 @@ impl Changes {
     /// The changes after which the file passes the safety check. The check tries many faults besides the file's own,
     /// so this may add two changes to [`Self::of`]: a person waits longer, and no retry changes a material argument.
     pub fn for_check(run: &RunSpec) -> Self {
-        Self { client: client::recipe_for_check(run), ..Self::of(run) }
+        Self { client: client::recipe_for_all_faults(run), ..Self::of(run) }
     }
 
     /// The top-level fields of the file that the client's changes replace, with their new values.

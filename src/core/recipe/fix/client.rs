@@ -46,7 +46,7 @@ pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
 }
 
 /// The changes with which the client survives all the faults that `explore` tries, and not only this run's fault.
-pub(super) fn recipe_for_check(run: &RunSpec) -> Vec<ClientChange> {
+pub(super) fn recipe_for_all_faults(run: &RunSpec) -> Vec<ClientChange> {
     let mut changes = recipe(run);
     // `explore` makes the first request fail, after which a changed retry could charge another amount.
     changes.extend(without_no_ops(run, vec![ClientChange::KeepArguments]));

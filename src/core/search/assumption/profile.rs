@@ -25,10 +25,10 @@ use crate::search::extra::crash;
 #[derive(Debug)]
 pub(super) struct Profile {
     /// The whole scenario, with all its agents.
-    pub(super) whole_run: RunSpec,
+    pub(super) spec_with_all_agents: RunSpec,
     /// The agent with the file's settings, but without other agents, crashes or circumstances. A witness injects faults
     /// by call number, which their extra calls would shift.
-    pub(super) alone: RunSpec,
+    pub(super) single_agent_spec: RunSpec,
     pub(super) client: Client,
     pub(super) service: Service,
     pub(super) key_scope: KeyScope,
@@ -114,7 +114,10 @@ impl Profile {
     pub(super) fn all_in(spec: &RunSpec) -> Vec<Self> {
         let mut all: Vec<Self> = Vec::new();
         for profile in spec.agents().map(|agent| Self::of(spec, agent)) {
-            if !all.iter().any(|known| known.alone == profile.alone && known.crash == profile.crash) {
+            if !all
+                .iter()
+                .any(|known| known.single_agent_spec == profile.single_agent_spec && known.crash == profile.crash)
+            {
                 all.push(profile);
             }
         }
@@ -133,8 +136,8 @@ impl Profile {
             other_task.id == task.id && discriminant(spec.key_of(other)) != discriminant(source)
         };
         Self {
-            whole_run: spec.clone(),
-            alone: run_of_one_agent(spec, agent),
+            spec_with_all_agents: spec.clone(),
+            single_agent_spec: run_of_one_agent(spec, agent),
             client: Client::of(strategy, &service, key_scope),
             service,
             key_scope,
@@ -146,7 +149,7 @@ impl Profile {
     }
 
     pub(super) fn key_source(&self) -> &KeySource {
-        self.alone.key()
+        self.single_agent_spec.key()
     }
 
     /// Whether the client sends keys, and the service stores them.
@@ -163,7 +166,7 @@ impl Profile {
     }
 
     pub(super) fn latency(&self) -> SimDuration {
-        self.alone.settings().network.latency
+        self.single_agent_spec.settings().network.latency
     }
 
     /// Whether changed arguments get another key.
@@ -177,7 +180,7 @@ impl Profile {
 
     /// The file's own rewording, or else one that is generated from the task.
     pub(super) fn rewording_or_default(&self) -> Rewording {
-        self.stated_rewording.clone().unwrap_or_else(|| Rewording::default_for(&self.alone.settings().task))
+        self.stated_rewording.clone().unwrap_or_else(|| Rewording::default_for(&self.single_agent_spec.settings().task))
     }
 
     /// The arguments that the file changes in a retry.
@@ -193,7 +196,7 @@ impl Profile {
     /// The names of the arguments whose change in a retry `matters`. Each change is judged alone: `matters` gets the
     /// task, and the task's arguments with that one change.
     fn changed_arguments_where(&self, matters: fn(&Task, &Args) -> bool) -> BTreeSet<&String> {
-        let task = &self.alone.settings().task;
+        let task = &self.single_agent_spec.settings().task;
         let drifted = self.client.drift.iter().flat_map(|drift| &drift.args);
         let reworded = self.stated_rewording.iter().flat_map(Rewording::retry);
 

@@ -1,11 +1,11 @@
 //! Builds and simulates a *witness*: a run in which one of a policy's assumptions does not hold.
 //!
 //! For example, a policy may assume that a request without a response had no effect. A witness against that is
-//! `Witness::of(agent).on_call(1, LostResponse)`, which loses the response to call 1.
+//! `Witness::of(profile).on_call(1, LostResponse)`, which loses the response to call 1.
 //!
-//! The *check* is the search for harmful faults by which `explore` and `advise` decide whether a policy is safe. If an
-//! *ordinary* witness, such as a lost response, causes harm, the policy is unsafe. An *unusual* witness, such as a
-//! second worker, only shows why the verdict has to name the assumption.
+//! The *check* is the safety check of `explore` and `advise`. A duplicate or a false report in a witness makes its
+//! verdict "Not safe". The check skips a far-fetched witness, such as a request that takes an hour. That one only
+//! illustrates why the verdict names the assumption: "Safe, if …".
 
 use super::profile::Profile;
 use crate::judgement::caveat;
@@ -77,19 +77,18 @@ pub(in crate::search) struct Witness {
     spec: RunSpec,
     plan: FaultPlan,
     /// The part of the check under which a report lists this run.
-    pub(in crate::search) trigger: Trigger,
-    /// Whether it can fail the check.
-    is_ordinary: bool,
+    pub(in crate::search) report_label: Trigger,
+    affects_verdict: bool,
 }
 
 impl Witness {
-    /// The agent whose settings this profile sums up, alone and without a fault. It is ordinary until stated otherwise.
-    pub(super) fn of(agent: &Profile) -> Self {
-        Self::of_spec(agent.alone.clone())
+    /// A run of this agent alone, without a fault.
+    pub(super) fn of(profile: &Profile) -> Self {
+        Self::of_spec(profile.single_agent_spec.clone())
     }
 
     pub(super) fn of_spec(spec: RunSpec) -> Self {
-        Self { spec, plan: FaultPlan::default(), trigger: Trigger::Witness, is_ordinary: true }
+        Self { spec, plan: FaultPlan::default(), report_label: Trigger::Witness, affects_verdict: true }
     }
 
     /// Adds a fault to one call.
@@ -123,34 +122,34 @@ impl Witness {
     pub(super) fn with_crash(self, crash: Crash) -> Self {
         let spec = self.spec.with(|parts| {
             parts.base_scenario.strategy.crash = Some(crash);
+            // With a crash, the strategy is no longer the preset whose name it has.
             rename_changed_presets(&mut parts.base_scenario);
         });
         Self { spec, ..self }
     }
 
-    pub(super) fn ordinary_if(self, is_ordinary: bool) -> Self {
-        Self { is_ordinary, ..self }
+    pub(super) fn affects_verdict_if(self, affects_verdict: bool) -> Self {
+        Self { affects_verdict, ..self }
     }
 
-    /// Makes it a witness that never fails the check.
-    pub(super) fn unusual(self) -> Self {
-        self.ordinary_if(false)
+    pub(super) fn for_illustration_only(self) -> Self {
+        self.affects_verdict_if(false)
     }
 
-    pub(super) fn reported_as(self, trigger: Trigger) -> Self {
-        Self { trigger, ..self }
+    pub(super) fn with_report_label(self, report_label: Trigger) -> Self {
+        Self { report_label, ..self }
     }
 
     /// Runs the witness for the check of `checked_spec`, with each delay replaced by the nearest one that `bounds`
-    /// allows. `None` if the check skips it: it is unusual, it needs a copy that `bounds` excludes, or it is not a
-    /// valid run.
+    /// allows. `None` if the check skips it: it is only an illustration, it needs a copy that `bounds` excludes, or it
+    /// is not a valid run.
     pub(in crate::search) fn run_within(
         mut self,
         bounds: &Bounds,
         checked_spec: &RunSpec,
     ) -> Option<Result<JudgedRun, TooManyEvents>> {
         let has_copy = self.plan.calls.iter().any(|fault| matches!(fault.request, RequestDelivery::Copied { .. }));
-        if !self.is_ordinary || (has_copy && !bounds.kinds.contains(&FaultKind::Copied)) {
+        if !self.affects_verdict || (has_copy && !bounds.kinds.contains(&FaultKind::Copied)) {
             return None;
         }
         for delay in self.delays_mut() {
@@ -160,7 +159,7 @@ impl Witness {
     }
 
     /// Runs it with its full delays, and extends the simulation so that every late message arrives.
-    pub(super) fn run_with_full_delays(mut self) -> Option<JudgedRun> {
+    pub(super) fn run_ignoring_search_limits(mut self) -> Option<JudgedRun> {
         let longest = self.delays_mut().map(|delay| *delay).max().unwrap_or_default();
         let settings = self.spec.settings();
         self.spec = self.spec.with_horizon_for(capped(longest + settings.network.latency));
@@ -190,8 +189,8 @@ impl Witness {
     }
 }
 
-pub(super) fn has_no_effect_without_faults(agent: &Profile) -> bool {
-    Witness::of(agent).run_with_full_delays().is_some_and(|run| run.has_no_effect())
+pub(super) fn has_no_effect_without_faults(profile: &Profile) -> bool {
+    Witness::of(profile).run_ignoring_search_limits().is_some_and(|run| run.has_no_effect())
 }
 
 fn without_unused_faults(run: &Trace) -> Result<JudgedRun, TooManyEvents> {
@@ -224,8 +223,8 @@ impl JudgedRun {
         let affected_task = wrong_effect.and_then(|effect| trace.ledger()[effect.index()].task);
 
         let mut outcomes = trace.kinds();
-        for (agent, kind) in trace.agents().zip(&mut outcomes) {
-            if *kind == OutcomeKind::Right && affected_task == Some(trace.task_id_of(agent)) {
+        for (profile, kind) in trace.agents().zip(&mut outcomes) {
+            if *kind == OutcomeKind::Right && affected_task == Some(trace.task_id_of(profile)) {
                 *kind = OutcomeKind::FalseSuccess;
             }
         }

@@ -1,10 +1,13 @@
-//! Chooses the lengths that a search tries for a late message's delay, and for a *pause*, which is a jittered backoff.
+//! `explore` has decided to make a message late. Which delays should it try?
 //!
-//! Trying every millisecond is needless. `sweep.stretches` splits the possible times into *stretches* that give the
-//! same order of events, such as arrivals before the retry and arrivals after it. Only their ends are tried.
+//! Suppose that request 1 is late, and the client times out at 30 s. An arrival at 10 s gives the same order of events
+//! as one at 20 s, but an arrival at 40 s does not. `sweep.stretches` splits the possible times into *stretches* with
+//! one order of events each, and only the two ends of each stretch are tried. The length of a *pause*, which is a
+//! backoff with jitter, is chosen in the same way.
 //!
-//! The search is a tree. A [`Node`] is a partly decided list of faults, and each child adds the next decision in time.
-//! `self.events` is the node's own run, and its children may decide what happens before event `end_index`.
+//! The search is a tree. A [`Node`] is a partly decided plan, and each child adds one decision, such as "request 1
+//! arrives at 40 s". Decisions are made in the order of simulated time, and a node's `frontier` marks its latest one.
+//! `self.events` is the node's own run, in which a message with an undecided delay never arrives.
 
 use super::frontier::{Frontier, PauseStart};
 use super::{Node, Target, Walk};
@@ -16,41 +19,38 @@ use crate::sim::JitteredPause;
 use crate::trace::{Event, EventKind};
 
 impl Walk<'_> {
-    /// Adds a child for each arrival time of a late message at which the order of events changes, from the last
-    /// decision to event `end_index`. Returns whether all were found.
-    pub(super) fn branch_on_late_arrivals(&mut self, node: &Node, end_index: usize, children: &mut Vec<Node>) -> bool {
+    /// Adds a child for each arrival time to try, for each message whose delay is undecided. Returns false if there
+    /// were too many stretches to find them all.
+    pub(super) fn branch_on_late_arrivals(
+        &mut self,
+        node: &Node,
+        next_pause: Option<JitteredPause>,
+        children: &mut Vec<Node>,
+    ) -> bool {
         let Self { participants, is_cancelled, .. } = *self;
         let events = &self.events;
         let scenario = participants.scenario;
         let latency = scenario.network.latency;
-        let Some(last_report) = events.iter().rfind(|event| matches!(event.what, EventKind::Reported(_))) else {
-            return true;
-        };
-        let end = match events.get(end_index) {
-            Some(start_of_next_pause) => start_of_next_pause.at,
-            // The `horizon` is the time for which a run still awaits late messages after the last report.
-            None => last_report.at + scenario.horizon,
-        };
 
         let mut is_complete = true;
         for (index, &(target, kind)) in node.undecided_delays.iter().enumerate() {
             let Some(start) = start_of_delay(events, target, kind, latency) else { continue };
+            let Some(latest) = self.latest_arrival(start, next_pause) else { continue };
             // A copy may arrive with its original. Any other message is late only if it exceeds the latency.
             let late_from = if kind == FaultKind::Copied { start } else { start + latency + SimDuration::ms(1) };
             let earliest = late_from.max(node.frontier.earliest_arrival(target, events));
-            // Suppose that a person waits 1 h before deciding. The last report then comes after that hour, so a request
-            // could arrive later still, however long the wait. With a person, the horizon limits the delay itself.
-            let latest = if participants.can_person_decide() { end.min(start + scenario.horizon) } else { end };
 
-            let mut plan = node.plan.clone();
+            // The sweep calls this for each time that it wants to try, and compares the resulting `trial_events`.
+            let mut trial_plan = node.plan.clone();
+            let simulate_arrival = |at: Time, trial_events: &mut Vec<Event>| {
+                target.set_fault(&mut trial_plan, kind, at - start);
+                if !is_cancelled() {
+                    // If the run exceeds the event limit, the events up to that limit are compared.
+                    self.simulator.run_under(participants, &trial_plan, scenario.seed, trial_events).ok();
+                }
+            };
             let (stretches, found_all) =
-                self.sweep.stretches(participants, &node.plan, (earliest, latest), |at, run| {
-                    target.set_fault(&mut plan, kind, at - start);
-                    if !is_cancelled() {
-                        // If the run exceeds the event limit, the events up to that limit are compared.
-                        self.simulator.run_under(participants, &plan, scenario.seed, run).ok();
-                    }
-                });
+                self.sweep.stretches(participants, &node.plan, (earliest, latest), simulate_arrival);
             is_complete &= found_all;
 
             for at in stretches.iter().flat_map(TimeRange::ends) {
@@ -63,6 +63,26 @@ impl Walk<'_> {
         is_complete
     }
 
+    /// The last arrival time to try. A run awaits late messages for a time called the `horizon` after the agent's last
+    /// report. `None` if the run has no report to measure that from.
+    fn latest_arrival(&self, start_of_delay: Time, next_pause: Option<JitteredPause>) -> Option<Time> {
+        let horizon = self.participants.scenario.horizon;
+        let last_report = self.events.iter().rfind(|event| matches!(event.what, EventKind::Reported(_)))?;
+        let latest = match next_pause {
+            // The pause's length moves all later events, so later arrivals are tried once that length is decided.
+            Some(pause) => self.events[pause.event_index as usize].at,
+            None => last_report.at + horizon,
+        };
+
+        // In some scenarios, a person resolves an "unknown": they wait, look in the ledger, and have the operation run
+        // again if it is missing. The last report comes after that wait. A request could thus always arrive after they
+        // have looked, and no wait would be long enough to pass. So in these scenarios, the horizon caps the delay.
+        if self.participants.can_person_decide() {
+            return Some(latest.min(start_of_delay + horizon));
+        }
+        Some(latest)
+    }
+
     /// Adds a child for each length of `pause` at which the order of events changes. Returns whether all were found.
     pub(super) fn branch_on_pause(&mut self, node: &Node, pause: JitteredPause, children: &mut Vec<Node>) -> bool {
         let Self { participants, is_cancelled, .. } = *self;
@@ -70,14 +90,16 @@ impl Walk<'_> {
         let start = PauseStart { event_index, at: self.events[event_index].at };
 
         let possible_ends = (start.at + pause.shortest, start.at + pause.longest);
-        let (stretches, is_complete) = self.sweep.stretches(participants, &node.plan, possible_ends, |end, events| {
+        let simulate_pause = |end: Time, trial_events: &mut Vec<Event>| {
             if !is_cancelled() {
                 let plan = node.plan_with_pause(end - start.at);
-                self.simulator.run_under(participants, &plan, participants.scenario.seed, events).ok();
+                self.simulator.run_under(participants, &plan, participants.scenario.seed, trial_events).ok();
             }
-            // If `Retry-After` outlasts the pause, no event marks its end, so the sweep needs a dummy event.
-            add_end_of_pause(events, end);
-        });
+            // A pause of 2 s ends unseen during a `Retry-After` of 20 s. The sweep sees only events, and would miss
+            // that a pause of 21 s delays the retry. So mark the end with a dummy event.
+            add_end_of_pause(trial_events, end);
+        };
+        let (stretches, is_complete) = self.sweep.stretches(participants, &node.plan, possible_ends, simulate_pause);
 
         children.extend(stretches.iter().flat_map(TimeRange::ends).map(|end| Node {
             plan: node.plan_with_pause(end - start.at),
@@ -98,7 +120,7 @@ impl Node {
     }
 }
 
-/// The time from which a late message's delay is measured; `None` if it is never sent.
+/// The time from which the delay is measured, for a `target` such as call 2. `None` if the message is never sent.
 fn start_of_delay(events: &[Event], target: Target, kind: FaultKind, latency: SimDuration) -> Option<Time> {
     let (sent_at, id) = target.find_sending(events)?;
     match kind {

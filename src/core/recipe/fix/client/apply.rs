@@ -6,7 +6,7 @@
 use super::ClientChange;
 use super::material::{exclude_wording_from_material, keep_arguments};
 use crate::model::spec::{KeySource, Parts, Pin};
-use crate::model::strategy::{Drift, KeyPolicy, OnExhausted, Reaction, SuccessCache, Survival, Verify};
+use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Survival, Verify};
 use crate::model::{SimDuration, Strategy};
 use crate::recipe::fix::person;
 
@@ -67,23 +67,24 @@ impl ClientChange {
 }
 
 fn pin_keys(parts: &mut Parts) {
-    let advised_pin = Pin::for_run(parts);
+    let recommended_pin = Pin::for_run(parts);
     parts.change_policies(|strategy, key| {
         if key.pin().is_none() {
-            pin_key(strategy, key, &advised_pin);
+            pin_key(strategy, key, &recommended_pin);
         }
     });
 }
 
 fn send_once(parts: &mut Parts) {
-    let advised_pin = Pin::for_run(parts);
+    let recommended_pin = Pin::for_run(parts);
     parts.change_policies(|strategy, key| {
         if key.pin().is_none() {
-            pin_key(strategy, key, &advised_pin);
-            // The sentence of `SendOnce` already says to ask a person, so that is part of this change.
+            pin_key(strategy, key, &recommended_pin);
+            // The advice text for `SendOnce` already says to ask a person, so that is part of this change.
             strategy.on_exhausted = OnExhausted::Escalate;
         }
         if let KeySource::Pinned(pin) = key {
+            // A key with no lifetime is not resent after a timeout.
             pin.key_lifetime = SimDuration::ZERO;
         }
     });
@@ -94,8 +95,9 @@ fn pin_key(strategy: &mut Strategy, key: &mut KeySource, pin: &Pin) {
     *key = KeySource::Pinned(pin.clone());
     strategy.key = KeyPolicy::PerIntent;
 
-    // The key must no longer be a hash of changed arguments.
-    strategy.drift.take_if(|drift| only_marks_key_as_hashed(drift));
+    // The drift's flag `key_follows` marks the key as hashed, so clear it. A drift that changes no argument exists only
+    // for that flag, and is dropped.
+    strategy.drift.take_if(|drift| drift.args.is_empty());
     if let Some(drift) = &mut strategy.drift {
         drift.key_follows = false;
     }
@@ -104,12 +106,6 @@ fn pin_key(strategy: &mut Strategy, key: &mut KeySource, pin: &Pin) {
     if let Some(crash) = &mut strategy.crash {
         crash.key = Survival::Kept;
     }
-}
-
-/// The released `Strategy` has no hashed kind of key. It states one with the flag `key_follows` of its drift, so it may
-/// have a drift just for that flag, although no argument changes.
-pub(super) fn only_marks_key_as_hashed(drift: &Drift) -> bool {
-    drift.args.is_empty()
 }
 
 /// Edits the options of every key that is already pinned.

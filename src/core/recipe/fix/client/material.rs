@@ -1,29 +1,37 @@
-//! The two edits that stop a retry from changing a material argument, which would make it another operation.
+//! Two fixes that retryscope can propose if a retry in the user's scenario changes a material argument.
 //!
-//! If the retry changes only words, such as a description, that argument should not be material. If it changes
-//! something like the amount, the client has to stop doing that.
+//! Suppose that the first call charges $49 for "March invoice", and that every argument is material:
+//!
+//! | The retry has | The mistake | The fix |
+//! |---|---|---|
+//! | "Invoice for March" | The description should not be material. | [`exclude_wording_from_material`] |
+//! | $99 | The client should not change the amount. | [`keep_arguments`] |
+//!
+//! Each fix edits the [`Parts`] of a copy of the user's spec, which is then simulated to see whether the fix works.
 
 use serde_json::Value;
 
-use super::apply::{change_pins, only_marks_key_as_hashed};
+use super::apply::change_pins;
 use crate::model::Task;
 use crate::model::circumstance::Rewording;
 use crate::model::spec::{Parts, Pin};
 
+/// Edits each [`Pin`] (the options of a pinned key), so that a call in other words counts as a retry.
 pub(super) fn exclude_wording_from_material(parts: &mut Parts) {
-    let advised_pin = Pin::for_run(parts);
-    // The arguments that hold only the model's words, such as a description. An amount is never among them.
-    let mut wording = reworded_arguments(parts);
-    wording.retain(|name| !advised_pin.is_material(name));
+    // A scenario's rewording can change any argument, even the amount, which has to stay material. The pin that we
+    // recommend to a new client tells the two apart: it treats everything as material except the model's own words.
+    let recommended_pin = Pin::for_run(parts);
+    let mut wording_arguments = reworded_arguments(parts);
+    wording_arguments.retain(|name| !recommended_pin.is_material(name));
 
-    change_pins(parts, |pin| {
-        if !wording.iter().any(|name| pin.is_material(name)) {
-            return;
-        }
-        match &mut pin.material {
-            Some(names) => names.retain(|name| !wording.contains(name)),
-            // Without a list, every argument is material, including the model's words.
-            None => pin.material.clone_from(&advised_pin.material),
+    change_pins(parts, |current_pin| {
+        let treats_wording_as_material = wording_arguments.iter().any(|name| current_pin.is_material(name));
+        if treats_wording_as_material {
+            match &mut current_pin.material {
+                Some(names) => names.retain(|name| !wording_arguments.contains(name)),
+                // A pin without a list treats every argument as material, so give it the recommended list.
+                None => current_pin.material.clone_from(&recommended_pin.material),
+            }
         }
     });
 }
@@ -34,31 +42,38 @@ fn reworded_arguments(parts: &Parts) -> Vec<String> {
     if let Some(rewording) = parts.rewording() {
         names.extend(rewording.retry().keys().cloned());
     }
-    // Suppose that a request charges, its response is lost, and the SDK's resend cannot connect. The record sees only
-    // that last error, and concludes that nothing has happened. If the model's words are material, a reworded retry
-    // then gets a new key and charges again. So with an SDK, allow for a rewording even if the file has none.
-    if parts.policies().any(|(strategy, _)| strategy.transport.is_some()) {
+
+    // Material wording usually only sends a retry to a person. With an SDK that resends, it can cause a duplicate:
+    //
+    // 1. A request charges, its response is lost, and the SDK's resend cannot connect.
+    // 2. The harness sees only that last error, and records that nothing has taken effect.
+    // 3. With no effect to worry about, it accepts a material change without asking anyone, and pins a new key.
+    //
+    // A reworded retry thus charges again. So with an SDK, expect a rewording even if the scenario states none.
+    let has_sdk = parts.policies().any(|(strategy, _)| strategy.transport.is_some());
+    if has_sdk {
         names.extend(Rewording::default_for(&parts.base_scenario.task).retry().keys().cloned());
     }
     names
 }
 
-/// Removes every material argument from each strategy's `drift`, which lists the arguments that change in a retry.
+/// Removes material changes from each strategy's `drift`, which holds a retry's new values: `{"amountCents": 9900}`.
 pub(super) fn keep_arguments(parts: &mut Parts) {
     let tasks: Vec<Task> = parts.base_scenario.tasks().into_iter().cloned().collect();
-    let is_material_change = |name: &str, value: &Value| {
-        tasks.iter().any(|task| {
-            task.identifies_operation(name) && task.args.map().get(name).is_some_and(|first| first != value)
-        })
-    };
     for strategy in parts.base_scenario.strategies_mut() {
         let Some(drift) = &mut strategy.drift else { continue };
-        if only_marks_key_as_hashed(drift) {
+        // A drift without values is the released way to say that the key is hashed, so it has to stay.
+        if drift.args.is_empty() {
             continue;
         }
-        drift.args.retain(|name, value| !is_material_change(name, value));
+
+        drift.args.retain(|name, new_value| !tasks.iter().any(|task| is_material_change(task, name, new_value)));
         if drift.args.is_empty() {
             strategy.drift = None;
         }
     }
+}
+
+fn is_material_change(task: &Task, argument: &str, new_value: &Value) -> bool {
+    task.identifies_operation(argument) && task.args.map().get(argument).is_some_and(|first| first != new_value)
 }

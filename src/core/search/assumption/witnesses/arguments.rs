@@ -1,9 +1,16 @@
-//! Test runs in which a retry has other arguments than the first attempt.
+//! Does the user's retry policy survive a retry with other arguments?
 //!
-//! A [`Witness`] is such a run: the agent with faults on some calls, which are numbered from 1 in sending order.
-//! Harm in it makes the policy unsafe if it is *ordinary*, as by default. An `unusual` one only explains "Safe, if …".
+//! For example, a hashed key assumes that the arguments never change. If "March invoice" is charged, the response is
+//! lost, and the model retries with "Invoice for March", the retry gets a new key and charges again.
+//!
+//! To test such an assumption, the safety check of `explore` simulates runs in which it is false. This file builds
+//! those runs, each a [`Witness`], from the [`Profile`] (the settings) of the user's agent and service. A *call* is one
+//! request, even a resend by an SDK, and calls count from 1.
+//!
+//! A duplicate or a false report in a witness makes the verdict "Not safe". Far-fetched runs are exempt: they are only
+//! offered to the user as illustrations, and do not affect the verdict.
 
-use super::{HIDDEN_EFFECT, NO_EFFECT, with_restart};
+use super::{FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_WITHOUT_EFFECT, with_restart};
 use crate::model::circumstance::Circumstance;
 use crate::model::spec::{KeySource, RunSpec};
 use crate::search::assumption::profile::Profile;
@@ -15,76 +22,79 @@ use crate::search::extra::Trigger;
 use crate::search::extra::ordinary::usual_delay;
 
 /// The runs in which the first arguments take effect unnoticed, and a retry then sends other arguments.
-pub(super) fn changed_retries(agent: &Profile) -> Vec<Witness> {
+pub(super) fn changed_retries(profile: &Profile) -> Vec<Witness> {
     let mut all = Vec::new();
     // A `drift` is a change that the strategy itself makes in a later attempt, such as a new timestamp.
-    if agent.client.drift.is_some() {
-        for calls in calls_before_change(agent) {
-            all.extend(HIDDEN_EFFECT.map(|hidden| Witness::of(agent).on_calls(1..=calls, hidden)));
+    if profile.client.drift.is_some() {
+        for calls in calls_before_change(profile) {
+            all.extend(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| Witness::of(profile).on_calls(1..=calls, fault)));
         }
     }
 
-    // Harm from a rewording makes the policy unsafe only if the scenario gives a reason to expect it: it states a
-    // rewording, or it gives other arguments another key.
-    let is_expected = agent.key_follows_arguments() || agent.stated_rewording.is_some();
-    let trigger = rewording_trigger(agent);
-    all.extend(reworded_retries(agent, &agent.alone).map(|run| run.reported_as(trigger).ordinary_if(is_expected)));
+    // A rewording affects the verdict only if it is a known danger: it would change the key, or the scenario has one.
+    let scenario_has_rewording = profile.stated_rewording.is_some();
+    let is_known_danger = profile.key_follows_arguments() || scenario_has_rewording;
+    // The report lists what the check has added to the scenario: "a reworded retry" (`Rewording`, which is only for
+    // hashed keys), or just "tests of its assumptions" (`Witness`).
+    let label =
+        if profile.key_source().is_hashed() && !scenario_has_rewording { Trigger::Rewording } else { Trigger::Witness };
+    all.extend(
+        reworded_retries(profile, &profile.single_agent_spec)
+            .map(|run| run.with_report_label(label).affects_verdict_if(is_known_danger)),
+    );
 
     // A scenario does not say whether its `per-intent` key is computed from the arguments. Show what happens if it is.
-    if *agent.key_source() == KeySource::PerIntent {
-        let hashing = agent.alone.with(|parts| parts.set_key(KeySource::Hashed));
-        all.extend(reworded_retries(agent, &hashing).map(Witness::unusual));
+    if *profile.key_source() == KeySource::PerIntent {
+        let with_hashed_key = profile.single_agent_spec.with(|parts| parts.set_key(KeySource::Hashed));
+        all.extend(reworded_retries(profile, &with_hashed_key).map(Witness::for_illustration_only));
     }
     all
 }
 
-/// How a report labels the reworded runs. For a hashed key, it says that the check has added "a reworded retry". If the
-/// scenario states a rewording, the check has added nothing, so the runs keep the general label.
-fn rewording_trigger(agent: &Profile) -> Trigger {
-    let is_added_by_check = agent.stated_rewording.is_none();
-    if agent.key_source().is_hashed() && is_added_by_check { Trigger::Rewording } else { Trigger::Witness }
-}
+/// The runs in which the model has a reason to repeat its call, and does so in other words.
+fn reworded_retries(profile: &Profile, spec: &RunSpec) -> impl Iterator<Item = Witness> {
+    let run = Witness::of_spec(spec.clone()).with(Circumstance::Rewording(profile.rewording_or_default()));
 
-/// The runs in which the model repeats its call in other words, after a fault or a restart.
-fn reworded_retries(agent: &Profile, spec: &RunSpec) -> impl Iterator<Item = Witness> {
-    let run = Witness::of_spec(spec.clone()).with(Circumstance::Rewording(agent.rewording_or_default()));
-    let first_attempt = 1..=agent.client.requests_per_attempt();
-    let late = LateRequest(usual_delay(spec.settings()));
+    // The first attempt seems to fail, because its effect is hidden or its request is still on the way.
+    let first_attempt = 1..=profile.client.requests_per_attempt();
+    let faults = [LostResponse, LateRequest(usual_delay(spec.settings())), ErrorAfterEffect, ResetResponse];
+    let mut all = Vec::from(faults.map(|fault| run.clone().on_calls(first_attempt.clone(), fault)));
 
-    let mut all = Vec::from(
-        [LostResponse, late, ErrorAfterEffect, ResetResponse]
-            .map(|fault| run.clone().on_calls(first_attempt.clone(), fault)),
-    );
-    all.push(with_restart(run.clone(), agent));
-    all.extend(HIDDEN_EFFECT.map(|hidden| run.clone().on_calls_from(1, hidden).with_lost_lookups()));
+    // The agent crashes before the first response, and starts again.
+    all.push(with_restart(run.clone(), profile));
+
+    // Every attempt seems to fail, and a lookup cannot prevent the retry by finding the effect.
+    all.extend(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run.clone().on_calls_from(1, fault).with_lost_lookups()));
     all.into_iter()
 }
 
-/// The runs in which only a changed retry takes effect.
-pub(super) fn changed_first_effects(agent: &Profile) -> Vec<Witness> {
-    let mut run = Witness::of(agent);
-    if let Some(rewording) = &agent.stated_rewording {
+/// The runs in which only a changed retry takes effect. For example, a request for $49 is lost, and the retry asks for
+/// $99. The customer is charged once, but the wrong amount.
+pub(super) fn changed_first_effects(profile: &Profile) -> Vec<Witness> {
+    let mut run = Witness::of(profile);
+    if let Some(rewording) = &profile.stated_rewording {
         run = run.with(Circumstance::Rewording(rewording.clone()));
     }
 
     let mut all = Vec::new();
-    for calls in calls_before_change(agent) {
-        all.extend(NO_EFFECT.map(|fault| run.clone().on_calls(1..=calls, fault)));
+    for calls in calls_before_change(profile) {
+        all.extend(FAULTS_WITHOUT_EFFECT.map(|fault| run.clone().on_calls(1..=calls, fault)));
     }
-    all.push(with_restart(run, agent).on_call(1, LostRequest));
+    all.push(with_restart(run, profile).on_call(1, LostRequest));
     all
 }
 
-/// How many calls may be sent before the arguments change: the count without any resend by an SDK, and with all of
-/// them. If attempt 3 changes the arguments and the SDK resends once, the counts are 2 and 4.
-fn calls_before_change(agent: &Profile) -> Vec<u32> {
-    let per_attempt = agent.client.requests_per_attempt();
+/// How many calls must fail so that the next one has changed arguments. An SDK resends after some faults but not after
+/// others, so both counts are returned. If attempt 3 changes the arguments and the SDK can resend once, they are 2 and
+/// 4.
+fn calls_before_change(profile: &Profile) -> Vec<u32> {
+    let per_attempt = profile.client.requests_per_attempt();
     let mut counts = Vec::new();
     // A rewording changes the arguments after one attempt.
-    if agent.stated_rewording.is_some() {
+    if profile.stated_rewording.is_some() {
         counts.extend([1, per_attempt]);
     }
-    if let Some(drift) = &agent.client.drift {
+    if let Some(drift) = &profile.client.drift {
         let unchanged_attempts = drift.from_attempt.get() - 1;
         counts.extend([unchanged_attempts, unchanged_attempts * per_attempt]);
     }

@@ -1,37 +1,48 @@
-//! Test runs in which an agent that guesses its report guesses wrong.
+//! Can the user's agent be led into a false report?
 //!
-//! A [`Witness`] is such a run: the agent with faults on some calls, which are numbered from 1 in sending order.
+//! For example, an agent that reports "failed" after its last timeout assumes that nothing has taken effect. If the
+//! requests arrived and only the responses were lost, that report is false.
+//!
+//! To test such an assumption, the safety check of `explore` simulates runs in which it is false. This file builds
+//! those runs, each a [`Witness`], from the [`Profile`] (the settings) of the user's agent and service. A *call* is one
+//! request, even a resend by an SDK, and calls count from 1.
+//!
+//! A duplicate or a false report in a witness makes the verdict "Not safe".
 
-use super::{HIDDEN_EFFECT, MILLISECOND, NO_EFFECT, brief_processing, long_processing, slow_service, with_restart};
+use super::{
+    FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_WITHOUT_EFFECT, ONE_MS, longest_plausible_processing, processing_within_timeout,
+    slow_service, with_restart,
+};
 use crate::model::circumstance::Circumstance;
 use crate::search::assumption::profile::Profile;
 use crate::search::assumption::witness::Injection::{CopyAfter, ErrorBeforeEffect, LostRequest, Unavailable};
 use crate::search::assumption::witness::Witness;
 
 /// The runs in which nothing takes effect, so that a report of "completed" would be false.
-pub(super) fn runs_without_effect(agent: &Profile) -> Vec<Witness> {
-    let mut all = Vec::from(NO_EFFECT.map(|fault| Witness::of(agent).on_calls_from(1, fault).with_lost_lookups()));
-    all.push(Witness::of(agent).with(Circumstance::Rejected));
+pub(super) fn runs_without_effect(profile: &Profile) -> Vec<Witness> {
+    let mut all =
+        Vec::from(FAULTS_WITHOUT_EFFECT.map(|fault| Witness::of(profile).on_calls_from(1, fault).with_lost_lookups()));
+    all.push(Witness::of(profile).with(Circumstance::Rejected));
 
     // A retry or a copy arrives while call 1 is being processed, and gets a 409. A client may take that for "already
     // done", but call 1 then fails.
-    all.push(slow_service(agent, long_processing(agent)).on_calls_from(1, ErrorBeforeEffect));
+    all.push(slow_service(profile, longest_plausible_processing(profile)).on_calls_from(1, ErrorBeforeEffect));
     all.push(
-        slow_service(agent, brief_processing(agent))
+        slow_service(profile, processing_within_timeout(profile))
             .on_call(1, ErrorBeforeEffect)
-            .on_call(1, CopyAfter(MILLISECOND))
+            .on_call(1, CopyAfter(ONE_MS))
             .on_calls_from(2, LostRequest),
     );
     all
 }
 
 /// The runs in which an effect is not confirmed to the client, so that a report of "failed" would be false.
-pub(super) fn runs_without_confirmation(agent: &Profile) -> Vec<Witness> {
-    let run = || Witness::of(agent).with_lost_lookups();
-    let mut all = Vec::from(HIDDEN_EFFECT.map(|hidden| run().on_calls_from(1, hidden)));
-    all.extend(HIDDEN_EFFECT.map(|hidden| run().on_call(1, hidden).on_calls_from(2, Unavailable)));
-    all.push(slow_service(agent, long_processing(agent)));
-    all.push(slow_service(agent, brief_processing(agent)).on_call(1, CopyAfter(MILLISECOND)));
-    all.push(with_restart(Witness::of(agent), agent).on_calls_from(2, Unavailable));
+pub(super) fn runs_without_confirmation(profile: &Profile) -> Vec<Witness> {
+    let run = || Witness::of(profile).with_lost_lookups();
+    let mut all = Vec::from(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().on_calls_from(1, fault)));
+    all.extend(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().on_call(1, fault).on_calls_from(2, Unavailable)));
+    all.push(slow_service(profile, longest_plausible_processing(profile)));
+    all.push(slow_service(profile, processing_within_timeout(profile)).on_call(1, CopyAfter(ONE_MS)));
+    all.push(with_restart(Witness::of(profile), profile).on_calls_from(2, Unavailable));
     all
 }

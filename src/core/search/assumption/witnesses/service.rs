@@ -1,13 +1,20 @@
-//! Test runs in which the service loses track of a key: the key or its lock expires, or the service crashes.
+//! Does the user's retry policy survive a service that loses track of a key, through an expiry or a crash?
 //!
-//! A [`Witness`] is such a run: the agent with faults on some calls, which are numbered from 1 in sending order.
-//! Harm in it makes the policy unsafe if it is *ordinary*, as by default. An `unusual` one only explains "Safe, if …".
+//! For example, a service keeps keys for 24 h, so the policy assumes that every retry arrives within that time. If the
+//! agent crashes after a charge and resends its key a day later, the service charges again.
+//!
+//! To test such an assumption, the safety check of `explore` simulates runs in which it is false. This file builds
+//! those runs, each a [`Witness`], from the [`Profile`] (the settings) of the user's agent and service. A *call* is one
+//! request, even a resend by an SDK, and calls count from 1.
+//!
+//! A duplicate or a false report in a witness makes the verdict "Not safe". Far-fetched runs are exempt: they are only
+//! offered to the user as illustrations, and do not affect the verdict.
 
 use super::{
-    MILLISECOND, SECOND, TWO_SECONDS, crash_time, long_processing, round_trip, saturating_sub, slow_service,
-    with_restart, with_restart_after, with_worker,
+    ONE_MS, ONE_SECOND, TWO_SECONDS, longest_plausible_processing, round_trip, saturating_sub, slow_service,
+    time_until_agent_crash, with_restart, with_restart_after, with_second_worker_at,
 };
-use crate::model::AgentId;
+use crate::model::{AgentId, SimDuration};
 use crate::search::assumption::profile::{Locking, Profile};
 use crate::search::assumption::witness::Injection::{CopyAfter, LateRequest, ServiceCrash};
 use crate::search::assumption::witness::Witness;
@@ -15,51 +22,63 @@ use crate::search::extra::Trigger;
 
 /// The runs in which a request arrives after the service has forgotten its key. The service keeps a key for its
 /// *retention*, and the harness resends a pinned key for its *lifetime*.
-pub(super) fn expired_keys(agent: &Profile) -> Vec<Witness> {
-    let Some(retention) = agent.service.retention else { return Vec::new() };
-    let down_for = |downtime| with_restart_after(Witness::of(agent), agent, downtime);
-    let crash_time = crash_time(agent);
-    let lifetime_exceeds_retention = agent.pin().is_some_and(|pin| pin.key_lifetime > retention);
-    let mut all = Vec::new();
-
-    // The agent resends an expired key after a restart. Being down for exactly the retention reads best in a report.
-    // Restarting just as the key expires also catches a lifetime that is only slightly longer than the retention.
-    for downtime in [retention, saturating_sub(retention, crash_time)] {
-        let restart = down_for(downtime).reported_as(Trigger::LateRestart(AgentId::default()));
-        all.push(restart.ordinary_if(lifetime_exceeds_retention));
-    }
-
-    // A copy arrives after the key has expired, unless the search's limit on delays is shorter than that.
-    all.push(Witness::of(agent).on_call(1, CopyAfter(retention + agent.service.processing)));
-
-    // The agent restarts 2 s before the lifetime ends, and its resend is so slow that the key expires on the way. With
-    // a lifetime of 23 h and a retention of 24 h, the resend takes just over the margin of 1 h. That is unusual,
-    // unless the margin is so small that a request can outlast it without even timing out.
-    if let Some(pin) = agent.pin()
-        && !pin.sends_once()
-        && !lifetime_exceeds_retention
-    {
-        let margin = saturating_sub(retention, pin.key_lifetime);
-        let restart = down_for(saturating_sub(pin.key_lifetime, crash_time + TWO_SECONDS));
-        let delay = margin + agent.latency() + TWO_SECONDS;
-        all.push(restart.on_call(2, LateRequest(delay)).ordinary_if(margin < agent.client.timeout));
-    }
+pub(super) fn expired_keys(profile: &Profile) -> Vec<Witness> {
+    let Some(retention) = profile.service.retention else { return Vec::new() };
+    let mut all = Vec::from(restarts_after_expiry(profile, retention));
+    // The network delivers a second copy of call 1 after the key has expired.
+    all.push(Witness::of(profile).on_call(1, CopyAfter(retention + profile.service.processing)));
+    all.extend(expiry_during_last_resend(profile, retention));
     all
 }
 
-/// The run in which a copy arrives as the lock on its key expires, while the original is still being processed.
-pub(super) fn expired_locks(agent: &Profile) -> Vec<Witness> {
-    let Locking::For(lock) = agent.service.locking else { return Vec::new() };
-    vec![slow_service(agent, lock + SECOND).on_call(1, CopyAfter(lock)).ordinary_if(long_processing(agent) > lock)]
+/// The agent crashes during call 1, and stays down until the service has forgotten the key. So long a downtime affects
+/// the verdict only if the settings invite it, as with a lifetime of 23 h and a retention of 5 min.
+fn restarts_after_expiry(profile: &Profile, retention: SimDuration) -> [Witness; 2] {
+    let lifetime_exceeds_retention = profile.pin().is_some_and(|pin| pin.key_lifetime > retention);
+    // A downtime of exactly the retention reads best in a report. But a lifetime that is only slightly longer has ended
+    // by then too, so that nothing is resent. To catch that lifetime, also restart just as the key expires.
+    let downtime_until_expiry = saturating_sub(retention, time_until_agent_crash(profile));
+    [retention, downtime_until_expiry].map(|downtime| {
+        with_restart_after(Witness::of(profile), profile, downtime)
+            .with_report_label(Trigger::LateRestart(AgentId::default()))
+            .affects_verdict_if(lifetime_exceeds_retention)
+    })
+}
+
+/// The agent restarts 2 s before the lifetime ends, and its resend is so slow that the key expires on the way. With a
+/// lifetime of 23 h and a retention of 24 h, the resend takes just over the *margin* of 1 h.
+fn expiry_during_last_resend(profile: &Profile, retention: SimDuration) -> Option<Witness> {
+    let pin = profile.pin()?;
+    if pin.sends_once() || pin.key_lifetime > retention {
+        return None;
+    }
+    let downtime = saturating_sub(pin.key_lifetime, time_until_agent_crash(profile) + TWO_SECONDS);
+    let restart = with_restart_after(Witness::of(profile), profile, downtime);
+
+    let margin = saturating_sub(retention, pin.key_lifetime);
+    let delay = margin + profile.latency() + TWO_SECONDS;
+    // A request that takes an hour is far-fetched, but one that does not even time out is to be expected.
+    let is_plausible = margin < profile.client.timeout;
+    Some(restart.on_call(2, LateRequest(delay)).affects_verdict_if(is_plausible))
+}
+
+/// The service locks a key while it processes the request, say for at most 60 s. In this run, the work takes 61 s, and
+/// a copy of the request arrives after 60 s.
+pub(super) fn expired_locks(profile: &Profile) -> Vec<Witness> {
+    let Locking::For(lock_duration) = profile.service.locking else { return Vec::new() };
+    let run = slow_service(profile, lock_duration + ONE_SECOND).on_call(1, CopyAfter(lock_duration));
+    // The run is far-fetched if, for example, the contract says that the work takes 5 s.
+    let is_plausible = longest_plausible_processing(profile) > lock_duration;
+    vec![run.affects_verdict_if(is_plausible)]
 }
 
 /// The runs in which the service crashes during call 1. A retry, a copy, a restart or a worker then repeats the call.
-pub(super) fn service_crashes(agent: &Profile) -> Vec<Witness> {
-    let crash = || Witness::of(agent).on_call(1, ServiceCrash);
+pub(super) fn service_crashes(profile: &Profile) -> Vec<Witness> {
+    let crash = || Witness::of(profile).on_call(1, ServiceCrash);
     vec![
-        crash().reported_as(Trigger::ServiceCrash),
-        crash().on_call(1, CopyAfter(agent.service.processing + SECOND)),
-        with_restart(crash(), agent),
-        with_worker(crash(), round_trip(agent) + MILLISECOND),
+        crash().with_report_label(Trigger::ServiceCrash),
+        crash().on_call(1, CopyAfter(profile.service.processing + ONE_SECOND)),
+        with_restart(crash(), profile),
+        with_second_worker_at(crash(), round_trip(profile) + ONE_MS),
     ]
 }
