@@ -16,7 +16,7 @@ use crate::recipe::fix::client::ClientChange;
 use crate::recipe::fix::{FixLine, STORED_ERROR};
 use crate::recipe::{self, lifetime};
 
-/// The checklist for a plain scenario. A `SpecAdvice` also knows a run's pinned keys and circumstances.
+/// The released form of `SpecAdvice::checklist`.
 pub fn of(advice: &Advice) -> Vec<String> {
     SpecAdvice::from(advice).checklist()
 }
@@ -39,7 +39,7 @@ impl SpecAdvice {
         let uses_key = contract.stores_keys() && strategy.key != KeyPolicy::None;
         let mut items: Vec<String> = Vec::new();
 
-        // The operation ID and the record, in which a pinned key is saved. A new key for each attempt needs neither.
+        // Any key that is reused needs an operation ID. If it is not pinned yet, it also needs a record.
         let [name_the_operation, pin_the_key, ..] = recipe::STEPS;
         let lacks_record = uses_key && pin.is_none() && strategy.key != KeyPolicy::PerAttempt;
         let needs_operation_id = pin.is_some() || lacks_record;

@@ -7,7 +7,7 @@ use super::spec::SpecAdvice;
 use crate::model::spec::{Pin, RunSpec};
 use crate::recipe::fix::service::ServiceChange;
 use crate::search::extra::priority::{key_expiry_margin, runs_repeats_concurrently};
-use crate::search::safety::assumed::ANY_HARM;
+use crate::search::safety::assumed::DUPLICATE_OR_FALSE_REPORT;
 use crate::search::{Bounds, Delays, FaultKind, Forbid};
 
 /// The faults that provoke a retry, but make no two requests overlap.
@@ -69,9 +69,9 @@ impl SpecAdvice {
 impl CiSearch {
     fn is_passed_by(&self, run: &RunSpec) -> bool {
         let mut search = if self.has_no_copies_option {
-            run.exploration_without_copies(self.bounds.clone(), ANY_HARM.to_vec())
+            run.exploration_without_copies(self.bounds.clone(), DUPLICATE_OR_FALSE_REPORT.to_vec())
         } else {
-            run.exploration(self.bounds.clone(), ANY_HARM.to_vec())
+            run.exploration(self.bounds.clone(), DUPLICATE_OR_FALSE_REPORT.to_vec())
         };
         let never_cancelled = || false;
         let mut has_more_work = true;
@@ -96,7 +96,7 @@ impl CiSearch {
         if let Delays::Listed(delays) = &self.bounds.delays {
             options.extend(delays.iter().map(|delay| format!("--delays {delay}")));
         }
-        format!("{} --forbid {}", options.join(" "), ANY_HARM.map(Forbid::name).join(","))
+        format!("{} --forbid {}", options.join(" "), DUPLICATE_OR_FALSE_REPORT.map(Forbid::name).join(","))
     }
 
     /// A sentence that names the faults that this search leaves out. `None` if it leaves out none.

@@ -5,6 +5,8 @@
 //!
 //! The user's choices are not stored. An answer counts as *given* if its patch would leave the scenario as it is, so a
 //! preset or a file prefills the answers. A file can also match no answer, as with a retention of 5 minutes.
+//!
+//! The functions here take a `Scenario`, which cannot express a pinned key. [`spec`] has the same for a `RunSpec`.
 
 mod spec;
 
@@ -58,7 +60,7 @@ pub struct Answer {
     pub(super) set: Value,
 }
 
-/// The questions without the answer that pins the key, because a `Scenario` cannot hold a record.
+/// The questions without the answer that pins the key, because a `Scenario` cannot express it.
 pub fn questions() -> Vec<Question> {
     let mut questions = all_questions();
     for question in &mut questions {
@@ -117,17 +119,10 @@ impl Question {
         let strategy = &scenario.strategy;
         let effect = scenario.task.effect();
 
-        // A `drift` changes the arguments in a retry. The listed answers cover only a reworded description, but a file
-        // can change any argument, such as the amount.
+        // A listed answer may match the key, but it would not mention that the file changes the arguments in a retry.
         if self.id == CLIENT_KEY
-            && strategy.key == KeyPolicy::PerIntent
-            && let Some(drift) = &strategy.drift
-            && *drift != rewording::drift()
+            && let Some(text) = custom_drift_text(strategy)
         {
-            // With `key_follows`, even a `PerIntent` key is computed again from the changed arguments.
-            let is_hashed = drift.key_follows;
-            let text =
-                if is_hashed { "a hash of arguments that change" } else { "one key, with arguments that change" };
             return effect.substitute_nouns(text);
         }
         if let Some(index) = self.given(scenario) {
@@ -145,6 +140,7 @@ impl Question {
                 };
                 effect.substitute_nouns(&format!("{}, then {last_resort}", strategy.max_attempts))
             }
+            // Every kind of lookup has a listed answer, except `look-alike-since`.
             LOOKUP => effect.substitute_nouns("looks for a recent matching charge"),
             _ => self.single_field_text(scenario).unwrap_or_else(|| self.refer_to_source(scenario)),
         }
@@ -196,6 +192,16 @@ impl Answer {
     }
 }
 
+/// Describes the key of a strategy with a `drift` of its own, which changes arguments such as the amount in a retry.
+fn custom_drift_text(strategy: &Strategy) -> Option<&'static str> {
+    let drift = strategy.drift.as_ref()?;
+    if strategy.key != KeyPolicy::PerIntent || *drift == rewording::drift() {
+        return None;
+    }
+    // With `key_follows`, even a `PerIntent` key is computed again from the changed arguments.
+    Some(if drift.key_follows { "a hash of arguments that change" } else { "one key, with arguments that change" })
+}
+
 /// Applies all answers. Fails if they contradict each other or the scenario.
 pub fn answered(scenario: &Scenario, answers: &[&Answer]) -> Result<Scenario, json::Errors> {
     let run = answered_spec(&RunSpec::from_scenario(scenario.clone()), answers)?;
@@ -219,8 +225,9 @@ pub fn is_same_service(one: &Contract, other: &Contract) -> bool {
     *one == Contract { name: one.name.clone(), source: one.source.clone(), ..other.clone() }
 }
 
-/// The name of the preset that equals `strategy`, or `otherwise`.
+/// The name of the preset that equals `strategy` apart from its name, or `otherwise`.
 pub(super) fn preset_name_or(strategy: &Strategy, otherwise: &str) -> Text {
-    let equals_preset = |name: &str| Strategy { name: Text::new(name), ..strategy.clone() }.known_as().is_some();
-    Text::new(Strategy::names().into_iter().find(|name| equals_preset(name)).unwrap_or(otherwise))
+    let preset =
+        Strategy::known().iter().find(|preset| **preset == Strategy { name: preset.name.clone(), ..strategy.clone() });
+    Text::new(preset.map_or(otherwise, Preset::name))
 }

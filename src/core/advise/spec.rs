@@ -23,7 +23,7 @@ use crate::recipe::fix::service::UNLOCKED_PROCESSING_MIN;
 use crate::search::Bounds;
 use crate::search::extra::priority::needs_service_change;
 use crate::search::fix::{SweepResult, is_wrong};
-use crate::search::safety::assumed::{ANY_HARM, Assumptions};
+use crate::search::safety::assumed::{Assumptions, DUPLICATE_OR_FALSE_REPORT};
 use crate::search::safety::{ExtraRuns, Failure, sweep};
 
 /// The verdict on a run's client and service, and how to fix them.
@@ -115,10 +115,10 @@ impl SpecAdvice {
 
     /// The conditions that the current policy relies on, such as unexpired keys, and which of them have failed.
     pub fn assumptions(&self) -> Assumptions {
-        // `ANY_HARM` lists the outcomes that this check forbids. Even if none occurs, a client fails the check if its
-        // requests never take effect.
-        let example = self.failure().or_else(|| self.extra_runs().failure_if_never_works(&ANY_HARM));
-        self.extra_runs().judge_assumptions(&self.run_with_file_fault(), &ANY_HARM, example.as_ref())
+        // The assumptions that explain the failing example are listed first. If no run has done harm, the client may
+        // still be one whose requests the service always refuses, and then that run is the example.
+        let example = self.failure().or_else(|| self.extra_runs().failure_if_never_works(&DUPLICATE_OR_FALSE_REPORT));
+        self.extra_runs().judge_assumptions(&self.run_with_file_fault(), &DUPLICATE_OR_FALSE_REPORT, example.as_ref())
     }
 
     /// The run that shows the verdict best. For a safe policy, that is the lost response which it survives.
@@ -183,13 +183,13 @@ pub fn faultless(spec: &RunSpec) -> RunSpec {
     spec.with(|parts| parts.base_scenario = without_fault(&parts.base_scenario))
 }
 
-/// The run into which the search injects its faults.
+/// Like [`faultless`], but it also lets requests overlap. The search injects its faults into this run.
 pub(super) fn ready_for_fault_injection(spec: &RunSpec) -> RunSpec {
-    spec.with(|parts| parts.base_scenario = allowing_concurrent_requests(&without_fault(&parts.base_scenario)))
+    spec.with(|parts| parts.base_scenario = with_time_for_requests_to_overlap(&without_fault(&parts.base_scenario)))
 }
 
 /// Gives a service that does not lock its keys some processing time. Otherwise two requests could never overlap.
-pub(super) fn allowing_concurrent_requests(scenario: &Scenario) -> Scenario {
+pub(super) fn with_time_for_requests_to_overlap(scenario: &Scenario) -> Scenario {
     let mut scenario = scenario.clone();
     if scenario.contract.in_progress == InProgress::BothRun && scenario.contract.processing.is_zero() {
         scenario.contract.processing = UNLOCKED_PROCESSING_MIN;
@@ -198,15 +198,19 @@ pub(super) fn allowing_concurrent_requests(scenario: &Scenario) -> Scenario {
 }
 
 /// Adds the run under the scenario file's own fault, if it goes wrong. A file may state three faults while the search
-/// tries two, and a policy that fails `retryscope check` must not be called safe. The best example is a failure that
-/// the client can prevent, then this run, and then any other weakness of the service.
+/// tries two, and a policy that fails `retryscope check` must not be called safe.
+///
+/// The user sees one failure as the example. It is the first of these that exists:
+///
+/// 1. A failure from the search that the client can prevent, such as a duplicate after a lost response.
+/// 2. This run, because the user asked about its fault.
+/// 3. A failure from the search that only the service can prevent.
 fn add_failure_under_file_fault(results: &mut SweepResult, file_run: &RunSpec) {
     let file_plan = &file_run.base_scenario().fault.plan;
     if file_plan.is_empty() {
         return;
     }
-    // `results.wrong` is the one failure that the user will see, and `results.wrongs` counts all failures. Keep the
-    // search's example if the client can prevent it alone, as with a duplicate after a lost response.
+    // `results.wrong` holds the example. Keep it if it is of kind 1.
     if let Some((example_plan, _)) = &results.wrong
         && !needs_service_change(file_run.settings(), example_plan)
     {
@@ -224,6 +228,5 @@ fn add_failure_under_file_fault(results: &mut SweepResult, file_run: &RunSpec) {
         results.plans += 1;
         results.wrongs += 1;
     }
-    // This may replace another weakness of the service as the example, because the user asked about this fault.
     results.wrong = Some((file_plan.clone(), outcome));
 }

@@ -1,9 +1,9 @@
 //! Finds the fix for one run that went wrong.
 //!
 //! [`Changes`] lists everything that the run's client and service should change, whatever the fault. This module sorts
-//! those changes into the ones that this run needs, and the ones that only other faults would need. It decides by
-//! simulating the run again, with the same faults and circumstances. A set of changes *corrects* the run if the outcome
-//! is then right, or an honest unknown.
+//! those changes into the ones that this run needs, and the ones that only other faults would need. The service's
+//! changes form a third list if they can wait. The module decides by simulating the run again, with the same faults and
+//! circumstances. A set of changes *corrects* the run if the outcome is then right, or an honest unknown.
 //!
 //! For example, take a client that has a pinned key, but reports a timeout as "completed". Its fix is the one change
 //! `After a timeout, retry instead of reporting "completed".`

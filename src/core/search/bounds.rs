@@ -66,6 +66,7 @@ pub enum FaultKind {
 
 impl FaultKind {
     /// Every kind, in display order.
+    // `first_chunk` turns the slice into an array.
     pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
     /// The five common kinds that are searched by default.
     pub const USUAL: [Self; 5] =
@@ -153,7 +154,7 @@ pub enum Delays {
 impl Delays {
     /// The shortest allowed delay that is at least `wanted`, or else the longest allowed delay. For example, if
     /// 10 s and 2 min are listed, a wanted delay of 20 s becomes 2 min, and so does one of 5 min.
-    pub(super) fn nearest(&self, wanted: SimDuration, spec: &RunSpec) -> SimDuration {
+    pub(super) fn nearest_allowed(&self, wanted: SimDuration, spec: &RunSpec) -> SimDuration {
         match self {
             Self::Critical => wanted.min(delay_limit(spec).unwrap_or(SimDuration::MAX)),
             Self::Listed(listed) => {
@@ -167,8 +168,8 @@ impl Delays {
 /// A fixed limit on delays, for a run in which a person decides an unknown outcome. `None` for any other run.
 ///
 /// Normally, a message may arrive for a time called the `horizon` after the last report. But if a person waits 1 h,
-/// that report comes after the hour. A request could then arrive later still, however long the wait, and no policy
-/// would pass. With a person, `horizon` limits the delay itself.
+/// that report comes after the hour. A request could then always arrive after they have looked in the ledger, and no
+/// policy would pass. With a person, `horizon` limits the delay itself.
 pub(super) fn delay_limit(spec: &RunSpec) -> Option<SimDuration> {
     spec.participants().can_person_decide().then(|| spec.settings().horizon)
 }
@@ -187,7 +188,7 @@ pub struct Bounds {
     pub outages: Vec<OutageResponse>,
     /// The delays to try.
     pub delays: Delays,
-    /// The number of jittered backoff delays to try at every length that changes the order of events; 0 to
+    /// The first `pauses` jittered backoffs are each tried at every length that changes the order of events; 0 to
     /// [`Bounds::PAUSES_MAX`]. Later ones use the scenario's seed.
     pub pauses: u32,
 }

@@ -3,10 +3,13 @@
 //! A check searches all faults within its bounds, and adds *extra runs*, such as an agent crash. Among those are the
 //! *ordinary events*: a fixed list of everyday faults, such as a 503, also tried with a slow service.
 //!
-//! [`tried`] gives a phrase such as "up to 3 faults in 4 calls (…); an agent crash; every attempt failing", and
-//! [`untested`] gives a list such as "more faults, other crashes, reworded retries, outages, …". That list names the
-//! kinds of fault (each a [`Hazard`]) and the circumstances that no run contained. [`describe_bounds`] is the long form
-//! of `tried`. The released methods of [`Bounds`] serve callers that have no extra runs at hand.
+//! | Text | Written by | Other forms |
+//! |---|---|---|
+//! | What was tried: "up to 3 faults in 4 calls (…); an agent crash" | [`tried`] | [`describe_bounds`] is longer. |
+//! | What was not: "more faults, other crashes, outages, …" | [`untested`] | [`untested_in_brief`] is shorter. |
+//!
+//! The second text names the kinds of fault (each a [`Hazard`]) and the circumstances that no run contained. The
+//! released [`Bounds::tested`] and [`Bounds::untested`] serve callers that have no extra runs at hand.
 
 use strum::VariantArray as _;
 
@@ -49,7 +52,7 @@ pub const fn event_of(trigger: Trigger) -> &'static str {
     }
 }
 
-/// The events that were really tried. For example, an agent that never commits cannot crash after its commit.
+/// The events that were really tried. For example, there is no crash after the effect if no request ever takes effect.
 pub fn extra_outcomes(extra: &ExtraRuns) -> Vec<ExtraOutcome> {
     extra
         .outcomes()
@@ -214,7 +217,8 @@ fn untested_faults(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> impl I
     if !bounds.outages.is_empty() {
         tested.insert(Hazard::Outage);
     }
-    // This hazard stands for late, reset and stale lookups. A search tries only late ones, so it stays untested.
+    // This hazard stands for late, reset and stale lookups. A search tries only late ones, so the hazard as a whole
+    // counts as untested.
     tested.remove(&Hazard::OtherLookupFault);
 
     let looks_up = spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.verify != Verify::None);
@@ -261,6 +265,7 @@ fn untested_circumstance(kind: CircumstanceKind, spec: &RunSpec, extra: &ExtraRu
 
 fn untested_delays(spec: &RunSpec, bounds: &Bounds) -> String {
     match bounds.delays {
+        // The search has tried every delay that matters up to the `horizon`, for which a run awaits late messages.
         Delays::Critical => format!("delays over {}", spec.settings().horizon.human()),
         Delays::Listed(_) => "other delays".to_owned(),
     }

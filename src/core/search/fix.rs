@@ -5,9 +5,12 @@
 //! many *candidates*: variants of the policy with another key, lookup, number of attempts or final report. For example,
 //! a candidate that only adds a key beats one that also adds a lookup, if both are safe.
 //!
-//! The searches take `is_forbidden`, which is usually [`is_wrong`] or [`is_unsafe`]. A policy is *safe*, or *right*, if
-//! it works without faults and no plan has a forbidden outcome. A `stop` flag cancels a search. If the flag is set,
-//! discard their result. Runs beyond the bounds, such as an agent crash, are in [`safety`](super::safety).
+//! A policy is *safe* if it works without faults, and no plan has a forbidden outcome. Released names say "right" for
+//! that. The caller chooses `is_forbidden`: [`is_unsafe`] forbids duplicates and false successes, and [`is_wrong`] also
+//! forbids false failures.
+//!
+//! A `stop` flag cancels a search, whose result must then be discarded. Runs beyond the bounds, such as an agent crash,
+//! are in [`safety`](super::safety).
 
 mod candidates;
 
@@ -42,9 +45,9 @@ pub struct SweepResult {
     pub never_works: Option<OutcomeKind>,
     /// Whether some task has no effect even without faults.
     pub does_nothing: bool,
-    /// Plans with a forbidden outcome.
+    /// The number of plans with a forbidden outcome.
     pub wrongs: u64,
-    /// The wrong plan with the fewest faults, then the shortest description, and its outcome.
+    /// One of those plans as an example, with its outcome. It has the fewest faults, then the shortest description.
     pub wrong: Option<(FaultPlan, OutcomeKind)>,
 }
 
@@ -175,7 +178,7 @@ pub(super) fn run_ranked_plans<R: Ord>(
         if until == Until::FirstFailure { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
 
-    // A circumstance is left out if its agent would exceed the limit on agents. That is inconclusive too.
+    // A circumstance is left out if the agent that it adds would exceed the limit on agents. That is inconclusive too.
     SweepResult { too_long: skipped_plans + spec.unsimulated_circumstances().len() as u64, ..swept }
 }
 

@@ -1,4 +1,4 @@
-//! Every kind of fault that the simulator can inject, and whether it is an *ordinary event*: an everyday fault that
+//! Every kind of fault that the simulator can inject, and whether it is *ordinary*: an everyday fault that
 //! `explore` and `advise` try on every policy.
 //!
 //! No `match` here has a wildcard. A new kind of fault therefore does not compile until it has a [`Hazard`], and a
@@ -23,7 +23,9 @@ pub(super) enum Hazard {
     LostResponse,
     ResetResponse,
     LateResponse,
+    /// A 500 before the effect.
     ErrorBefore,
+    /// A 500 after the effect.
     ErrorAfter,
     Unavailable,
     RateLimit,
@@ -104,6 +106,7 @@ impl Hazard {
                 MessageDelivery::Delivered => None,
                 MessageDelivery::Lost => Some(Self::LostRequest),
                 MessageDelivery::Reset => Some(Self::ResetRequest),
+                // `Drawn` is a random delay.
                 MessageDelivery::Delayed(_) | MessageDelivery::Drawn { .. } => Some(Self::LateRequest),
             },
             RequestDelivery::Copied { .. } => Some(Self::Copy),
@@ -150,6 +153,7 @@ pub(super) fn single_fault(kind: FaultKind, target: Call, delay: SimDuration) ->
     if kind.is_of_lookup() {
         FaultPlan { lookups: vec![kind.of_lookup(target, late)], ..FaultPlan::default() }
     } else {
-        FaultPlan { calls: vec![kind.of_call(target, late, delay)], ..FaultPlan::default() }
+        let copies_apart = delay;
+        FaultPlan { calls: vec![kind.of_call(target, late, copies_apart)], ..FaultPlan::default() }
     }
 }

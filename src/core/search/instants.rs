@@ -64,8 +64,8 @@ pub struct Sweep {
 }
 
 impl Sweep {
-    /// Splits `from..=until` into ranges with the same order of events. Returns `(ranges, is_complete)`, in which the
-    /// flag is false if the sweep gave up after [`CROSSINGS_MAX`].
+    /// Splits `from..=until` into ranges (*stretches*) with the same order of events. Returns `(ranges, is_complete)`,
+    /// in which the flag is false if the sweep gave up after [`CROSSINGS_MAX`].
     ///
     /// `run` simulates an arrival at the given time into an empty event list. `plan` holds the other faults.
     pub fn stretches(
@@ -142,9 +142,10 @@ impl Sweep {
     }
 }
 
-/// Appends a dummy event, of an arbitrary kind, at the end of a jittered backoff, whose length is swept like an arrival
-/// time. If `Retry-After` makes the client wait longer, no real event moves with the backoff, and the sweep would miss
-/// the point at which the backoff becomes the longer wait.
+/// Marks the end of a *pause* (a jittered backoff) with a dummy event of an arbitrary kind.
+///
+/// The length of a pause is swept like an arrival time. But if a `Retry-After` of 20 s outlasts a pause of 2 s, no real
+/// event moves with that length. Without the mark, the sweep would miss the crossing at 20 s.
 pub(super) fn add_end_of_pause(events: &mut Vec<Event>, at: Time) {
     events.push(Event { at, agent: AgentId(0), what: EventKind::Ended { never_landed: 0 } });
 }

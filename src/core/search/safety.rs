@@ -42,6 +42,7 @@ pub struct Failure {
     pub counterexample: Counterexample,
     /// The run, including its crash or its second operation, ready to save or simulate.
     pub scenario: Scenario,
+    /// The same run in full. `scenario` is the released copy, which cannot express everything, such as a pinned key.
     spec: RunSpec,
     /// Whether the agent reports "completed" after one effect with the wrong arguments, such as another amount.
     has_other_arguments: bool,
@@ -88,7 +89,8 @@ impl Failure {
         }
         causes.extend(self.spec.setup().circumstances);
 
-        // A pause fixes the length of a jittered backoff. `is_empty` ignores pauses, but the run can depend on it.
+        // `plan.pauses` sets the lengths of jittered backoffs. They can be a cause too, but `plan.is_empty()` ignores
+        // them.
         if !plan.is_empty() || !plan.pauses.is_empty() {
             // These runs can have a fault on every attempt. A long list is then cut short: "the same up to call 9".
             let can_repeat_fault =
@@ -134,7 +136,7 @@ impl Bounds {
         self.kinds.contains(&FaultKind::Copied) && self.covers_usual_faults_except_copies()
     }
 
-    /// This is enough for extra runs if a check leaves out copied requests on purpose (`--no-copies`).
+    /// With `--no-copies`, `Exploration::without_copies` asks this instead of [`Self::has_extra_runs`].
     pub(super) fn covers_usual_faults_except_copies(&self) -> bool {
         self.faults > 0 && FaultKind::USUAL.iter().all(|kind| *kind == FaultKind::Copied || self.kinds.contains(kind))
     }
@@ -268,6 +270,7 @@ impl ExtraRuns {
         self.runs
             .iter()
             .filter_map(|extra| failure_of(extra.trigger, &extra.run, forbid))
+            // `false` sorts first.
             .min_by_key(Failure::needs_service_change)
     }
 }

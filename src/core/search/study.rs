@@ -42,7 +42,7 @@ pub struct Part {
     pub title: &'static str,
     /// Its explanation.
     pub why: &'static str,
-    /// The quantity that the paper measured.
+    /// The label of the numbers in [`Line::measured`], such as "exactly-once, in percent".
     pub measured: &'static str,
     /// The conditions.
     pub lines: Vec<Line>,
@@ -66,6 +66,7 @@ pub fn study() -> Vec<Part> {
 
 fn transport_retries() -> Part {
     let verifying = strategy("verify-then-retry");
+    // The agent's timeout leaves room for the SDK's four requests of 30 s each, and their backoffs.
     let with_sdk = Strategy { timeout: SimDuration::secs(150), transport: Some(paper_sdk()), ..verifying.clone() };
     let keyed_sdk = Transport { repeats_key: true, ..paper_sdk() };
     let with_sdk_and_key = Strategy { key: KeyPolicy::PerIntent, transport: Some(keyed_sdk), ..with_sdk.clone() };
@@ -184,7 +185,7 @@ fn scenario(strategy: Strategy) -> Scenario {
 }
 
 fn compute_line(what: &str, scenario: &Scenario, chances: &Chances, measured: Option<(f64, f64)>) -> Line {
-    // `USUAL_CUT` approximates very unlikely combinations of faults. These scenarios stay below the limit on events.
+    // Combinations less likely than `USUAL_CUT` are approximated. These scenarios stay below the limit on events.
     let Odds { verdicts, error, .. } = odds(scenario, chances, USUAL_CUT).expect("few events");
     Line {
         what: what.to_owned(),

@@ -16,7 +16,7 @@
 //! | Decision | Is made when | Children |
 //! |---|---|---|
 //! | The fault of a *target*, such as call 2 or lookup 1 | the client sends it | one per request or response fault |
-//! | A late message's delay | the message arrives | both ends of each range of delays with the same order of events |
+//! | A late message's delay | the message arrives | the shortest and the longest delay for each order of events |
 //! | The start or the end of an outage | a message reaches the service | one for each such time |
 //! | The length of a *pause*, which is a backoff with jitter | the pause starts | as for a late message |
 //!
@@ -60,24 +60,23 @@ pub(super) fn every_plan_while(
     let mut walk = Walk::new(participants, bounds, &never_cancelled);
     let mut stack = vec![Node::default()];
     let mut too_long = 0;
-    while let Some((node, step)) = walk.next(&mut stack) {
-        match step {
-            Step::Distinct(tally) => {
+    while let Some((node, result)) = walk.next(&mut stack) {
+        match result {
+            NodeResult::Distinct(tally) => {
                 let flow = visit(&node.plan, &tally, &walk.events);
                 if flow.is_break() {
                     break;
                 }
             }
-            Step::TooLong => too_long += 1,
-            Step::Undecided | Step::Redundant => {}
+            NodeResult::TooLong => too_long += 1,
+            NodeResult::Undecided | NodeResult::Redundant => {}
         }
     }
     too_long
 }
 
-/// The result of simulating a node.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Step {
+pub(super) enum NodeResult {
     /// A delay, outage end or pause is undecided, so the plan is not counted.
     Undecided,
     /// Each fault changes the run.
@@ -131,43 +130,43 @@ impl<'a> Walk<'a> {
     }
 
     /// Pops and simulates a node, then pushes its children with the first on top.
-    pub(super) fn next(&mut self, stack: &mut Vec<Node>) -> Option<(Node, Step)> {
+    pub(super) fn next(&mut self, stack: &mut Vec<Node>) -> Option<(Node, NodeResult)> {
         let node = stack.pop()?;
         let first_child = stack.len();
-        let step = self.step(&node, stack);
+        let result = self.step(&node, stack);
         stack[first_child..].reverse();
-        Some((node, step))
+        Some((node, result))
     }
 
     /// Simulates a node, and appends a child for each decision that can come next.
-    pub(super) fn step(&mut self, node: &Node, children: &mut Vec<Node>) -> Step {
+    pub(super) fn step(&mut self, node: &Node, children: &mut Vec<Node>) -> NodeResult {
         self.events.clear();
         let seed = self.participants.scenario.seed;
         if self.simulator.run_under(self.participants, &node.plan, seed, &mut self.events).is_err() {
-            return Step::TooLong;
+            return NodeResult::TooLong;
         }
 
         // The next undecided pause moves every later event, so the children decide only what happens before it.
         let pause = self.next_pause_to_decide(node);
         let end_index = pause.map_or(self.events.len(), |pause| pause.event_index as usize);
-        let step = if pause.is_some() || node.has_unfinished_outage() || !node.undecided_delays.is_empty() {
-            Step::Undecided
+        let result = if pause.is_some() || node.has_unfinished_outage() || !node.undecided_delays.is_empty() {
+            NodeResult::Undecided
         } else if self.every_fault_matters(&node.plan) {
-            Step::Distinct(Tally::of(&self.events))
+            NodeResult::Distinct(Tally::of(&self.events))
         } else {
-            Step::Redundant
+            NodeResult::Redundant
         };
 
         if node.plan.len() < self.bounds.faults as usize {
             self.branch_on_faults(node, end_index, children);
             self.branch_on_outage_start(node, end_index, children);
         }
-        let mut is_complete = self.branch_on_late_arrivals(node, pause, children);
+        let mut found_all_delays = self.branch_on_late_arrivals(node, pause, children);
         self.branch_on_outage_end(node, end_index, children);
         if let Some(pause) = pause {
-            is_complete &= self.branch_on_pause(node, pause, children);
+            found_all_delays &= self.branch_on_pause(node, pause, children);
         }
-        if is_complete { step } else { Step::TooLong }
+        if found_all_delays { result } else { NodeResult::TooLong }
     }
 
     /// The first pause of the last run whose length is still random, if the bounds allow another pause to be decided.

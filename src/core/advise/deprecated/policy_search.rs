@@ -16,7 +16,7 @@ use std::sync::atomic::AtomicU64;
 use serde_json::{Value, json};
 
 use crate::advise::questionnaire::preset_name_or;
-use crate::advise::spec::allowing_concurrent_requests;
+use crate::advise::spec::with_time_for_requests_to_overlap;
 use crate::advise::{Answer, Remedy, answered, bounds, is_same, questions};
 use crate::model::spec::RunSpec;
 use crate::model::strategy::{OnExhausted, Reaction};
@@ -26,14 +26,16 @@ use crate::search::{Bounds, safety};
 
 pub(super) fn find(scenario: &Scenario, stop: &AtomicBool) -> Remedy {
     let Some(policy) = smallest_safe_policy(scenario, &bounds(scenario), stop) else {
+        // Case 4: no policy is safe on its own.
         return find_answers(scenario, Wanted::AnyFix, stop).unwrap_or(Remedy::None);
     };
-    if policy.strategy.verify.looks_alike()
-        && let Some(better) = find_answers(scenario, Wanted::BetterThanLookAlike, stop)
-    {
-        return better;
+    if policy.strategy.verify.looks_alike() {
+        // Case 2, or else case 3.
+        find_answers(scenario, Wanted::BetterThanLookAlike, stop).unwrap_or(Remedy::Policy(policy))
+    } else {
+        // Case 1.
+        Remedy::Policy(policy)
     }
-    Remedy::Policy(policy)
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -70,7 +72,7 @@ fn find_answers(scenario: &Scenario, wanted: Wanted, stop: &AtomicBool) -> Optio
 /// The policy that fails under the fewest combinations of faults.
 pub(super) fn least_harmful(scenario: &Scenario, stop: &AtomicBool) -> Option<Fix> {
     let bounds = bounds(scenario);
-    let mut scenario = allowing_concurrent_requests(scenario);
+    let mut scenario = with_time_for_requests_to_overlap(scenario);
     let best = least_wrong(&scenario, &bounds, is_wrong, stop)?.strategy;
     // The search injects two faults, so a policy with three attempts may never have run out of them. If it does run
     // out, the only truthful report is "unknown".
@@ -87,7 +89,7 @@ fn smallest_safe_policy(scenario: &Scenario, bounds: &Bounds, stop: &AtomicBool)
     starting_points.dedup();
     let safe = starting_points.into_iter().flat_map(|strategy| {
         safety::variants::safe_policies(
-            &Scenario { strategy, ..allowing_concurrent_requests(scenario) },
+            &Scenario { strategy, ..with_time_for_requests_to_overlap(scenario) },
             bounds,
             is_wrong,
             stop,
@@ -134,7 +136,8 @@ fn is_acceptable(original: &Scenario, changed: &Scenario, wanted: Wanted) -> boo
         return false;
     }
 
-    // Changing how tasks are restarted is harder than adding a look-alike lookup.
+    // Changing how tasks are restarted is harder than adding a look-alike lookup. A scenario models a restart by a
+    // queue as a further agent in `others`.
     let changes_restarts = changed.others != original.others || changed.strategy.crash != original.strategy.crash;
     wanted == Wanted::AnyFix || !changes_restarts
 }

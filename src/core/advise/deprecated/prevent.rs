@@ -5,13 +5,13 @@
 use std::sync::atomic::AtomicBool;
 
 use super::policy_search;
-use crate::advise::spec::allowing_concurrent_requests;
+use crate::advise::spec::with_time_for_requests_to_overlap;
 use crate::advise::text::fix::describe_remaining_harm;
 use crate::advise::{Answer, Remedy, bounds, changes, is_affordable};
 use crate::model::number::thousands;
 use crate::model::spec::RunSpec;
 use crate::model::{AgentId, Scenario};
-use crate::search::fix::{Fix, SweepResult, all_right, is_unsafe, is_wrong};
+use crate::search::fix::{Fix, SweepResult, all_right as policies_without_failure, is_unsafe, is_wrong};
 use crate::search::{Bounds, safety};
 use crate::sim::simulate;
 use crate::trace::{OutcomeKind, Trace};
@@ -49,15 +49,21 @@ pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
 }
 
 fn safe_policies_smallest_first(run: &Scenario, stop: &AtomicBool) -> Vec<Fix> {
-    // If the run has a duplicate or a false success (`is_unsafe`), the fix need only rule out those two outcomes under
-    // other faults. Otherwise it must also never report "failed" despite an effect (`is_wrong`).
+    // The fix has to rule out the kind of harm that this run shows. After a duplicate or a false success, forbidding
+    // those two (`is_unsafe`) is enough. Otherwise the run's harm may be a false "failed", so that is forbidden too
+    // (`is_wrong`).
     let was_unsafe = simulate(run).is_ok_and(|trace| trace.kinds().into_iter().any(is_unsafe));
     let is_forbidden = if was_unsafe { is_unsafe } else { is_wrong };
     let mut safe = if is_affordable(run) {
-        safety::variants::safe_policies(&allowing_concurrent_requests(run), &bounds(run), is_forbidden, stop)
+        safety::variants::safe_policies(&with_time_for_requests_to_overlap(run), &bounds(run), is_forbidden, stop)
     } else {
         // The full search would take too long, so try no other faults. A fix for this one run is still useful.
-        all_right(&allowing_concurrent_requests(run), &Bounds { faults: 0, ..bounds(run) }, is_forbidden, stop)
+        policies_without_failure(
+            &with_time_for_requests_to_overlap(run),
+            &Bounds { faults: 0, ..bounds(run) },
+            is_forbidden,
+            stop,
+        )
     };
 
     // Never introduce a lookup that compares arguments: it can match another task's charge of the same amount.
@@ -93,6 +99,7 @@ fn uses_first_policy(scenario: &Scenario, agent: AgentId) -> bool {
 
 impl Prevention {
     /// Whether the change also passed the search of other faults. A count of one plan means that no fault was tried.
+    /// A fix for a duplicate can pass although it may wrongly report "failed".
     pub const fn is_safe(&self) -> bool {
         self.swept.is_right() && self.swept.plans > 1
     }
@@ -111,7 +118,7 @@ impl Prevention {
 
     fn describe_other_faults(&self, scenario: &Scenario) -> String {
         if let Some(harm) =
-            describe_remaining_harm(&RunSpec::from_scenario(allowing_concurrent_requests(scenario)), &self.swept)
+            describe_remaining_harm(&RunSpec::from_scenario(with_time_for_requests_to_overlap(scenario)), &self.swept)
         {
             return harm;
         }
@@ -119,7 +126,8 @@ impl Prevention {
             return describe_pass(&self.swept);
         }
         let not_searched = "Other faults were not tried, because the search would take too long.";
-        self.swept.baseline_problem().unwrap_or(not_searched).to_owned()
+        let problem_without_faults = self.swept.baseline_problem();
+        problem_without_faults.unwrap_or(not_searched).to_owned()
     }
 }
 

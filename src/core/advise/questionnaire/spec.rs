@@ -91,7 +91,8 @@ pub fn answered_spec(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json
     let is_hashed = *changed.key() == KeySource::Hashed;
     Ok(changed.with(|parts| {
         let scenario = &mut parts.base_scenario;
-        // The base scenario shows a hashed key as `per-intent`, so comparing it with the presets would mislead.
+        // The base scenario shows hashed and pinned keys as `per-intent`, so either could match the preset
+        // `pinned-intent-key`. That name suits a pinned key, but not a hashed one.
         scenario.strategy.name = if is_hashed {
             Text::new(CUSTOM_CLIENT_NAME)
         } else {
@@ -107,6 +108,7 @@ pub fn answered_spec(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json
 /// Removes the settings that came with the previous key. The answer `hashed` adds a `drift`, which rewords the retry,
 /// and only the key `pinned` has the options `keyLifetime` and `material`.
 fn remove_previous_key_settings(document: &mut Value, new_key: &str) {
+    // Any other drift is the user's own, and stays.
     if document["strategy"]["drift"] == json!(rewording::drift()) {
         merge(document, &json!({ "strategy": { "drift": null } }));
     }

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | Safe | "Safe, if …", the meaning of "safe", perhaps a better strategy, "Not tested: …", "Searched …" |
 //! | Not safe | "Not safe: it can …", "Example: …", the assumptions that failed, and a hint or "Searched …" |
+//! | Unknown | "Unknown: some runs have too many events to simulate." |
 //!
 //! The verdict rests on every combination of faults within *bounds*, such as two faults in three calls, and on a few
 //! *extra runs*, such as an agent crash.
@@ -56,6 +57,7 @@ impl SpecAdvice {
         let Some((_plan, wrong_outcome)) = &outcomes.wrong else {
             return "Unknown: some runs have too many events to simulate.".to_owned();
         };
+        // `failure()` simulates the stored plan again. If that does not reproduce it, go by the stored outcome.
         let harm = match self.failure() {
             Some(failure) => harm_of(&failure),
             None => words(*wrong_outcome).verb_phrase,
@@ -71,7 +73,7 @@ impl SpecAdvice {
         format!("It causes no duplicate and no false report.{caveats}")
     }
 
-    /// A sentence that names what the check has left out. The fault in the user's scenario file was run too.
+    /// A sentence that names what the check has left out. The fault in the user's file counts as tested.
     pub fn not_tested(&self) -> String {
         let run = self.run_with_file_fault();
         let untested = coverage::list_untested(FileFault::Tested, &run, &self.bounds(), self.extra_runs());

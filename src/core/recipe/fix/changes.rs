@@ -73,7 +73,8 @@ impl Changes {
     }
 
     /// The changes after which the file passes the safety check. The check tries many faults besides the file's own,
-    /// so this may add two changes to [`Self::of`]: a person waits longer, and no retry changes a material argument.
+    /// so this may add two changes to [`Self::of`]: a person waits longer before looking in the ledger after an
+    /// "unknown", and no retry changes a material argument.
     pub fn for_check(run: &RunSpec) -> Self {
         Self { client: client::recipe_for_all_faults(run), ..Self::of(run) }
     }
@@ -86,7 +87,7 @@ impl Changes {
         let mut names = vec!["strategy", "others", "whatIf"];
         names.retain(|name| before[name] != after[name]);
 
-        // The long forms were compared above, but the user gets the short form to paste.
+        // The user pastes this strategy, so leave out its name and the fields that have their default.
         if let Some(pin) = fixed.key().pin() {
             after["strategy"] = short_strategy_json(&fixed.base_scenario().strategy, pin.clone());
         }
@@ -182,7 +183,7 @@ impl Changes {
 
     /// The change that lets a client resend, if it has to send once only until the service has changed.
     fn resend_after_service_changes(&self) -> Option<FixChange> {
-        // A client without a reason to send once resends already.
+        // There is nothing to add if the client may already resend.
         self.reason_to_send_once()?;
 
         let service = self.service.iter().copied().map(FixChange::Service);

@@ -1,7 +1,8 @@
 //! Chooses the changes that bring a retry policy in line with the recipe.
 //!
 //! The method is to list candidate changes, make each in turn, and keep those that altered the policy. For example,
-//! `DropLookAlike` removes a lookup, so it is kept for `verify-then-retry`, but not for `naive-retry`, which has none.
+//! `DropLookupByArguments` removes a lookup, so it is kept for `verify-then-retry`, but not for `naive-retry`, which
+//! has none.
 //!
 //! The candidates depend on the key's *lifetime*: how long the harness may resend it. With a timeout of 30 s:
 //!
@@ -14,9 +15,9 @@ mod apply;
 mod change;
 mod material;
 
-use super::guess::GuessCorrection;
+use super::guess::GuessedReportFix;
 use super::person;
-use crate::model::spec::{KeySource, Pin, RunSpec};
+use crate::model::spec::{KeySource, RunSpec};
 use crate::model::{SimDuration, Strategy};
 use crate::recipe::lifetime;
 
@@ -28,7 +29,8 @@ const LONG_TIMEOUT: SimDuration = SimDuration::secs(120);
 /// The parts of the recipe that any agent lacks, for the service as it is.
 pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
     let timeout_change = needed_timeout(run).map(ClientChange::RaiseTimeout);
-    // Raise the timeout first, because the lifetime must end at least one timeout before the service forgets the key.
+    // Compute the lifetime with the raised timeout, because resends must end at least one timeout before the service
+    // forgets the key.
     let with_timeout = with_changes(run, timeout_change.as_slice());
 
     let mut changes = match lifetime::longest(&with_timeout) {
@@ -111,18 +113,17 @@ pub(super) fn recipe_for_sending_once(run: &RunSpec) -> Vec<ClientChange> {
 
 /// The changes without which a client that sends once could still repeat a request, or report falsely.
 fn safeguards_for_sending_once(run: &RunSpec) -> Vec<ClientChange> {
-    use ClientChange::{DropLookupByKey, EscalateFailedLookup, TurnOffSdk};
+    use ClientChange::{DropLookupByKey, TurnOffSdk};
     let mut changes = vec![TurnOffSdk, DropLookupByKey];
     let pinned = run.with(|parts| ClientChange::SendOnce.apply(parts));
-    // `EscalateFailedLookup` applies only to a lookup by key, which `DropLookupByKey` has removed.
-    changes.extend(changes_for_honest_reports(&pinned).into_iter().filter(|change| *change != EscalateFailedLookup));
+    changes.extend(changes_for_honest_reports(&pinned));
     without_no_ops(run, changes)
 }
 
 /// The changes that remove every source of a false report, except the report after the last attempt.
 fn changes_for_honest_reports(pinned: &RunSpec) -> Vec<ClientChange> {
-    let mut changes = vec![ClientChange::DropArgumentCache, ClientChange::DropLookAlike];
-    changes.extend(GuessCorrection::all_for(pinned).map(ClientChange::StopGuessing));
+    let mut changes = vec![ClientChange::DropArgumentCache, ClientChange::DropLookupByArguments];
+    changes.extend(GuessedReportFix::all_for(pinned).map(ClientChange::StopGuessing));
     changes.extend([ClientChange::EscalateFailedLookup, ClientChange::ReportRefusal]);
     changes
 }
@@ -150,11 +151,6 @@ fn with_changes(run: &RunSpec, changes: &[ClientChange]) -> RunSpec {
 
 fn strategies(run: &RunSpec) -> impl Iterator<Item = &Strategy> {
     run.settings().all_agent_settings().map(|(_, strategy, _)| strategy)
-}
-
-/// The options of each agent's pinned key, if it has one.
-pub(crate) fn pins(run: &RunSpec) -> impl Iterator<Item = Option<&Pin>> {
-    run.agents().map(|agent| run.key_of(agent).pin())
 }
 
 /// Whether each agent sends the same key with every attempt, with or without a record.

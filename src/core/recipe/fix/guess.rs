@@ -10,7 +10,7 @@ use crate::model::{AgentId, SimDuration, Strategy};
 
 /// An event after which a request may have taken effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum UnclearResult {
+enum UnclearEvent {
     Timeout,
     ServerError,
     BrokenConnection,
@@ -18,7 +18,7 @@ enum UnclearResult {
     Unavailable,
 }
 
-impl UnclearResult {
+impl UnclearEvent {
     const ALL: [Self; 5] =
         [Self::Timeout, Self::ServerError, Self::BrokenConnection, Self::Conflict, Self::Unavailable];
 
@@ -75,10 +75,12 @@ impl UnclearResult {
         }
 
         let retry_gets_same_response = match self {
-            // `repeat` is the answer to a key whose request has finished, and `in_progress` to one that still runs.
-            // A conflict is final only if it cannot mean "still in progress", as that request may yet fail and free the
-            // key.
-            Self::Conflict => contract.repeat == Repeat::Conflict && contract.in_progress != InProgress::Conflict,
+            // A request that is still running may yet fail and free its key, so a retry can get another response.
+            Self::Conflict => {
+                let may_mean_done = contract.repeat == Repeat::Conflict;
+                let may_mean_running = contract.in_progress == InProgress::Conflict;
+                may_mean_done && !may_mean_running
+            }
             // A service that stores errors under the key replays the same error to every retry.
             Self::ServerError => contract.stores == StoredOutcomes::Everything,
             Self::Timeout | Self::BrokenConnection | Self::Unavailable => false,
@@ -102,18 +104,18 @@ impl UnclearResult {
 ///
 /// That takes two corrections, because the replacements differ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct GuessCorrection {
+pub(crate) struct GuessedReportFix {
     guess: Reaction,
     replacement: Reaction,
-    /// The right reaction to each event, in the order of [`UnclearResult::ALL`].
+    /// The right reaction to each event, in the order of [`UnclearEvent::ALL`].
     honest_reactions: [Reaction; 5],
 }
 
-impl GuessCorrection {
+impl GuessedReportFix {
     /// All corrections for a run whose keys are pinned with their advised lifetime. The caller drops those that change
     /// nothing.
     pub(super) fn all_for(pinned_run: &RunSpec) -> [Self; 4] {
-        let honest_reactions = UnclearResult::ALL.map(|event| event.honest_reaction(pinned_run));
+        let honest_reactions = UnclearEvent::ALL.map(|event| event.honest_reaction(pinned_run));
         [
             Self { guess: Reaction::Completed, replacement: Reaction::Retry, honest_reactions },
             Self { guess: Reaction::Completed, replacement: Reaction::Escalate, honest_reactions },
@@ -122,12 +124,12 @@ impl GuessCorrection {
         ]
     }
 
-    fn applies_to(self, event: UnclearResult, strategy: &Strategy) -> bool {
+    fn applies_to(self, event: UnclearEvent, strategy: &Strategy) -> bool {
         event.reaction(strategy) == self.guess && self.honest_reactions[event as usize] == self.replacement
     }
 
     pub(super) fn apply(self, strategy: &mut Strategy) {
-        for event in UnclearResult::ALL {
+        for event in UnclearEvent::ALL {
             if self.applies_to(event, strategy) {
                 *event.reaction_mut(strategy) = self.replacement;
             }
@@ -135,7 +137,7 @@ impl GuessCorrection {
     }
 
     pub(super) fn sentence(self, run: &RunSpec) -> String {
-        let mut changed = UnclearResult::ALL.to_vec();
+        let mut changed = UnclearEvent::ALL.to_vec();
         changed.retain(|event| {
             run.settings().all_agent_settings().any(|(_, strategy, _)| self.applies_to(*event, strategy))
         });
@@ -147,7 +149,7 @@ impl GuessCorrection {
 
         let contract = &run.settings().contract;
         let conflict_may_mean_used_key =
-            changed.contains(&UnclearResult::Conflict) && contract.stores_keys() && contract.repeat == Repeat::Conflict;
+            changed.contains(&UnclearEvent::Conflict) && contract.stores_keys() && contract.repeat == Repeat::Conflict;
         let caveat = if conflict_may_mean_used_key {
             " If the key was already used, only a lookup or a person can settle it."
         } else {

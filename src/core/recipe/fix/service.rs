@@ -55,7 +55,7 @@ impl ServiceChange {
             }
             // An expiring lock is a risk only if a slow request can outlast it.
             Self::HoldLock => {
-                // If there is no lock yet, `LockKey` is about to add the one whose expiry is tested here.
+                // If there is no lock yet, the fix also adds one (`LockKey`), so test that lock's expiry.
                 let has_no_lock_yet = contract.in_progress == InProgress::BothRun;
                 let processing_min = if has_no_lock_yet { UNLOCKED_PROCESSING_MIN } else { SimDuration::ZERO };
                 let longest_processing = slow_processing(fixed.settings()).max(processing_min);
@@ -68,7 +68,7 @@ impl ServiceChange {
             }
             // A missing replay counts as harm only if the client cannot complete even in a run without faults.
             Self::ReplayResponse => {
-                let completes = |run: &RunSpec| run.simulate().is_ok_and(|run| run.worst() == OutcomeKind::Right);
+                let completes = |run: &RunSpec| run.simulate().is_ok_and(|trace| trace.worst() == OutcomeKind::Right);
                 let faultless = without_faults(fixed);
                 !completes(&faultless) && completes(&faultless.with(|parts| self.apply(parts)))
             }
@@ -119,6 +119,7 @@ impl ServiceChange {
             Self::HoldLock => contract.lock = Retention::Forever,
             Self::SaveAtomically => contract.recorded = KeyRecording::WithEffect,
             Self::ReplayResponse => contract.repeat = Repeat::Replay,
+            // The service already has this guarantee.
             Self::HonourKeys | Self::LockKey => {}
         }
     }
@@ -139,8 +140,8 @@ impl ServiceChange {
     }
 }
 
-/// Whether a delayed request can arrive after the first key has expired. Messages can arrive until the `horizon` after
-/// the last report, so a run of 90 s with a horizon of 10 min outlasts a retention of 5 min.
+/// Whether a delayed request can arrive after the first key has expired. Messages can arrive for the duration `horizon`
+/// after the last report, so a run of 90 s with a horizon of 10 min outlasts a retention of 5 min.
 fn can_outlast_retention(fixed: &RunSpec, retention: SimDuration) -> bool {
     // No run lasts longer than the one in which every attempt waits in vain.
     let longest = without_faults(fixed).with(|parts| {

@@ -33,16 +33,7 @@ pub(in crate::search) fn causes_of_harm(run: &Trace, harm: OutcomeKind, assumpti
     let duplicates = if is_duplicate(harm) { duplicate::all_in(run) } else { Vec::new() };
     // Flattening writes the circumstances into the scenario, so that a trial can edit their settings.
     let by_trial = Trial { run: run.spec().flattened(), harm, assumptions }.causes();
-
-    // `blamed` also decides the order of the result. If duplicate 1 has an expired key and duplicate 2 is a second
-    // worker's, it is [KeyRetention, StartedOnce] after the loop. Only the first position of a kind counts.
-    let mut blamed = Vec::new();
-    for duplicate in &duplicates {
-        let by_origin = blamed_by_origin(*duplicate, assumptions);
-        blamed.extend_from_slice(if by_origin.is_empty() { &by_trial } else { &by_origin });
-    }
-    // The trial's causes count even if no duplicate has added them, as with a false report.
-    blamed.extend(by_trial);
+    let blamed = blamed_in_order(&duplicates, &by_trial, assumptions);
 
     let mut causes = Vec::new();
     for (index, assumption) in assumptions.iter().enumerate() {
@@ -54,13 +45,30 @@ pub(in crate::search) fn causes_of_harm(run: &Trace, harm: OutcomeKind, assumpti
         if assumption.kind == AssumptionKind::NoCopies
             && let Some(lease) = lease_of_first_copy(&duplicates)
         {
-            assumption.clause = lease_clause(lease, run.spec().settings().contract.processing);
+            assumption.clause = disproved_lease_clause(lease, run.spec().settings().contract.processing);
             assumption.limit = Some(lease);
         }
         causes.push(Cause { index, assumption });
     }
     causes.sort_by_key(|cause| blamed.iter().position(|kind| *kind == cause.assumption.kind));
     causes
+}
+
+/// The causes of each duplicate in turn, possibly with repeats. If duplicate 1 has an expired key and duplicate 2 is a
+/// second worker's, the list starts with `KeyRetention` and `StartedOnce`.
+fn blamed_in_order(
+    duplicates: &[Duplicate],
+    by_trial: &[AssumptionKind],
+    assumptions: &[Assumption],
+) -> Vec<AssumptionKind> {
+    let mut blamed = Vec::new();
+    for duplicate in duplicates {
+        let by_origin = blamed_by_origin(*duplicate, assumptions);
+        blamed.extend_from_slice(if by_origin.is_empty() { by_trial } else { &by_origin });
+    }
+    // The trial's causes count even if no duplicate has added them, as with a false report.
+    blamed.extend_from_slice(by_trial);
+    blamed
 }
 
 const fn is_duplicate(harm: OutcomeKind) -> bool {
@@ -95,7 +103,7 @@ fn lease_of_first_copy(duplicates: &[Duplicate]) -> Option<SimDuration> {
 ///
 /// The clause states the assumption that has failed, so it is false: "the queue's lease of 30 s outlasts the 45 s of
 /// work". If the lease does cover the work, the response must have been late or lost.
-fn lease_clause(lease: SimDuration, work: SimDuration) -> String {
+fn disproved_lease_clause(lease: SimDuration, work: SimDuration) -> String {
     if lease < work {
         format!("the queue's lease of {} outlasts the {} of work", lease.human(), work.human())
     } else {
@@ -151,7 +159,7 @@ impl Trial<'_> {
             let is_explained_by_origin = |duplicate| !blamed_by_origin(duplicate, self.assumptions).is_empty();
             duplicate::all_in(&run).into_iter().all(is_explained_by_origin)
         } else {
-            !JudgedRun::by_count_and_arguments(run).outcomes.contains(&self.harm)
+            !JudgedRun::by_effect_count_and_arguments(run).outcomes.contains(&self.harm)
         }
     }
 }
@@ -213,8 +221,8 @@ impl AssumptionKind {
                 strategy.on_refused = on_refused;
             }),
             Self::ResendsConnect => {
-                // If a request charges and the SDK's resend cannot connect, a pinned key's record sees only that error,
-                // and concludes that nothing has happened. After a reset instead, the record keeps the outcome unknown.
+                // This assumes that no resend by an SDK meets a refused connection, which a record takes as proof of no
+                // effect. So turn each refusal into a reset, which leaves the outcome unknown.
                 let faults = parts.base_scenario.fault.plan.calls.iter_mut();
                 for fault in faults.filter(|fault| fault.request == RequestDelivery::Refused) {
                     fault.request = RequestDelivery::Once(MessageDelivery::Reset);

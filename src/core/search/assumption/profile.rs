@@ -83,7 +83,7 @@ pub(super) struct Sdk {
     pub(super) repeats_key: bool,
     /// Whether it resends after a failure that may have had an effect. The harness sees only the last result: if a
     /// request charges and times out, and its resend cannot connect, it seems that nothing has happened.
-    pub(super) hides_effects: bool,
+    pub(super) may_resend_after_effect: bool,
 }
 
 #[derive(Debug)]
@@ -171,7 +171,8 @@ impl Profile {
 
     /// Whether changed arguments get another key.
     pub(super) fn key_follows_arguments(&self) -> bool {
-        // `AfterFirst` says only that keys start with attempt 2. `key_follows` says whether they are hashed.
+        // `AfterFirst` says only that keys start with attempt 2. The drift's `key_follows` says whether they are
+        // hashed.
         if *self.key_source() == KeySource::AfterFirst {
             return self.client.drift.as_ref().is_some_and(|drift| drift.key_follows);
         }
@@ -314,7 +315,7 @@ impl Client {
         }
 
         let attempts = max_attempts.get();
-        // Backoffs never shrink, so the one that would follow the last attempt is the longest. The closure picks the
+        // Backoffs never shrink, so one that follows `attempts` earlier ones is an upper bound. The closure picks the
         // jitter.
         let longest_backoff = backoff.pause(attempts, |_shortest, longest| longest);
         let longest_lookup = *verify_after + service.lag + *timeout;
@@ -355,16 +356,17 @@ impl Sdk {
             // A request that is refused with a 429 has had no effect.
             RetryTrigger::TooMany => false,
         };
-        let hides_effects = retry_on.each().any(may_hide_effect);
+        let may_resend_after_effect = retry_on.each().any(may_hide_effect);
 
         // Every trigger that can fire either hides an effect or is the 429.
-        let has_trigger = hides_effects || retry_on.has(RetryTrigger::TooMany);
-        let shortest_backoff = backoff.pause(0, |shortest, _longest| shortest);
+        let has_trigger = may_resend_after_effect || retry_on.has(RetryTrigger::TooMany);
+        let earlier_pauses = 0;
+        let shortest_backoff = backoff.pause(earlier_pauses, |shortest, _longest| shortest);
         let attempt_ends_first = shortest_backoff >= attempt_timeout;
         if retries.get() == 0 || !has_trigger || attempt_ends_first {
             return None;
         }
-        Some(Self { resends: retries.get(), repeats_key: *repeats_key, hides_effects })
+        Some(Self { resends: retries.get(), repeats_key: *repeats_key, may_resend_after_effect })
     }
 }
 

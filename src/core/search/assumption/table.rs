@@ -43,7 +43,7 @@ const RULES: [fn(&Profile) -> Option<Row>; 15] = [
     arguments::unique_arguments,
     reports::completed_is_true,
     reports::failed_is_true,
-    ready_record::sdk_resends_are_not_refused,
+    ready_record::resends_connect,
     ready_record::failed_is_final,
     repeats::one_key_source,
     person_waits,

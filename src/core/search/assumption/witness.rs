@@ -153,7 +153,7 @@ impl Witness {
             return None;
         }
         for delay in self.delays_mut() {
-            *delay = bounds.delays.nearest(*delay, checked_spec);
+            *delay = bounds.delays.nearest_allowed(*delay, checked_spec);
         }
         self.run()
     }
@@ -181,7 +181,7 @@ impl Witness {
         if is_invalid {
             return None;
         }
-        match with_fault_plan(&self.spec, self.plan).simulate().map(JudgedRun::by_count_and_arguments) {
+        match with_fault_plan(&self.spec, self.plan).simulate().map(JudgedRun::by_effect_count_and_arguments) {
             // A wrong run may be shown to the user, so drop its faults on calls that were never made.
             Ok(run) if run.is_wrong() => Some(without_unused_faults(&run.trace)),
             result => Some(result),
@@ -199,7 +199,7 @@ fn without_unused_faults(run: &Trace) -> Result<JudgedRun, TooManyEvents> {
         parts.base_scenario.fault.plan.calls.retain(|fault| fault.call.get() <= sent.calls);
         parts.base_scenario.fault.plan.lookups.retain(|fault| fault.lookup.get() <= sent.lookups);
     });
-    shortened.simulate().map(JudgedRun::by_count_and_arguments)
+    shortened.simulate().map(JudgedRun::by_effect_count_and_arguments)
 }
 
 /// A simulated run of the check.
@@ -218,7 +218,7 @@ impl JudgedRun {
 
     /// Like [`Self::by_effect_count`], but "completed" is a false success if effect and task differ in more than
     /// wording. For example, the only charge is for $59.00, but the task was to charge $49.00.
-    pub(in crate::search) fn by_count_and_arguments(trace: Trace) -> Self {
+    pub(in crate::search) fn by_effect_count_and_arguments(trace: Trace) -> Self {
         let wrong_effect = caveat::charge_with_unintended_arguments(&trace);
         let affected_task = wrong_effect.and_then(|effect| trace.ledger()[effect.index()].task);
 

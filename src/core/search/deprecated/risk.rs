@@ -7,7 +7,7 @@
 use crate::model::{Participants, Scenario, Time};
 use crate::search::bounds::Bounds;
 use crate::search::explore::Counts;
-use crate::search::walk::{Node, Step, Walk};
+use crate::search::walk::{Node, NodeResult, Walk};
 use crate::sim::{Simulator, TooManyEvents};
 use crate::trace::divergence::{Observable, first_difference, observable};
 use crate::trace::{Event, EventKind, Payload, Tally};
@@ -67,9 +67,9 @@ impl Risk {
             if stopped() {
                 break;
             }
-            let Some((_, step)) = walk.next(&mut self.stack) else { return false };
+            let Some((_, result)) = walk.next(&mut self.stack) else { return false };
             // A plan is distinct if each of its faults changes the run.
-            if let Step::Distinct(tally) = step
+            if let NodeResult::Distinct(tally) = result
                 // No difference means the run itself, which is already counted.
                 && let Some(diverges_at) = first_difference(self.observable.iter().copied(), all_observable(&walk.events))
             {

@@ -6,7 +6,8 @@
 //!
 //! [`Bounds::at_most`] does that arithmetic. The number of critical delays is not known in advance, so this module
 //! takes the highest of three estimates: from the length of one run, from a count for the first call, and from the
-//! longer runs that follow a fault. Their ratios and weights are heuristics.
+//! longer runs that follow a fault. The last one counts a long run as several plans. All ratios and weights are
+//! heuristics.
 //!
 //! In [`Bounds`], `faults` is the most faults in a plan, and only the first `calls` calls can get one. The first
 //! `pauses` backoffs with jitter are tried at several lengths.
@@ -96,6 +97,7 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
     if !allows_second_fault {
         return 0;
     }
+    // A late first fault would take a run for each of its delays, and `estimate_for` deals with those.
     let kinds = bounds.kinds.iter().copied().filter(|kind| !kind.is_late()).collect();
     let first_fault = Bounds { calls: 1, faults: 1, kinds, pauses: 1, ..Bounds::default() };
     let other_faults = Bounds { faults: bounds.faults - 1, ..bounds.clone() };
@@ -103,6 +105,7 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
     let mut highest: u64 = 0;
     every_plan_while(participants, &first_fault, |_, _, events| {
         let event_count = events.len() as u64;
+        // A late message can arrive between any two events.
         let critical_delays = event_count;
         // The first fault was tried on call 1 only, but it could hit any call.
         let plans = plans_at_most(participants, &other_faults, critical_delays)

@@ -27,7 +27,7 @@ pub(in crate::search) fn runs(spec: &RunSpec, allowed_delays: &Delays) -> Result
             let lost = Pattern { first: RequestLost, later, loses_lookups, delay: SimDuration::ZERO };
             // A late first request should arrive just after the client has given up. A run that loses it shows when.
             let gives_up_after = lost.run(spec)?.end().since(Time::ZERO);
-            let delay = allowed_delays.nearest(gives_up_after + SimDuration::secs(1), spec);
+            let delay = allowed_delays.nearest_allowed(gives_up_after + SimDuration::secs(1), spec);
 
             for first in AMBIGUOUS.into_iter().chain([RequestLate]) {
                 let run = Pattern { first, later, loses_lookups, delay }.run(spec)?;

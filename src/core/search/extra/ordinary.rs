@@ -1,4 +1,5 @@
-//! The *ordinary events*: a fixed list of everyday faults, such as a 503, that the safety check tries on every policy.
+//! A fixed list of everyday faults, such as a 503, that the safety check tries on every policy. Reports call them
+//! "ordinary events".
 //!
 //! A [`Hazard`] is any kind of fault that can be simulated. 12 are ordinary for a call, and 2 for a lookup. A *plan*
 //! lists the faults of one run.
@@ -28,17 +29,17 @@ use crate::trace::Trace;
 /// The time between a request and its copy, as in the preset `redelivery`.
 const COPY_DELAY: SimDuration = SimDuration::secs(1);
 
-/// What the ordinary events of a check have tried.
+/// What the ordinary faults of a check have tried.
 #[derive(Clone, Debug, Default)]
 pub(in crate::search) struct OrdinaryCoverage {
     pub(in crate::search) runs: usize,
     pub(in crate::search) hazards: BTreeSet<Hazard>,
     pub(in crate::search) circumstances: BTreeSet<CircumstanceKind>,
-    /// Whether a run was left out for having too many events.
+    /// Whether a run was left out because its trace is too long.
     pub(in crate::search) is_partial: bool,
 }
 
-/// Runs the ordinary events within `bounds`. Recording a trace costs far more than finding the outcome, so each
+/// Runs the ordinary faults within `bounds`. Recording a trace costs far more than finding the outcome, so each
 /// variant returns only the first trace with each outcome.
 pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, OrdinaryCoverage) {
     let plans = plans(spec, bounds);
@@ -90,6 +91,7 @@ fn variants(spec: &RunSpec) -> Vec<RunSpec> {
 /// The plans within `bounds`, from the shortest.
 fn plans(spec: &RunSpec, bounds: &Bounds) -> Vec<FaultPlan> {
     let [first, second] = [1, 2].map(Call::new);
+    // `single_faults` returns the faults of both call 1 and lookup 1, so separate them.
     let (on_first_call, on_lookup): (Vec<_>, Vec<_>) =
         single_faults(spec, bounds, first).into_iter().partition(|plan| plan.lookups.is_empty());
     let mut on_second_call = single_faults(spec, bounds, second);
@@ -132,8 +134,8 @@ fn single_faults(spec: &RunSpec, bounds: &Bounds, target: Call) -> Vec<FaultPlan
 /// The delays that the user has listed, or else only `usual`, shortened if the run has a limit on delays.
 fn delays_to_try(usual: SimDuration, spec: &RunSpec, bounds: &Bounds) -> Vec<SimDuration> {
     match &bounds.delays {
-        // This is the default, with no listed delays. `nearest` then only applies the limit.
-        Delays::Critical => vec![bounds.delays.nearest(usual, spec)],
+        // This is the default, with no listed delays.
+        Delays::Critical => vec![bounds.delays.nearest_allowed(usual, spec)],
         Delays::Listed(listed) => listed.clone(),
     }
 }

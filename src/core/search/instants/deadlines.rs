@@ -82,8 +82,8 @@ pub(super) fn collect_times(
                     }
                 }
             }
-            // The end of the backoff itself. The pause, whose end was added above, ends later if `verify_after` extends
-            // the wait.
+            // The client waits for its backoff, or longer if `verify_after` demands it. The end of the whole wait was
+            // added above, so this adds the end of the backoff alone.
             EventKind::Paused { .. } => {
                 add_time(at + strategy.backoff.pause(attempts.saturating_sub(1), shortest_jitter));
             }
@@ -96,7 +96,7 @@ pub(super) fn collect_times(
             EventKind::HarnessResumed { progress_kept: false, .. } => *attempts = 0,
             // After the last report, the run awaits late messages only until the horizon.
             EventKind::Reported(_) => add_time(at + scenario.horizon),
-            // These events imply no further deadlines.
+            // All other events imply no further deadlines. They are listed so that a new kind has to be classified.
             any_event!(Stood | Arrived | ArrivedToNobody | Replayed | Refused | Held | Unheard | Read | ReadFailed)
             | any_event!(NothingToRead | Remembered | HarnessCrashed | HarnessResumed)
             | any_event!(TimedOut | LookupTimedOut | Ended) => {}
@@ -125,8 +125,8 @@ fn pinned_key_deadlines(participants: &Participants<'_>, agent: AgentId, at: Tim
     let timeout = participants.spec(agent).strategy.timeout;
     let pin = participants.rules().and_then(|rules| rules.for_agent(agent).key.pin());
     pin.into_iter().flat_map(move |pin| {
-        // A tool call that finds an earlier attempt in flight waits for its result until `end_of_wait`. It does so only
-        // if the key is still valid `SENDING_MARGIN` later, so the simulator compares that time too.
+        // A tool call that finds an earlier attempt in flight waits for its result: for 10 s if the timeout is 30 s. It
+        // does so only if the key is still valid 1 s (`SENDING_MARGIN`) later, so the simulator compares that time too.
         let end_of_wait = at + patience(timeout);
         [end_of_wait, end_of_wait + SENDING_MARGIN, at + pin.key_lifetime]
     })

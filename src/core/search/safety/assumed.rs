@@ -24,8 +24,8 @@ use crate::search::bounds::Forbid;
 use crate::search::counterexample::Counterexample;
 use crate::trace::OutcomeKind;
 
-/// Every duplicate and every false report.
-pub(crate) const ANY_HARM: [Forbid; 3] =
+/// The outcomes that `advise` forbids. [`Forbid::USUAL`] differs in allowing a false failure.
+pub(crate) const DUPLICATE_OR_FALSE_REPORT: [Forbid; 3] =
     [Forbid::Duplicate, Forbid::Kind(OutcomeKind::FalseSuccess), Forbid::Kind(OutcomeKind::FalseFailure)];
 
 const PINNED_KEY_NEEDS_LESS: &str =
@@ -72,6 +72,7 @@ impl Assumptions {
     /// Whether the client never takes effect, even without a fault. `RequestsAccepted` is listed only if it is already
     /// known to be false, as for a client that sends no key although keys are required.
     pub fn never_works(&self) -> bool {
+        // A check that allows duplicates or false successes lets such a client pass, so also look in `relied_on`.
         let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.relied_on);
         all.any(|assumption| assumption.kind == AssumptionKind::RequestsAccepted)
     }
@@ -82,14 +83,14 @@ impl ExtraRuns {
     /// A check that has passed has no `example`, and relies on all of them.
     pub(crate) fn judge_assumptions(
         &self,
-        file_run: &RunSpec,
+        file_spec: &RunSpec,
         forbid: &[Forbid],
         example: Option<&Failure>,
     ) -> Assumptions {
         let Some(example) = example else {
             return Assumptions { failed: Vec::new(), relied_on: self.assumptions.clone() };
         };
-        let file_failure = failure_under_file_fault(file_run, forbid);
+        let file_failure = failure_under_file_fault(file_spec, forbid);
         let file_causes = file_failure.as_ref().map(|failure| self.causes_of(failure)).unwrap_or_default();
 
         // First list the assumptions that explain the example, and then those that explain the file's run.
@@ -127,8 +128,8 @@ impl ExtraRuns {
     }
 
     /// A witness that fails for the same reason as the run under the file's fault.
-    pub(in crate::search) fn failure_like_file_fault(&self, file_run: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
-        let causes = self.causes_of(&failure_under_file_fault(file_run, forbid)?);
+    pub(in crate::search) fn failure_like_file_fault(&self, file_spec: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
+        let causes = self.causes_of(&failure_under_file_fault(file_spec, forbid)?);
         causes.into_iter().find_map(|cause| self.failing_witness(cause.index, forbid))
     }
 
@@ -160,9 +161,9 @@ impl ExtraRuns {
 }
 
 /// The run of the file as it is, if that has a fault and ends in a forbidden outcome.
-fn failure_under_file_fault(file_run: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
-    if file_run.base_scenario().fault.plan.is_empty() {
+fn failure_under_file_fault(file_spec: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
+    if file_spec.base_scenario().fault.plan.is_empty() {
         return None;
     }
-    failure_of(Trigger::Faults, &JudgedRun::by_count_and_arguments(file_run.simulate().ok()?), forbid)
+    failure_of(Trigger::Faults, &JudgedRun::by_effect_count_and_arguments(file_spec.simulate().ok()?), forbid)
 }

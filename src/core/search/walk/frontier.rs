@@ -14,10 +14,11 @@ use super::Target;
 use crate::model::{SimDuration, Time};
 use crate::trace::Event;
 
-/// The point in a run up to which everything is decided. Each `events` below is that run.
+/// The point in a run up to which everything is decided.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Frontier {
-    /// The last pause whose length is decided.
+    /// The last pause whose length is decided. It outlives later decisions, because nothing more may arrive in
+    /// the millisecond in which it starts.
     last_pause: Option<PauseStart>,
     /// The last decision since `last_pause`, or since the start of the run.
     last_decision: Option<Decision>,
@@ -46,12 +47,12 @@ impl Frontier {
         self.after(Decision::Fault(target))
     }
 
-    pub(super) fn after_arrival(&self, target: Target, at: Time, events: &[Event]) -> Self {
-        self.after(Decision::Arrival { target, at, sent_anyway: targets_sent_at(at, events) })
+    pub(super) fn after_arrival(&self, target: Target, at: Time, events_before_decision: &[Event]) -> Self {
+        self.after(Decision::Arrival { target, at, sent_anyway: targets_sent_at(at, events_before_decision) })
     }
 
-    pub(super) fn after_outage_change(&self, at: Time, events: &[Event]) -> Self {
-        self.after(Decision::OutageChange { at, sent_anyway: targets_sent_at(at, events) })
+    pub(super) fn after_outage_change(&self, at: Time, events_before_decision: &[Event]) -> Self {
+        self.after(Decision::OutageChange { at, sent_anyway: targets_sent_at(at, events_before_decision) })
     }
 
     const fn after(&self, decision: Decision) -> Self {
@@ -106,6 +107,7 @@ impl Frontier {
         }
     }
 
+    /// A pause is decided last in its millisecond, so the next arrival or outage change comes at least 1 ms later.
     fn just_after_pause_start(&self) -> Time {
         self.last_pause.map_or(Time::ZERO, |pause| pause.at + SimDuration::ms(1))
     }

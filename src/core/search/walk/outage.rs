@@ -3,7 +3,8 @@
 //! If requests arrive at 1 s and 32 s, an outage can cover the first, the second, or both.
 //!
 //! The search is a tree. A [`Node`] is a partly decided list of faults, and each child adds the next decision in time.
-//! `self.events` is the node's own run, and its children may decide what happens before event `end_index`.
+//! `self.events` is the node's own run. Its children may decide what happens between its `frontier`, which marks its
+//! latest decision, and event `end_index`, at which the next backoff of undecided length starts.
 
 use super::{Node, Target, UNDECIDED, Walk};
 use crate::model::fault::Outage;
@@ -17,6 +18,7 @@ impl Walk<'_> {
             return;
         }
         for at in self.arrivals_at_service(node, end_index) {
+            // Each kind of outage is stated by what the client sees, such as a 503.
             for &response in &self.bounds.outages {
                 let mut child = node.child(node.frontier.after_outage_change(at, &self.events));
                 child.plan.outages = vec![Outage { from: at.since(Time::ZERO), until: UNDECIDED, sees: response }];
@@ -43,6 +45,7 @@ impl Walk<'_> {
         let from = node.frontier.earliest_outage_change(&self.events);
         let until = self.events.get(end_index).or(self.events.last()).map_or(Time::ZERO, |event| event.at);
 
+        // A `Target` is a numbered call or lookup, and only the first `bounds.calls` of each can get a fault.
         // Messages are numbered in sending order, so their IDs index this list. The service's own get `None`.
         let mut targets = Vec::new();
         let mut arrivals = Vec::new();

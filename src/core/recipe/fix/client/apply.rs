@@ -47,7 +47,7 @@ impl ClientChange {
             }
             Self::TurnOffSdk => strategy.transport = None,
             Self::DropArgumentCache if strategy.memo == SuccessCache::ByArguments => strategy.memo = SuccessCache::None,
-            Self::DropLookAlike if strategy.verify.looks_alike() => drop_lookup(strategy),
+            Self::DropLookupByArguments if strategy.verify.looks_alike() => drop_lookup(strategy),
             Self::DropLookupByKey if strategy.verify == Verify::ByKey => drop_lookup(strategy),
             Self::StopGuessing(correction) => correction.apply(strategy),
             // `on_unverified` is the reaction to an inconclusive lookup. "Failed" and "completed" would be guesses.

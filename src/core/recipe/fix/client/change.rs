@@ -2,11 +2,11 @@
 //!
 //! A pinned key's *lifetime* is how long the harness may resend it.
 
-use super::{pins, sends_stable_keys};
+use super::sends_stable_keys;
 use crate::model::SimDuration;
 use crate::model::spec::{Pin, RunSpec};
 use crate::recipe;
-use crate::recipe::fix::guess::GuessCorrection;
+use crate::recipe::fix::guess::GuessedReportFix;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ClientChange {
@@ -22,17 +22,17 @@ pub(crate) enum ClientChange {
     /// Stops a retry from changing a material argument. A pinned key is not enough: if a call for $49 cannot connect,
     /// nothing has taken effect, so the record accepts a retry for $99 as a correction.
     KeepArguments,
-    /// Takes the model's own words, such as a description, out of the material arguments of a key that is pinned.
+    /// Stops treating free text, such as a description, as material.
     ExcludeWordingFromMaterial,
     RepeatKeyInSdk,
     TurnOffSdk,
     DropArgumentCache,
     /// Removes a lookup that compares arguments, because it can find another task's effect.
-    DropLookAlike,
+    DropLookupByArguments,
     DropLookupByKey,
-    /// Replaces a report that guesses the outcome of an unsettled attempt.
-    StopGuessing(GuessCorrection),
-    /// To *escalate* is to report unknown and ask a person.
+    /// Replaces a guessed report, such as "completed" after a timeout.
+    StopGuessing(GuessedReportFix),
+    /// Reports unknown and asks a person, if a lookup fails.
     EscalateFailedLookup,
     /// Reports "failed" instead of retrying, if the service refuses the key or the arguments.
     StopIfRefused,
@@ -45,44 +45,46 @@ pub(crate) enum ClientChange {
 
 impl ClientChange {
     pub(crate) fn sentence(self, run: &RunSpec) -> String {
-        let has_record = pins(run).all(|pin| pin.is_some());
+        let has_record = run.agents().all(|agent| run.key_of(agent).pin().is_some());
         match self {
-            Self::PinKey if sends_stable_keys(run) => "Pin your key and the first arguments to the operation ID.",
-            Self::PinKey => recipe::SUMMARY,
-            Self::SendOnce if has_record => "State the key lifetime: it is 0 s here, so the harness sends once.",
+            Self::PinKey if sends_stable_keys(run) => {
+                "Pin your key and the first arguments to the operation ID.".into()
+            }
+            Self::PinKey => recipe::SUMMARY.into(),
+            Self::SendOnce if has_record => "State the key lifetime: it is 0 s here, so the harness sends once.".into(),
             Self::SendOnce => {
                 let [.., ask_step] = recipe::STEPS;
-                return format!("Save the call under its operation ID, and send it once. {ask_step}");
+                format!("Save the call under its operation ID, and send it once. {ask_step}")
             }
             Self::ShortenLifetime(lifetime) => {
-                return format!(
-                    "State the key lifetime: after {}, the harness asks a person instead.",
-                    lifetime.human()
-                );
+                format!("State the key lifetime: after {}, the harness asks a person instead.", lifetime.human())
             }
             // "That" is the change to the service. The default lifetime needs no mention.
-            Self::Resend(Pin::KEY_LIFETIME) => "Only after that, resend the pinned key.",
+            Self::Resend(Pin::KEY_LIFETIME) => "Only after that, resend the pinned key.".into(),
             Self::Resend(lifetime) => {
-                return format!("Only after that, resend the pinned key for up to {}.", lifetime.human());
+                format!("Only after that, resend the pinned key for up to {}.", lifetime.human())
             }
-            Self::RaiseTimeout(timeout) => return raise_timeout_sentence(run, timeout),
+            Self::RaiseTimeout(timeout) => raise_timeout_sentence(run, timeout),
             Self::LetPersonWait(wait) => {
-                return format!("The person must first wait as long as a request can take, here {}.", wait.human());
+                format!("The person must first wait as long as a request can take, here {}.", wait.human())
             }
-            Self::KeepArguments => "Do not change a material argument in a retry. That makes it another operation.",
-            Self::ExcludeWordingFromMaterial => "State the material arguments, so that new words count as a retry.",
-            Self::RepeatKeyInSdk => "Make the SDK's retries send the same key.",
-            Self::TurnOffSdk => "Turn off the SDK's retries.",
-            Self::DropArgumentCache => "Drop the cache that mistakes equal arguments for the same operation.",
-            Self::DropLookAlike => "Drop the lookup.",
-            Self::DropLookupByKey => "Drop the lookup by key.",
-            Self::StopGuessing(correction) => return correction.sentence(run),
-            Self::EscalateFailedLookup => "If the lookup fails, report unknown.",
-            Self::StopIfRefused => "Stop if the key or the arguments are refused.",
-            Self::ReportRefusal => "Report a refusal as \"failed\".",
-            Self::EscalateAtEnd => "After the last attempt, report unknown.",
+            Self::KeepArguments => {
+                "Do not change a material argument in a retry. That makes it another operation.".into()
+            }
+            Self::ExcludeWordingFromMaterial => {
+                "State the material arguments, so that new words count as a retry.".into()
+            }
+            Self::RepeatKeyInSdk => "Make the SDK's retries send the same key.".into(),
+            Self::TurnOffSdk => "Turn off the SDK's retries.".into(),
+            Self::DropArgumentCache => "Drop the cache that mistakes equal arguments for the same operation.".into(),
+            Self::DropLookupByArguments => "Drop the lookup.".into(),
+            Self::DropLookupByKey => "Drop the lookup by key.".into(),
+            Self::StopGuessing(correction) => correction.sentence(run),
+            Self::EscalateFailedLookup => "If the lookup fails, report unknown.".into(),
+            Self::StopIfRefused => "Stop if the key or the arguments are refused.".into(),
+            Self::ReportRefusal => "Report a refusal as \"failed\".".into(),
+            Self::EscalateAtEnd => "After the last attempt, report unknown.".into(),
         }
-        .to_owned()
     }
 }
 

@@ -1,6 +1,7 @@
 //! What an agent has to assume about the arguments of its calls, such as that no retry changes them.
 //!
-//! Each rule returns a [`Row`] with its assumption, if the agent is safe only under that condition.
+//! The verdict of `explore` names the conditions under which the user's agent is safe: "Safe, if …". Each rule here
+//! returns one such condition as a [`Row`], if this agent needs it.
 //! Only an agent with a pinned key has a record, and `agent.pin()` holds that key's options.
 
 use super::Row;

@@ -1,7 +1,9 @@
-//! What an agent with a pinned key has to assume, because its record can start afresh.
+//! What an agent with a pinned key has to assume about refused connections. `explore` states such an assumption in its
+//! verdict: "Safe, if …".
 //!
 //! A refused connection proves that a request had no effect, so the record becomes *ready*: anyone may send the
-//! operation as if it were new. If the agent *sends once*, because its service takes no keys, a 429 does that too.
+//! operation as if it were new. An agent that *sends once*, because its service takes no keys, resends only from a
+//! ready record. It also takes a 429 as such proof, so that it can retry after a rate limit.
 //!
 //! Each rule returns a [`Row`] with its assumption, if the agent is safe only under that condition.
 
@@ -14,8 +16,8 @@ use crate::model::strategy::habit::Setback;
 use crate::search::assumption::AssumptionKind;
 use crate::search::assumption::profile::Profile;
 
-/// After refused connections, "failed" is true, and the record stays ready. If a second worker then sends the operation
-/// and succeeds, that report becomes false.
+/// After refused connections, a report of "failed" is correct, and the record stays ready. If a second worker then
+/// sends the operation and succeeds, that report becomes false.
 pub(super) fn failed_is_final(agent: &Profile) -> Option<Row> {
     let clause = "no other worker runs the operation after a report of \"failed\"";
     reports_failed_while_ready(agent).then(|| Row::new(AssumptionKind::FailedIsFinal, clause))
@@ -23,10 +25,9 @@ pub(super) fn failed_is_final(agent: &Profile) -> Option<Row> {
 
 /// Suppose that an SDK's first request charges, the response is lost, and the SDK's own resend cannot connect. The
 /// record sees only that last error, and becomes ready although the customer was charged.
-pub(super) fn sdk_resends_are_not_refused(agent: &Profile) -> Option<Row> {
+pub(super) fn resends_connect(agent: &Profile) -> Option<Row> {
     let pin = agent.pin()?;
-    let may_resend_after_effect = agent.client.sdk?.hides_effects;
-    let is_needed = may_resend_after_effect && is_harmed_if_wrongly_ready(agent, pin);
+    let is_needed = agent.client.sdk?.may_resend_after_effect && is_harmed_if_wrongly_ready(agent, pin);
 
     let errors = if agent.sends_once() { "a refused connection or a 429" } else { "a refused connection" };
     is_needed.then(|| Row::new(AssumptionKind::ResendsConnect, format!("no resend by the SDK meets {errors}")))
@@ -60,6 +61,7 @@ fn reports_failed_while_ready(agent: &Profile) -> bool {
         Occasion::After(Setback::ConnectionError | Setback::InconclusiveLookup) | Occasion::OutOfAttempts => true,
         // `Unavailable` includes a 429.
         Occasion::After(Setback::Unavailable) => agent.sends_once(),
+        // None of these leaves the record ready. `Refusal` is the service's response to a bad key or bad arguments.
         Occasion::After(Setback::Refusal | Setback::Timeout | Setback::ServerError | Setback::Conflict) => false,
     })
 }

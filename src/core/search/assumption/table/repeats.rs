@@ -1,6 +1,7 @@
 //! What an agent has to assume if the service cannot recognise every repeat of its request.
 //!
-//! Each rule returns a [`Row`] with its assumption, if the agent is safe only under that condition.
+//! The verdict of `explore` names the conditions under which the user's agent is safe: "Safe, if …". Each rule here
+//! returns one such condition as a [`Row`], if this agent needs it.
 //! That depends on the agent's `key_scope`, which says which requests share a key:
 //!
 //! | Scope | One key for | Covers copies of a request | Covers all attempts | Covers a second worker |

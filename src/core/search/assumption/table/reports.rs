@@ -1,7 +1,8 @@
 //! What an agent has to assume if it guesses its report. For example, to report "failed" after a timeout is to assume
 //! that "nothing has taken effect after a timeout".
 //!
-//! Each rule returns a [`Row`] with its assumption, if the agent is safe only under that condition.
+//! The verdict of `explore` names the conditions under which the user's agent is safe: "Safe, if …". Each rule here
+//! returns one such condition as a [`Row`], if this agent needs it.
 
 use super::Row;
 use crate::model::strategy::Reaction;

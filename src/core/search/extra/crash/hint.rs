@@ -1,4 +1,5 @@
-//! Tells a user what their agent has to save to survive a crash, with JSON to paste into their scenario file.
+//! The safety check has found that the user's agent goes wrong after a crash, for example by charging again with a new
+//! key. This file says what the agent has to save, with JSON to paste into the scenario file.
 //!
 //! An agent can save its key, and its *progress*: the attempts so far. The crash is simulated again to see which helps.
 
