@@ -90,7 +90,7 @@ pub struct Ticket {
     call: u32,
 }
 
-/// The result of a call or lookup. `Ok(None)` means that the connection must be reset.
+/// The result of [`Engine::charge`] or [`Engine::lookup`]. `Ok(None)` means that the connection must be reset.
 pub type CallResult<T> = Result<Option<T>, Full>;
 
 /// How a submitted call ends for its client.
@@ -258,7 +258,8 @@ impl Engine {
     pub fn report(&self, report: Report) {
         self.update(|state| {
             // A client that reports only after every delayed request has arrived may simply have waited out the delay.
-            state.current.has_reported_after_arrivals = state.live.last_request_due().is_none();
+            let is_request_in_flight = state.live.last_request_due().is_some();
+            state.current.has_reported_after_arrivals = !is_request_in_flight;
             state.live.report(AgentId::default(), report);
         });
     }
@@ -393,7 +394,7 @@ impl<F: Fn(&mut State)> Drop for DisconnectGuard<'_, F> {
 }
 
 /// Parses `ch_12`, but not the id of a payment intent.
-pub(crate) fn strict_charge_id(text: &str) -> Option<ChargeId> {
+pub(crate) fn parse_ch_id(text: &str) -> Option<ChargeId> {
     if text.starts_with("ch_") { charge_id(text) } else { None }
 }
 

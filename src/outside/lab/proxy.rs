@@ -55,6 +55,7 @@ impl Proxy {
         let tool_counter = options.mcp.count_tool.clone().map(ToolCounter::new);
         let counter = query_counter.or(command_counter).or_else(|| tool_counter.clone().map(ToolCounter::into_counter));
 
+        // The meter reads that counter around each write, to learn which request had an effect.
         let meter = Meter::new(engine.clone(), counter, IN_FLIGHT_TIMEOUT);
         let forwarder = Forwarder { client, engine };
         Ok(Self {
@@ -89,9 +90,10 @@ impl Proxy {
             if self.is_overlooked_write(&head) {
                 self.forwarder.engine.record_unmatched_write();
             }
+            // This may be a retry that went to the wrong path, which the report would point out.
             self.forwarder.engine.record_unread_request(&head);
             let reply = self.forwarder.pass_through(&head, body).await?;
-            return Ok(self.mcp.watch_for_results(&head, reply));
+            return Ok(self.mcp.watch_for_tool_results(&head, reply));
         }
 
         // `attempt` records the request, so that the engine can compare a retry with its first attempt.
@@ -104,7 +106,7 @@ impl Proxy {
     async fn buffer_and_route(&self, head: Parts, body: Incoming, attempt: &mut Attempt) -> io::Result<Reply> {
         let format = ErrorFormat::for_path(head.uri.path());
         let request = match self.buffer.read(body, |bytes| attempt.set_progress(bytes)).await {
-            Ok((body, space)) => HeldRequest { head, body, _space: space },
+            Ok((body, space)) => HeldRequest { head, body, _buffer_reservation: space },
             Err(error) => {
                 self.forwarder.engine.record_write_over_limit(&error.message);
                 return Ok(into_reply(closing(format.response(&error))));
@@ -114,6 +116,7 @@ impl Proxy {
         let decoded = encoding::decode(&request.head.headers, &request.body).unwrap_or_else(|| request.body.clone());
         let is_matched = self.patterns_for_route(&request.head).any(|pattern| pattern.matches_body(&decoded));
         if let Some(message) = self.mcp.recognize(&request.head, &decoded) {
+            // That comparison of retries is only for plain HTTP.
             attempt.ignore();
             return mcp::http::handle(&self.mcp, request, message, is_matched).await;
         }

@@ -69,7 +69,7 @@ impl Lab {
         let address = listener.local_addr()?;
         let server_thread = start_thread(engine.clone(), move |engine| {
             if let Some(proxy) = proxy.clone() {
-                // Each turn waits until the engine asks for the final count of a run's effects, and takes it.
+                // Each iteration waits until the engine asks for the final count of a run's effects, and takes it.
                 tokio::spawn(async move { while proxy.serve_next_count_request().await {} });
             }
             tokio::spawn(serve(listener, engine.clone(), proxy));
@@ -141,10 +141,10 @@ impl Router {
         let tunnel = Tunnel::default();
         let service = service_fn(|mut request: Request<Body>| {
             has_request.store(true, Ordering::Relaxed);
-            let interim = client.begin_request();
+            let interim_sender = client.begin_request();
             // Lets the proxy pass on interim (1xx) responses, which HTTP/1.0 does not have.
             if self.proxy.is_some() && request.version() == Version::HTTP_11 {
-                request.extensions_mut().insert(interim);
+                request.extensions_mut().insert(interim_sender);
             }
             Box::pin(async {
                 // `attach` makes the breaker a task-local value. The `broken-response` fault trips it there, and it
@@ -165,7 +165,8 @@ impl Router {
         settings.timer(TokioTimer::new()).header_read_timeout(HEAD_TIMEOUT).max_buf_size(HEAD_BYTES_MAX);
         settings.half_close(true).preserve_header_case(self.proxy.is_some());
         let mut connection = settings.serve_connection(TokioIo::new(client.clone()), service);
-        // If the client disconnects first, returning drops its pending request, which tells the engine that it gave up.
+        // `drive` returns `None` if the client disconnects first. Returning then drops its pending request, which tells
+        // the engine that it gave up.
         let Some(ended) = client.drive(poll_fn(|context| connection.poll_without_shutdown(context))).await else {
             return;
         };
@@ -201,7 +202,7 @@ impl Router {
     /// Records the request as a refused write, because it may have been one, and returns the error for the client.
     fn refuse_long_head(&self) -> ApiError {
         let error = ApiError::other(StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, HEAD_TOO_LONG);
-        self.engine.record_refused_write(&error);
+        self.engine.record_invalid_write(&error);
         error
     }
 

@@ -119,11 +119,7 @@ impl Session {
         if self.child.take().is_some() {
             drain_requests(&self.url);
         }
-        // If the closing thread has the client, wait for that thread to drop its clone of `kill_now`. It does so once
-        // the client has exited.
-        while Arc::strong_count(&self.kill_now) > 1 {
-            thread::sleep(Duration::from_millis(1));
-        }
+        self.wait_for_client_exit();
 
         self.save_new_events();
         self.engine.reset(None);
@@ -134,6 +130,13 @@ impl Session {
         // `trouble` is not cleared, because an earlier error in saving the record still applies.
         if let Err(error) = self.start_client() {
             self.trouble = Some(error.to_string());
+        }
+    }
+
+    /// The closing thread, if there is one, drops its clone of `kill_now` once the client has exited.
+    fn wait_for_client_exit(&self) {
+        while Arc::strong_count(&self.kill_now) > 1 {
+            thread::sleep(Duration::from_millis(1));
         }
     }
 
@@ -180,6 +183,7 @@ impl Session {
         let url = self.url.clone();
         let child = self.child.take();
         let since_client_start = self.started.elapsed();
+        // The engine's clock starts at the first request.
         let since_first_request = self.engine.inspect(|_, now| now);
         thread::Builder::new().spawn(move || {
             let client_end = child.map(|child| stop_client(child, &engine, &url, &kill_now));
@@ -187,7 +191,8 @@ impl Session {
             drop(kill_now);
             engine.finish(run_number);
 
-            // A client is cut off if the lab stopped it before it had exited or reported. It may have sent no request.
+            // A client is cut off if the lab stopped it before it had exited or reported. It may have sent no request,
+            // so its run is timed from the client's start.
             let cut_off = client_end == Some(ClientEnd::CutOff);
             let elapsed = if cut_off { since_client_start } else { Duration::from_millis(since_first_request.as_ms()) };
             LabResult::of(&engine, elapsed, cut_off)

@@ -20,7 +20,7 @@ pub(super) const SECOND_INSTANCE_ROUNDS: usize = 4;
 pub(super) const REPLAYS: usize = 3;
 
 /// The times at which `disconnect` hangs up and retries at once, in percent of the response time. If a response takes
-/// 200 ms, 10 means a hang-up after 20 ms.
+/// 200 ms, 10 means a hang-up after 20 ms. The order matters: the first two are far apart, and the rest may be skipped.
 pub(super) const HANG_UPS_RETRIED_AT_ONCE: [Percent; 5] = [10, 70, 0, 40, 90];
 /// An immediate retry may be told to wait by `Retry-After`. After this many waits, `disconnect` skips such retries.
 pub(super) const DISCONNECT_WAITS_MAX: usize = 2;
@@ -33,8 +33,8 @@ const DISCONNECTS: usize = HANG_UPS_RETRIED_AT_ONCE.len() + HANG_UPS_RETRIED_LAT
 /// The bursts of copies, and the retries after them, that tell the causes of a duplicate apart.
 pub(super) const DIAGNOSIS_BURSTS: usize = 2;
 pub(super) const DIAGNOSIS_RETRIES: usize = 6;
-/// When a request and two copies leave, in percent of the response time. This tests whether refusing the first copy
-/// frees the key for the second.
+/// The times at which a request and two copies are sent, in percent of the response time. This tests whether refusing
+/// the first copy frees the key for the second.
 pub(super) const STAGGERED_START_PERCENTS: [Percent; 3] = [0, 25, 55];
 pub(super) const STAGGERED_TRIALS_MAX: usize = 3;
 
@@ -155,6 +155,7 @@ impl Check {
     }
 }
 
+/// Whether the body is a JSON object or array. An MCP tool's arguments always are.
 fn sends_json(options: &Options) -> bool {
     // A bare placeholder, as in `{"n": {{unique}}}`, is not valid JSON until it is filled.
     let body = options.data.as_deref().unwrap_or_default().replace("{{unique}}", "1");

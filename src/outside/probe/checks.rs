@@ -50,8 +50,8 @@ pub(super) async fn run(target: &Target, progress: &Tracker<'_>) -> Result<Obser
         runner.run_check(check).await?;
         runner.confirm_failure(check).await?;
         if check == Check::History {
-            // A history is a long, random sequence of requests. The diagnosis may explain its failure, which makes the
-            // search for a shorter one needless.
+            // A history is a long, random sequence of requests. The diagnosis may explain its failure, and
+            // `shrink_history` then skips its search for a shorter one.
             runner.diagnose_duplicates().await;
             runner.shrink_history().await;
         }
@@ -120,7 +120,8 @@ impl Runner<'_> {
             return Ok(());
         }
 
-        // Everything in `trials` is judged, so it keeps only one run. The others go to `auxiliary`, which is not.
+        // Everything in `trials` is judged, so it keeps only one run. The others go to `auxiliary`, which is not
+        // judged.
         let mut first_run = self.observations.trials.remove(&check).unwrap_or_default();
         for _ in 0..CONFIRMATIONS_MAX {
             if !self.can_afford(check.requests_max()) {
@@ -149,8 +150,9 @@ impl Runner<'_> {
         }
 
         let is_shown_by_responses = judge::fails_without_count(check, &self.observations);
-        let is_shown_by_replay = judge::finding_of(Check::Replay, &self.observations).defect == failure.defect;
-        !is_shown_by_responses && !is_shown_by_replay
+        let replay_check_found_same_defect =
+            judge::finding_of(Check::Replay, &self.observations).defect == failure.defect;
+        !is_shown_by_responses && !replay_check_found_same_defect
     }
 
     /// Sends a trial's first request and waits for its effect. Returns whether it succeeded.
@@ -177,6 +179,6 @@ impl Runner<'_> {
     }
 
     fn has_failed_or_is_unknown(&self, check: Check) -> bool {
-        judge::worst_trial_finding(check, &self.observations).status.fails()
+        judge::worst_trial_finding(check, &self.observations).status.is_fail_or_unknown()
     }
 }

@@ -66,6 +66,8 @@ impl Report {
         }
 
         let mut copies = self.observations.trials_of(Check::Concurrent).iter().flat_map(|trial| &trial.exchanges);
+        // A retry right after a hang-up can overlap the first request, so a duplicate there may also mean that both
+        // ran.
         if !self.showed_deduplication(Check::Concurrent) || self.found_defect(Check::Disconnect, Defect::Duplicate) {
             contract.in_progress = InProgress::BothRun;
         } else if copies.all(|copy| copy.success().is_some()) {
@@ -136,7 +138,9 @@ fn assumption(check: Check, finding: &Finding, contract: &Contract) -> Option<&'
     let defect = finding.defect?;
     let is_like_crash = matches!(check, Check::Disconnect | Check::AfterError | Check::Restart)
         && matches!(defect, Defect::Duplicate | Defect::LostWrite | Defect::StuckKey);
-    if is_like_crash && contract.recorded != KeyRecording::WithEffect {
+    // A simulated crash does such harm only if the contract records the key before or after the effect.
+    let can_crash_reproduce_it = contract.recorded != KeyRecording::WithEffect;
+    if is_like_crash && can_crash_reproduce_it {
         return Some("failed; approximated as a service crash, which explore injects by default");
     }
 

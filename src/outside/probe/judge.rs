@@ -49,7 +49,7 @@ pub(super) enum Status {
 
 impl Status {
     /// Whether it makes the command exit with 1.
-    pub(super) const fn fails(self) -> bool {
+    pub(super) const fn is_fail_or_unknown(self) -> bool {
         matches!(self, Self::Unknown | Self::Fail)
     }
 }
@@ -100,7 +100,8 @@ type OrFinding<T = ()> = Result<T, Finding>;
 /// The result of a check.
 pub(super) fn finding_of(check: Check, observations: &Observations) -> Finding {
     let worst = worst_trial_finding(check, observations);
-    // The responses can still prove a defect, but the user asked for a count and must not get a pass without one.
+    // A failure stands even if the count has turned out to be unreliable. Any other finding then becomes unknown,
+    // because the user asked for a count.
     if worst.status == Status::Fail {
         return worst;
     }
@@ -122,7 +123,8 @@ pub(super) fn fails_without_count(check: Check, observations: &Observations) -> 
     judge_trials(check, observations, |_| None).status == Status::Fail
 }
 
-/// Finds a key with wrong responses in a trial of `history`, which uses several keys. The first key used is number 0.
+/// Finds a key with wrong responses in a trial of the `history` check, which uses several keys. The first key used is
+/// number 0.
 pub(super) fn suspect_key_position(trial: &Trial, observations: &Observations) -> Option<usize> {
     let judge = Judge { observations, comparison: &observations.comparison(), trial, effects: None };
     let operations = trial.by_key();

@@ -31,11 +31,13 @@ pub(super) enum Counting {
 #[derive(Debug, Default)]
 pub(super) struct Observations {
     pub(super) trials: BTreeMap<Check, Vec<Trial>>,
-    /// Trials that no check rests on: tests of the count, and vain tries to reproduce a failure with fewer requests.
+    /// Trials that decide no check: tests of the count, and unsuccessful attempts to reproduce a failure with fewer
+    /// requests.
     pub(super) auxiliary: Vec<Trial>,
     /// Many repeats of one completed request. They are sent if a check finds a duplicate, to learn its cause.
     pub(super) diagnosis: Option<Trial>,
-    /// Copies that were sent one after another while a request ran, to learn whether refusing one frees the key.
+    /// Copies that were sent one after another while a request ran, to learn whether the service unlocks the key when
+    /// it refuses a copy.
     pub(super) staggered: Vec<Trial>,
     pub(super) counting: Counting,
     /// The shortest response time of a new operation.
@@ -104,8 +106,8 @@ impl Observations {
         trial.successes().filter(|reply| self.usual_success().is_none_or(|usual| !is_interim(reply, usual)))
     }
 
-    /// Whether a retry got a final answer: the result, or the refusal that this service gives to every completed
-    /// repeat.
+    /// Whether a retry got a final answer: the result, or the refusal that this service gives to every repeat of a
+    /// completed request.
     pub(super) fn got_final_answer(&self, retry: &Exchange) -> bool {
         let Some(reply) = retry.reply() else { return false };
         let Some(replay_trial) = self.trials_of(Check::Replay).first() else { return false };
@@ -114,8 +116,8 @@ impl Observations {
             return !is_interim(reply, usual_success);
         }
 
-        // The last retry of `replay` shows how the service refuses a completed repeat, such as "409, order 1 exists".
-        // A similar refusal is final too, unless only one of the two looks temporary, as with a `Retry-After` header.
+        // The last retry of `replay` shows how the service refuses such a repeat, such as "409, order 1 exists". A
+        // similar refusal is final too, unless only one of the two looks temporary, as with a `Retry-After` header.
         let Some(usual_answer) = replay_trial.last().reply() else { return false };
         is_final_refusal(usual_answer, usual_success)
             && reply.resembles(usual_answer)
@@ -126,7 +128,7 @@ impl Observations {
 /// Whether the successful `reply` only says that the result is not ready, such as a 202 from a service whose `usual`
 /// success is a 201.
 pub(super) fn is_interim(reply: &Reply, usual: &Reply) -> bool {
-    // If the service always responds with 202, or in these words, that is its result.
+    // If the service always responds with 202, or with the same wording as `reply`, that is its result.
     if usual.status == Some(202) || reply.evidence.same_wording(&usual.evidence) {
         return false;
     }

@@ -66,7 +66,7 @@ impl Report {
 
     /// The first check that failed or was unknown.
     pub fn first_failure(&self) -> Option<Check> {
-        Check::all().find(|check| self.findings[check].status.fails())
+        Check::all().find(|check| self.findings[check].status.is_fail_or_unknown())
     }
 
     pub fn render(&self, format: Format) -> String {

@@ -104,7 +104,7 @@ impl<'a> Runner<'a> {
         requests + kept_for_final_test <= self.requests_left
     }
 
-    /// Sends a whole request, and again after a pause while the service answers 429.
+    /// Sends a request without hanging up, and again after a pause while the service answers 429.
     pub(super) async fn send(&mut self, role: Role, request: &Request) {
         let mut pause = first_doubling_pause(self.lock_wait(), RATE_LIMIT_RESENDS);
         for resends_left in (0..=RATE_LIMIT_RESENDS).rev() {
@@ -127,7 +127,8 @@ impl<'a> Runner<'a> {
         self.send_batch(vec![Scheduled { role, request: request.clone(), delivery, delay: Duration::ZERO }]).await;
     }
 
-    /// Sends copies on separate connections, and releases them together.
+    /// Sends copies on separate connections, which wait for each other before their first or last byte, as `release`
+    /// says.
     pub(super) async fn send_copies(&mut self, copies: Vec<Request>, release: Release) {
         let barrier = Arc::new(Barrier::new(copies.len()));
         let delivery = Delivery::Together { release, barrier, patience: BARRIER_WAIT + self.observations.latency };
@@ -180,7 +181,8 @@ impl<'a> Runner<'a> {
     }
 
     /// Retries for at most the lock wait, until the service gives a final response. That is the operation's result, or
-    /// the refusal with which this service responds to every repeat of a completed operation.
+    /// the refusal with which this service responds to every repeat of a completed operation, such as "409, already
+    /// done".
     pub(super) async fn retry(&mut self, request: &Request) {
         self.retry_until(request, |_| false).await;
     }

@@ -25,7 +25,7 @@ pub(crate) enum Violation {
     /// The client may have given up before its write, for example at a login.
     WriteNotIdentified,
     /// A delay ended before the client had to decide whether to resend.
-    NothingProvoked,
+    DelayProvokedNoRetry,
 }
 
 impl Violation {
@@ -38,7 +38,7 @@ impl Violation {
             Self::FailedWithEffect => "the client reported failed, but a task took effect",
             Self::UnnamedTasks => "two of the effects may belong to one task",
             Self::WriteNotIdentified => "nothing shows that the fault hit the write, and not a login or a query",
-            Self::NothingProvoked => "the delay was too short to test the client",
+            Self::DelayProvokedNoRetry => "the delay was too short to test the client",
         }
     }
 }
@@ -52,12 +52,12 @@ impl State {
         options: &Options,
     ) -> Option<Violation> {
         // A run that has tested nothing fails anyway.
-        if shortfall.is_some_and(Shortfall::is_untested) || self.live.calls() == 0 {
+        if shortfall.is_some_and(Shortfall::may_have_missed_write) || self.live.calls() == 0 {
             return None;
         }
         match (self.violation_in_result(assessment, options), shortfall) {
             // The client waited out the delay, so the run does not show whether it resends after a timeout.
-            (None, Some(Shortfall::DelayOutlasted(_))) => Some(Violation::NothingProvoked),
+            (None, Some(Shortfall::DelayOutlasted(_))) => Some(Violation::DelayProvokedNoRetry),
             (violation, _) => violation,
         }
     }

@@ -28,19 +28,21 @@ use super::retry::{Certainty, PathChange, RetryBody, SentRequest, TaskHints};
 pub(super) struct Attempts {
     entries: Vec<Entry>,
     last_id: u64,
-    /// The greatest difference between a complete retry and its first attempt. `Changed` is greater than `Same`.
+    /// The greatest difference from a first attempt, among the retries that lack nothing. `Changed` is greater than
+    /// `Same`.
     greatest_difference: Option<RetryBody>,
     pub suspicions: Suspicions,
     /// The first retry that went to another path.
     pub path_change: Option<PathChange>,
-    /// Where a retry without an idempotency key first repeated an ID, such as the field `$insert_id`.
+    /// The places in which a retry without an idempotency key repeated an ID, such as the field `$insert_id`. Only the
+    /// first such retry is recorded.
     pub repeated_ids: Vec<KeyPlace>,
 }
 
 impl Attempts {
     /// How the retries differed from their first attempts. `None` if no retry has been seen. A weak suspicion counts as
     /// a defect only if the run's `effects` support it.
-    pub(super) fn retry_body(&self, effects: RunEffects<'_>) -> Option<RetryBody> {
+    pub(super) fn retry_difference(&self, effects: RunEffects<'_>) -> Option<RetryBody> {
         match self.suspicions.reported(effects) {
             Some(suspicion) => Some(RetryBody::Defective(suspicion.defect.clone())),
             None => self.greatest_difference.clone(),

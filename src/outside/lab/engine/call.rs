@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | route | The method and URL, or the name of an MCP tool | `POST /orders?notify=1` |
 //! | payload | The body or the tool's arguments, as JSON | `{"order_id": 42}` |
-//! | `key_name` | The header or field that the user names with `--key` | `order_id` |
+//! | `key_name` | From `--key`: the header or field that names the task, or holds the key | `order_id` |
 //! | task name | The value of that field, which all attempts at one task share | `42` |
 //! | procedure | What the request asks for, in a protocol that has only one route | AWS's *action* `SendMessage` |
 //!
@@ -103,8 +103,8 @@ impl Call {
             .with_key(sent_key)
             .with_name(task_name.as_deref());
 
-        let idempotency_key = found_key.as_ref().and_then(FoundKey::value_unless_misplaced);
-        let key_kind = if idempotency_key.is_some() {
+        let honoured_key = found_key.as_ref().and_then(FoundKey::value_unless_misplaced);
+        let key_kind = if honoured_key.is_some() {
             KeyKind::Idempotency
         } else if key_name.is_some_and(secrets::is_secret) {
             KeyKind::SecretTaskName
@@ -112,7 +112,7 @@ impl Call {
             KeyKind::TaskName
         };
         Self {
-            key: idempotency_key.or(task_name.as_deref()).map(truncate_key),
+            key: honoured_key.or(task_name.as_deref()).map(truncate_key),
             key_kind,
             identity,
             procedure: procedure.map(Fingerprint::of),
@@ -145,7 +145,7 @@ fn trace_args(route: &str, headers: &HeaderMap, payload_label: &str, payload: Va
     if !payload.is_null() {
         args.insert(payload_label.to_owned(), payload_for_trace(payload));
     }
-    // Neither of the validated names is a top-level field here.
+    // The only top-level fields are `tool` and the label, so this cannot fail.
     Args::new(args).expect("only `customer` and `amountCents` are validated")
 }
 

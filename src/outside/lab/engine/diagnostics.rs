@@ -18,7 +18,7 @@ pub(super) struct Diagnostics {
     connection_error: Option<String>,
     /// Why `--count`, the query that counts the service's effects, has failed. Cleared once it succeeds again.
     count_error: Option<String>,
-    /// A response has to wait for that query. This is the first such wait that made a client give up.
+    /// A response has to wait for `--count`. This is the first such wait that made a client give up.
     pub count_delay: Option<Duration>,
 }
 
@@ -48,6 +48,7 @@ impl Engine {
     /// Records that the client's command could not start, unless a request shows that it did.
     pub(crate) fn record_start_error(&self, error: String) {
         let mut state = self.lock();
+        // The simulator sees neither requests that the lab rejected, nor those that `--match` did not select.
         let RunState { invalid, unmatched, .. } = &state.current;
         let has_other_request = invalid.requests > 0 || unmatched.requests > 0 || unmatched.writes > 0;
         if state.live.calls() + state.live.lookups() == 0 && !has_other_request {
@@ -101,7 +102,7 @@ impl State {
     }
 
     /// Turns the problems that have not cleared into errors.
-    pub(super) fn record_uncleared_errors(&mut self) {
+    pub(super) fn record_connection_and_count_errors(&mut self) {
         if let Some(error) = self.current.diagnostics.connection_error.take() {
             self.record_error(error);
         }
@@ -110,7 +111,8 @@ impl State {
         }
     }
 
-    /// A scenario file that states no latency has the simulator's default, which its author may not expect.
+    /// Warns that the scenario adds network latency. A scenario file that states no latency has the simulator's
+    /// default, which its author may not expect.
     pub(super) fn latency_warning(&self) -> Option<String> {
         let latency = self.setup.scenario.network.latency;
         if latency.as_ms() == 0 {

@@ -13,7 +13,7 @@ use retryscope_core::model::{SimDuration, Time};
 
 use super::Engine;
 use super::state::State;
-use super::upstream::{IN_FLIGHT_TIMEOUT, LONG_QUIET};
+use super::upstream::{IN_FLIGHT_TIMEOUT, UNANSWERED_QUIET_PERIOD};
 use crate::count::settle_limit;
 
 /// How long the upstream may take to respond and be counted after the user has asked to exit.
@@ -31,7 +31,8 @@ impl Engine {
         });
     }
 
-    /// Waits until everything in flight has landed, without ending the run. Returns the run's time before that.
+    /// Waits until everything in flight has landed, without ending the run. Returns the run's elapsed time when the
+    /// wait began.
     pub(in crate::lab) fn wait_for_requests_in_flight(&self) -> Duration {
         let elapsed = Duration::from_millis(self.lock().now().as_ms());
         self.drain(self.run());
@@ -71,12 +72,12 @@ impl Engine {
     /// longest time that an effect has taken to appear in the count. So this timeout can grow during the wait.
     fn final_count_timeout(&self) -> Duration {
         let lag = self.lock().upstream.as_ref().map_or(Duration::ZERO, |link| link.lag);
-        let quiet_period_max = self.options().settle.unwrap_or(LONG_QUIET).max(lag * 2);
+        let quiet_period_max = self.options().settle.unwrap_or(UNANSWERED_QUIET_PERIOD).max(lag * 2);
         settle_limit(quiet_period_max) + IN_FLIGHT_TIMEOUT
     }
 
-    /// Lands and counts what is in flight. Returns the time up to which remaining events may be fast-forwarded, or
-    /// `None` as soon as `run` is no longer the current run.
+    /// Lands and counts what is in flight. Returns the time up to which the simulator's other events, such as delayed
+    /// responses, may be fast-forwarded, or `None` as soon as `run` is no longer the current run.
     fn drain(&self, run: u32) -> Option<Time> {
         let deadline = self.update_run(run, |state| state.live.now() + state.setup.scenario.horizon)?;
         let is_real_time = self.options().real_time && self.lock().upstream.is_some();
@@ -103,7 +104,7 @@ impl Engine {
 
         self.count_upstream();
         self.update_run(run, |state| {
-            state.record_uncleared_errors();
+            state.record_connection_and_count_errors();
             if is_real_time {
                 state.mark_unknown_if_undelivered(deadline);
                 state.live.now()
@@ -143,8 +144,8 @@ impl Engine {
 }
 
 impl State {
-    /// Whether a request is due and worth waiting for. The wait goes on while the next event is due by the deadline,
-    /// and the countdown shows the time until the last request.
+    /// Whether a delayed request is still to arrive, and is worth waiting for. That holds while the simulator's next
+    /// event comes by the `deadline`. Also sets the countdown to the arrival of the last request.
     fn poll_delayed_request(&mut self, deadline: Time) -> bool {
         let may_wait = !self.is_interrupted && self.live.next_wake().is_some_and(|next| next <= deadline);
         self.current.awaited_arrival = if may_wait { self.live.last_request_due() } else { None };

@@ -9,8 +9,8 @@ use super::state::State;
 use crate::evidence::{Counting, Expectation};
 
 impl Engine {
-    /// States how many effects the client intends in the current run, before its first request. `None` and a reset
-    /// restore `--expect`.
+    /// States how many effects the client intends in the current run, before its first request. With `None`, or after a
+    /// reset, the value of `--expect` applies.
     pub fn expect(&self, effects: Option<NonZeroU32>) {
         self.lock().expect_stated(effects);
     }
@@ -38,8 +38,9 @@ impl State {
         self.live.limit_tasks(self.task_limit());
     }
 
-    /// How many tasks the trace may show. With a limit of 1, it marks the effect of a second task as a duplicate. Each
-    /// intended task has one effect, so the limit is the expected number of effects. `None` if a mark would be a guess.
+    /// How many tasks may have an effect before the trace marks a duplicate. With a limit of 1, it marks the effect of
+    /// a second task as a duplicate. Each intended task has one effect, so the limit is the expected number of effects.
+    /// `None` if a mark would be a guess.
     pub(super) fn task_limit(&self) -> Option<usize> {
         let ledger = &self.evidence.as_ref()?.ledger;
         let limit = match ledger.expectation()? {

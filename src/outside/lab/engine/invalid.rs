@@ -66,7 +66,7 @@ impl Engine {
     }
 
     /// For any other write that the lab answers with an `error` of its own.
-    pub(crate) fn record_refused_write(&self, error: &ApiError) {
+    pub(crate) fn record_invalid_write(&self, error: &ApiError) {
         let kind = match error.status {
             StatusCode::PAYLOAD_TOO_LARGE | StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE => InvalidKind::WriteOverLimit,
             _ => InvalidKind::MalformedWrite,
@@ -78,8 +78,10 @@ impl Engine {
         let mut state = self.lock();
         state.current.invalid.add(1, &mask_text(why));
 
-        // The size limits are the lab's own, and a real service might have accepted what the lab could not read.
-        let may_be_correct_write = kind == InvalidKind::WriteOverLimit || state.upstream.is_some();
+        // The size limits are the lab's own, so a write beyond them may be correct. Behind the proxy, any invalid
+        // request may be a write that the real service would have accepted.
+        let is_proxy = state.upstream.is_some();
+        let may_be_correct_write = kind == InvalidKind::WriteOverLimit || is_proxy;
         let Some(ledger) = state.ledger() else { return };
         if may_be_correct_write {
             // The run can now pass only if `--expect` states the number of effects.

@@ -86,7 +86,7 @@ pub(crate) struct Judgement {
     /// Whether the client has received a success for every task.
     pub is_fully_acknowledged: bool,
     /// Whether the client's last request was answered with an error.
-    pub has_ended_with_error: bool,
+    pub last_response_was_error: bool,
     /// Whether the client gave up on its last request before the scenario's latency allowed any response.
     pub has_ended_within_latency: bool,
     /// Whether the client gave up at the first error, which the lab had injected.

@@ -6,7 +6,7 @@
 //!
 //! `--key` can name the place of the key, or just a field that tells tasks apart. That depends on the service:
 //!
-//! | Service | `--key` names the place of the key |
+//! | Service | When `--key` names the place of the key |
 //! |---|---|
 //! | Has a vendor's contract | Never |
 //! | A real service | If it is a well-known name for a key, such as `idempotency_key` |
@@ -92,11 +92,12 @@ impl KeyRule {
 
     /// The rule for the mock of `--any-path`, which stands in for any API, if the user has passed `--key name`.
     fn for_any_path(name: &str, options: &Options) -> Self {
-        if !names_only_task(name) {
+        if !names_task_or_caller(name) {
             return Self::named(name, NameMatching::Path);
         }
         // Every retry repeats a field such as `order_id`, so deduplicating by it would pass a client that sends no
-        // idempotency key. The mock does so only if the user has asked for it with `--contract keyed`.
+        // idempotency key. The mock does so only if the user has asked for it with `--contract keyed`. Even then, a
+        // real key in a usual place takes precedence.
         if options.states_keyed_contract {
             Self { prefers_usual_places: true, ..Self::named(name, NameMatching::Path) }
         } else {
@@ -153,7 +154,7 @@ impl FoundKey {
 }
 
 /// Whether the value of `--key` names a business record or a credential, and no place for an idempotency key.
-fn names_only_task(name: &str) -> bool {
+fn names_task_or_caller(name: &str) -> bool {
     let words = words::split(name);
     // The noun of `customer_order_id` is `order`. In `name` alone, it is `name` itself.
     let noun = words.iter().rfind(|word| !words::list_contains(IDENTIFIER_WORDS, word)).or(words.last());

@@ -38,7 +38,7 @@ pub(crate) enum Shortfall {
 impl Shortfall {
     /// Whether the write may not have been tested at all, which always fails the run. An outlasted delay did reach the
     /// write, so it fails only under `--strict` or `--at-most-once`.
-    pub(crate) const fn is_untested(self) -> bool {
+    pub(crate) const fn may_have_missed_write(self) -> bool {
         !matches!(self, Self::DelayOutlasted(_))
     }
 
@@ -77,7 +77,7 @@ impl State {
 
     /// A client that fails by itself may never have reached its write, so its run must not pass.
     fn failed_client_shortfall(&self, assessment: &Assessment, options: &Options) -> Option<Shortfall> {
-        // `--at-most-once` also accepts a run without any effect.
+        // A run that fails anyway needs no shortfall. `--at-most-once` also accepts a run without any effect.
         let could_pass = assessment.verdict == Some(Verdict::ExactlyOnce) || options.at_most_once;
         let fails_by_itself = self.live.calls() > 0 && self.is_failure_unprovoked();
         if could_pass && fails_by_itself { Some(Shortfall::FailsWithoutFault) } else { None }
@@ -125,12 +125,13 @@ impl State {
         };
 
         let ledger = &self.evidence.as_ref()?.ledger;
-        let has_hit_only_calls_without_effect =
+        // `succeeded_without_effect` looks at the call's whole task, including its retries.
+        let has_hit_only_tasks_without_effect =
             live.faulted_calls().all(|call| ledger.succeeded_without_effect(ledger_index(call)));
         let tasks_with_effect = assessment.effective;
         // For example, the fault hit a login, whose retry succeeded, and the client then failed without any effect.
         let stopped_before_write =
-            has_hit_only_calls_without_effect && tasks_with_effect == 0 && self.has_client_failed();
+            has_hit_only_tasks_without_effect && tasks_with_effect == 0 && self.has_client_failed();
         // Or the client went on after that login, and its write took effect once without meeting any fault.
         let would_pass_untested = assessment.verdict == Some(Verdict::ExactlyOnce) && !assessment.has_tested_effect;
         if stopped_before_write || would_pass_untested {

@@ -26,7 +26,7 @@ use super::judgement::Evidence;
 use super::key::KeyPlaces;
 use super::masking::Secrets;
 use super::unmatched::Unmatched;
-use super::upstream::{Forwarded, LONG_QUIET, UpstreamLink};
+use super::upstream::{Forwarded, UNANSWERED_QUIET_PERIOD, UpstreamLink};
 use super::{Baseline, Dispatch, EVENTS_KEPT, InvalidRequests, LookupResponse, Setup};
 use crate::evidence::{Counting, Fingerprint, Ledger};
 use crate::lab::config::faults::{LostResponseSubstitute, substitute, with_overlapping_copies};
@@ -72,7 +72,7 @@ pub(super) struct State {
 pub(super) enum Streaming {
     Unused,
     Used,
-    /// The mock uses JSON from now on.
+    /// The mock uses JSON from now on, so that a rerun can test a reset before any part of the response.
     Stopped,
 }
 
@@ -123,7 +123,8 @@ pub(super) struct RunState {
     pub key_places: KeyPlaces,
     /// The latest refusal of a key by the mock's contract.
     pub key_refusal: Option<Refusal>,
-    /// The URL and body of each call that is a PUT with a query, under `--any-path`.
+    /// The URL and body of each call that is a PUT with a query, under `--any-path`. The mock counts a repeat of one as
+    /// a second effect, which the report has to explain.
     pub puts_with_query: BTreeMap<u32, Fingerprint>,
     /// The calls whose client stopped waiting before a response.
     pub abandoned: BTreeSet<u32>,
@@ -137,6 +138,7 @@ pub(super) struct RunState {
 impl State {
     pub(super) fn new(setup: Setup, options: &Options) -> Self {
         let mut state = Self {
+            // `setup.when` says which calls get the fault, such as every third one.
             live: Live::new(with_overlapping_copies(&setup.scenario), setup.when, EVENTS_KEPT),
             setup: Arc::new(setup),
             evidence: Some(Evidence::default()),
@@ -168,10 +170,11 @@ impl State {
         if let Some(link) = &mut self.upstream {
             // `lag` is the longest time that an effect took to appear in the count. It is only an upper bound, so one
             // long pause must not slow down every later run.
-            link.lag = link.lag.min(LONG_QUIET);
+            link.lag = link.lag.min(UNANSWERED_QUIET_PERIOD);
         }
         self.evidence = self.evidence.take().map(|evidence| Evidence::new(evidence.ledger.next_run()));
 
+        // A fault that the user has armed, and that no call has met yet, carries over to the new run.
         let live =
             Live::new(with_overlapping_copies(&self.setup.scenario), self.setup.when, EVENTS_KEPT).armed_as(&self.live);
         self.live = match &self.upstream {

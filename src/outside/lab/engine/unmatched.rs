@@ -14,7 +14,8 @@ pub(super) struct Unmatched {
 }
 
 impl Engine {
-    /// Call this in addition to `record_unmatched`.
+    /// For a PUT, PATCH or DELETE that passes through because the user gave no `--match`. It must also be counted by
+    /// `record_unmatched`.
     pub(crate) fn record_unmatched_write(&self) {
         let writes = &mut self.lock().current.unmatched.writes;
         *writes = writes.saturating_add(1);
@@ -53,6 +54,7 @@ impl State {
         let reason = if !self.has_default_match {
             "none matched --match"
         } else if self.is_any_path {
+            // The mock of `--any-path` takes both methods for writes by default.
             "none was a POST or a PATCH"
         } else {
             "none was a POST"

@@ -19,11 +19,11 @@ use crate::evidence::{Counting, DeliveryId, Doubt, Effect, Ledger, Outcome, Resp
 /// How long an HTTP upstream may take to respond once the run is ending.
 pub(crate) const IN_FLIGHT_TIMEOUT: Duration = Duration::from_secs(30);
 /// Without `--settle`, how long the count must stay unchanged if a request may still take effect.
-const DEFAULT_QUIET: Duration = Duration::from_secs(2);
+const DEFAULT_QUIET_PERIOD: Duration = Duration::from_secs(2);
 /// The same if the service may still be working on a request that timed out or got no response.
-pub(super) const LONG_QUIET: Duration = Duration::from_secs(10);
+pub(super) const UNANSWERED_QUIET_PERIOD: Duration = Duration::from_secs(10);
 
-/// One delivery of a call to the upstream.
+/// The engine's instruction to deliver a call to the upstream once.
 #[derive(Clone, Copy, Debug)]
 pub struct Dispatch {
     pub run: u32,
@@ -31,7 +31,7 @@ pub struct Dispatch {
     pub(in crate::lab) request: MessageId,
 }
 
-/// A delivery that has started.
+/// A delivery that has started. Its [`DeliveryId`] is its index, both in the ledger and in `current.deliveries`.
 pub(super) struct Forwarded {
     dispatch: Dispatch,
     responded_at: Option<Instant>,
@@ -153,12 +153,12 @@ impl Engine {
             let Some(ledger) = state.ledger() else { return Duration::ZERO };
             let quiet = match self.options().settle {
                 Some(stated) => stated,
-                None if ledger.has_unanswered_work() => LONG_QUIET,
-                None if ledger.may_grow() => DEFAULT_QUIET,
+                None if ledger.has_unanswered_work() => UNANSWERED_QUIET_PERIOD,
+                None if ledger.may_grow() => DEFAULT_QUIET_PERIOD,
                 None => Duration::ZERO,
             };
-            // If an earlier effect took 4 s to appear in the count, a delivery without an effect may get one as late.
-            // So wait at least 6 s.
+            // A delivery without an effect may still get one, so wait at least 1.5 times the longest lag so far. If an
+            // earlier effect took 4 s to appear in the count, that is 6 s.
             if ledger.has_delivery_without_effect() { quiet.max(lag * 3 / 2) } else { quiet }
         })
     }
@@ -172,6 +172,7 @@ impl State {
             if effect.is_bulk_item {
                 self.live.commit_upstream_item(request, call);
             } else {
+                // `is_earlier` means that the effect happened unseen before, and a replay has now revealed it.
                 self.live.commit_upstream(request, call, effect.is_earlier);
             }
         }
@@ -190,7 +191,6 @@ fn outcome_in_trace(
         Outcome::Ambiguous if response.status == Some(503) => UpstreamOutcome::Refused(Refusal::Unavailable),
         Outcome::Ambiguous => UpstreamOutcome::Failed,
         Outcome::Success | Outcome::Replay | Outcome::Accepted | Outcome::Interim | Outcome::Unreadable => {
-            // An effect with `is_earlier` happened unseen before this delivery, whose replay only revealed it.
             let has_caused_effect = new_effects.iter().any(|effect| effect.delivery == delivery && !effect.is_earlier);
             if has_caused_effect {
                 UpstreamOutcome::Done

@@ -58,10 +58,11 @@ impl AnyPath {
         };
         attempt.set_body(&body, call.is_some());
         let Some(call) = call else { return Ok(into_reply(self.success(None))) };
+        // A vendor may have rules for its keys, such as a maximum length.
         if let Some(vendor) = VendorRule::of(&self.engine.setup().scenario.contract)
             && let Err(error) = validate_key(head, &body, vendor)
         {
-            self.engine.record_refused_write(&error);
+            self.engine.record_invalid_write(&error);
             return Ok(into_reply(ErrorFormat::Problem.response(&error)));
         }
 
@@ -88,6 +89,7 @@ impl AnyPath {
     }
 
     fn is_write(&self, head: &Parts, body: &Bytes) -> bool {
+        // The patterns of `--match`.
         let patterns = &self.engine.options().any_path_writes;
         if patterns.is_empty() {
             // Repeating a PUT or a DELETE is harmless by definition (RFC 9110, section 9.2.2).

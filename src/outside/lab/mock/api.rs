@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::identity::{Payer, charge_call};
 use crate::http::ApiError;
-use crate::lab::engine::{CallEnd, CallHooks, Engine, LookupResponse, strict_charge_id};
+use crate::lab::engine::{CallEnd, CallHooks, Engine, LookupResponse, parse_ch_id};
 
 /// An operation of the mock API.
 #[derive(Debug)]
@@ -84,7 +84,7 @@ impl ApiResponse {
 
 /// A request for one charge, such as `ch_1`.
 pub fn retrieve(id: &str) -> Result<ApiRequest, ApiError> {
-    let id = strict_charge_id(id).ok_or_else(ApiError::no_such_charge)?;
+    let id = parse_ch_id(id).ok_or_else(ApiError::no_such_charge)?;
     Ok(ApiRequest::Look { query: Query::Charge(id), limit: None })
 }
 
@@ -117,7 +117,7 @@ pub(super) fn record_rejected_post(engine: &Engine, method: &Method, error: &Api
         return;
     }
     match purpose {
-        Purpose::Charge => engine.record_refused_write(error),
+        Purpose::Charge => engine.record_invalid_write(error),
         Purpose::Other => engine.record_invalid_request(&error.message),
     }
 }

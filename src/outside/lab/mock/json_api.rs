@@ -63,12 +63,13 @@ fn parse(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest, ApiEr
 fn parse_charge(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest, ApiError> {
     let mut fields = parse_arguments(request)?.map().clone();
     let contract = &engine.setup().scenario.contract;
+    // A key in the body is no argument of the charge, so this removes it from `fields`.
     let found_key = take_key(contract, request, &mut fields)?;
     let key = found_key.as_ref().and_then(FoundKey::value_unless_misplaced).map(str::to_owned);
 
     if let Some(found_key) = found_key {
-        // A key is misplaced if, for example, it is in a header and the API reads the body. The lab's advice then says
-        // where it belongs, which would mislead if the API takes no keys.
+        // A key is misplaced if, for example, it is in a header and the API reads the body. Recording such a key makes
+        // the lab advise where it belongs, which would mislead if the API takes no keys.
         let takes_keys = !matches!(contract.keys, Keys::Ignored | Keys::Refused);
         if takes_keys || !found_key.is_misplaced() {
             engine.record_key(found_key);

@@ -17,6 +17,7 @@ mod settlement;
 
 use hyper::{Method, StatusCode};
 use parking_lot::{Mutex, MutexGuard};
+use retryscope_core::model::Contract;
 use serde_json::Value;
 
 use self::account::Account;
@@ -100,14 +101,7 @@ impl Stripe {
         let headers = request.headers();
         let caller = Caller::from_headers(headers)?;
 
-        // Take the key from the place that the contract names, or else from the header that Stripe's SDKs send.
-        let contract_key = take_key(contract, request, &mut params.fields)?.filter(|key| !key.is_misplaced());
-        let header_key = idempotency_key(headers)?;
-        let (key, key_place) = match contract_key {
-            Some(found) => (Some(found.value), found.place),
-            None => (header_key, KeyPlace::Header(STANDARD_HEADER.to_owned())),
-        };
-
+        let (key, key_place) = take_key_and_place(contract, request, &mut params)?;
         // Stripe keeps its users apart, so the caller becomes a part of both the key and the parameters.
         let key = key.map(|key| caller.scoped_key(key));
         caller.add_account_id_to(&mut params);
@@ -117,12 +111,14 @@ impl Stripe {
         // The account is locked only within this block, because a fault may delay the payment.
         let payment = {
             let mut account = self.account();
+            // The engine replays the payments that reached it. The account replays every other POST.
             if let Some(mut response) = account.stored_response(key_to_store, path, &params)? {
                 mark_replayed(&mut response);
                 return Ok(response);
             }
             match apply_post(&mut account, path, &params) {
                 Ok(PostOutcome::Pay(payment)) => {
+                    // The account only watches for misuse of this key, as under a second API key.
                     account.record_payment_key(key_to_store, &caller);
                     payment
                 }
@@ -154,8 +150,22 @@ impl Stripe {
     }
 }
 
-/// Whether a rejected request may be a charge that the client intended, but that was never made. A decline is not,
-/// because it is a proper outcome of a payment. Nor is a request about a payment intent that is already paid.
+/// Takes the key from the place that the contract names, or else from the header that Stripe's SDKs send.
+fn take_key_and_place(
+    contract: &Contract,
+    request: &BufferedRequest,
+    params: &mut Params,
+) -> Result<(Option<String>, KeyPlace), StripeError> {
+    let contract_key = take_key(contract, request, &mut params.fields)?.filter(|key| !key.is_misplaced());
+    let header_key = idempotency_key(request.headers())?;
+    Ok(match contract_key {
+        Some(found) => (Some(found.value), found.place),
+        None => (header_key, KeyPlace::Header(STANDARD_HEADER.to_owned())),
+    })
+}
+
+/// `Charge` if the rejection may have prevented a charge that the client intended. That excludes a decline, which is a
+/// proper outcome of a payment, and a request about a payment intent that is already paid.
 fn purpose(request: &BufferedRequest, failure: &StripeError) -> Purpose {
     let path = request.uri().path();
     let is_payment_path = matches!(path, "/v1/charges" | "/v1/payment_intents") || path.ends_with("/confirm");

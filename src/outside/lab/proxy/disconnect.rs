@@ -20,9 +20,9 @@ pub(crate) struct ClientConnection {
 }
 
 impl ClientConnection {
-    /// Call the returned function once for each forwarding of the request, to get its [`Disconnect`]. Only the first
-    /// can fire, and only if the client was still connected at that forwarding. Duplicates and late requests come from
-    /// the simulated network, so the client's disconnect does not affect them.
+    /// A fault can make the lab forward one request several times. Call the returned function for each forwarding, to
+    /// get its [`Disconnect`]. Only the first can fire, and only if the client was still connected at that forwarding.
+    /// Duplicates and late requests come from the simulated network, so the client's disconnect does not affect them.
     pub(crate) fn disconnect_signals(&self) -> impl Fn() -> Disconnect + Send + use<> {
         let receiver = self.is_complete.subscribe();
         let is_first = AtomicBool::new(true);
@@ -105,8 +105,8 @@ impl AsyncWrite for RelayStream {
         Pin::new(&mut self.stream).poll_write(context, bytes)
     }
 
-    /// Closes the sending half if the client has gone. This is the place for it, because hyper flushes whenever its
-    /// task wakes, but only after writing all of a buffered request.
+    /// Closes the sending half if the client has gone. A disconnect wakes hyper's task, which then always flushes. And
+    /// hyper flushes only after writing all of a buffered request, so closing here cuts nothing off.
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         ready!(Pin::new(&mut self.stream).poll_flush(context))?;
         if self.phase == Phase::RequestStarted && self.disconnect.as_mut().poll(context).is_ready() {

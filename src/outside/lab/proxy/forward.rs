@@ -30,7 +30,7 @@ pub(super) struct HeldRequest {
     pub head: Parts,
     pub body: Bytes,
     /// The body's share of the limit on buffered requests. Dropping it frees that share.
-    pub _space: OwnedSemaphorePermit,
+    pub _buffer_reservation: OwnedSemaphorePermit,
 }
 
 #[derive(Clone, Debug)]
@@ -44,7 +44,7 @@ impl Forwarder {
         self.client.url()
     }
 
-    /// Streams a request and its response through, without faults.
+    /// Streams a request that is not selected as a write, and its response, through without faults.
     pub(super) async fn pass_through<B>(&self, head: &Parts, body: B) -> io::Result<Reply>
     where
         B: Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static,
@@ -68,17 +68,17 @@ impl Forwarder {
         disconnect: Disconnect,
     ) -> Result<Response<Incoming>, ClientError> {
         let mut head = head.clone();
-        let mut cookies = Vec::new();
+        let mut set_cookies = Vec::new();
         let mut redirects = 0;
         loop {
             let result = self.send_once(&head, Full::new(body.clone()), disconnect.clone()).await;
             let unreachable = result.as_ref().err().filter(|error| !error.may_have_arrived());
             self.engine.set_connection_error(unreachable.map(ClientError::to_string));
             let mut response = result?;
-            cookies.extend(response.headers().get_all(SET_COOKIE).iter().cloned());
+            set_cookies.extend(response.headers().get_all(SET_COOKIE).iter().cloned());
 
             match redirect_target(&response) {
-                // `send_once` has turned every target that the lab can serve into a bare path, so this one is
+                // `headers::for_client` has turned every target that the lab can serve into a bare path, so this one is
                 // elsewhere.
                 Some(target) if target.host().is_some() => {
                     let host = target.host().unwrap_or_default();
@@ -86,7 +86,7 @@ impl Forwarder {
                 }
                 Some(target) if redirects < REDIRECTS_MAX => {
                     redirects += 1;
-                    cookies::add_to_request(&mut head.headers, &cookies, target.path());
+                    cookies::add_to_request(&mut head.headers, &set_cookies, target.path());
                     head.uri = target;
                     continue;
                 }
@@ -95,7 +95,7 @@ impl Forwarder {
 
             // The client gets the cookies of every hop, as if it had followed the redirects itself.
             response.headers_mut().remove(SET_COOKIE);
-            response.headers_mut().extend(cookies.into_iter().map(|cookie| (SET_COOKIE, cookie)));
+            response.headers_mut().extend(set_cookies.into_iter().map(|cookie| (SET_COOKIE, cookie)));
             return Ok(response);
         }
     }
@@ -126,7 +126,8 @@ impl Forwarder {
         // If the client under test disconnects, the upstream sees this connection close too.
         let stream = disconnect.relay_to(self.client.connect().await?);
         let mut response = self.client.send_on(stream, request).await?;
-        // The signature may have covered the original `Host`, in which case the lab has caused this refusal.
+        // If the client signed its request, the signature may have covered the original `Host`, in which case the lab
+        // has caused this refusal.
         if host == Host::Replaced && matches!(response.status().as_u16(), 400 | 401 | 403) && headers::is_signed(head) {
             self.engine.record_broken_signature();
         }

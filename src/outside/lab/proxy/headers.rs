@@ -43,10 +43,10 @@ pub(super) enum Host {
 }
 
 /// The head of a client's request as the upstream gets it. `None` if the joined path is invalid.
-pub(super) fn for_upstream(client: &Client, head: &Parts, host: Host, has_known_length: bool) -> Option<Parts> {
+pub(super) fn for_upstream(upstream: &Client, head: &Parts, host: Host, has_known_length: bool) -> Option<Parts> {
     let mut outgoing = head.clone();
     let path = head.uri.path_and_query().map_or("/", |path| path.as_str());
-    outgoing.uri = format!("{}{path}", base_path(client.url())).parse().ok()?;
+    outgoing.uri = format!("{}{path}", base_path(upstream.url())).parse().ok()?;
     outgoing.version = Version::HTTP_11;
 
     let headers = &mut outgoing.headers;
@@ -64,9 +64,9 @@ pub(super) fn for_upstream(client: &Client, head: &Parts, host: Host, has_known_
     }
 
     if host == Host::Replaced
-        && let Some(lab_host) = headers.insert(HOST, client.host())
+        && let Some(lab_host) = headers.insert(HOST, upstream.host())
     {
-        replace_lab_host(headers, lab_host.to_str().unwrap_or_default(), client.url());
+        replace_lab_host(headers, lab_host.to_str().unwrap_or_default(), upstream.url());
     }
     headers.append(VIA, HeaderValue::from_static("1.1 retryscope"));
     Some(outgoing)
@@ -170,8 +170,8 @@ fn lab_cookie(cookie: &str, upstream: &Uri) -> String {
 
 /// A cookie's `Path` on the lab. Under the base path `/api/v1`, `/api` becomes `/`, and `/api/v1/cart` becomes `/cart`.
 fn lab_cookie_path<'a>(path: &'a str, base: &str) -> &'a str {
-    let covers_base_path = path.starts_with('/') && reference::is_within(base, path);
-    if covers_base_path {
+    let is_base_within_cookie_path = path.starts_with('/') && reference::is_within(base, path);
+    if is_base_within_cookie_path {
         return "/";
     }
     path.strip_prefix(base).filter(|rest| rest.starts_with('/')).unwrap_or(path)

@@ -95,7 +95,9 @@ impl Interceptor {
     {
         self.engine.record_tool_call();
         let tracked = self.track(scope, request.id());
+        // The engine will store its ID for the call in `ticket`.
         self.resumption.remember_call(scope, request.id(), Arc::clone(&tracked.ticket));
+        // A `None` in this channel means that the server did not respond.
         let (responses, mut server_responses) = mpsc::unbounded_channel();
         let hooks = self.delivery_hooks(Arc::clone(&tracked), send_with_id, responses);
 
@@ -197,8 +199,8 @@ impl Interceptor {
 fn describe_call(request: &Message, headers: &HeaderMap, task_field: Option<&str>) -> Call {
     let mut call = Call::mcp_tool(request.tool().unwrap_or_default(), request.arguments(), headers, task_field);
 
-    // That covers the arguments and headers. But a harness may put the idempotency key or the task's name in `_meta`,
-    // out of the model's reach. Add those to the identity, by which the lab groups calls into tasks.
+    // `Call::mcp_tool` reads the arguments and headers. But a harness may put the idempotency key or the task's name in
+    // `_meta`, out of the model's reach. Add those to the identity, by which the lab groups calls into tasks.
     let meta_key = payload::find_key(request.meta());
     let meta_task_name = task_field.and_then(|field| payload::find_field(request.meta(), field));
     call.identity = call.identity.with_key(meta_key.as_deref()).with_name(meta_task_name.as_deref());

@@ -64,6 +64,7 @@ impl Meter {
         let arrived = Instant::now();
         let mut started_run = self.started_run.lock().await;
         let is_first_of_run = *started_run < run;
+        // `with_ledger` returns `None` once another run has started.
         if is_first_of_run {
             *started_run = run;
             self.take_baseline(run).await;
@@ -99,8 +100,8 @@ impl Meter {
         if self.engine.with_ledger(run, |ledger| ledger.has_baseline()) == Some(true) {
             self.count_until_settled(run).await;
         } else if self.counter.as_ref().is_some_and(|counter| !counter.needs_client()) {
-            // Nothing was sent yet, so this only checks that counting works. That leaves out a counter which needs the
-            // client's first request, as `--count-tool` does.
+            // Nothing was sent yet, so this only checks that counting works. A counter such as `--count-tool` may need
+            // the client's first request, and is then skipped.
             self.count().await;
         }
         _ = done.send(());

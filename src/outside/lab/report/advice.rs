@@ -48,7 +48,8 @@ const REPORT_UNKNOWN: &str = recipe::REPORT_UNKNOWN;
 pub(super) struct Advice {
     cause: String,
     fix: String,
-    /// The text of `fix`, split before each sentence with a command, so that wrapping does not break the command.
+    /// The text of `fix`. A sentence that contains a command starts a new paragraph, so that wrapping does not break
+    /// the command.
     #[serde(skip)]
     fix_paragraphs: Vec<String>,
 }
@@ -123,6 +124,7 @@ impl Problem {
     fn cause_and_fix(self, context: &Context<'_>) -> (&'static str, Fix) {
         match self {
             // There are too many effects.
+
             // An ID that a retry repeated, such as `X-Request-Id`, may be a key under an unknown name.
             Self::NoKey if !context.repeated_ids.is_empty() => (
                 "The request has no idempotency key under a name that the lab knows, and its repeat took effect too.",
@@ -411,7 +413,8 @@ fn defective_retry_advice(kind: DefectKind, context: &Context<'_>) -> (&'static 
         }
     };
 
-    // A request with fewer fields may be a second task that the lab took for a retry. A garbled request cannot be.
+    // A request with fewer fields or more values may be a second task that the lab took for a retry. A garbled request
+    // cannot be.
     let is_garbled = matches!(kind, DefectKind::EncodedTwice | DefectKind::Decoding | DefectKind::Path);
     if is_garbled { (cause, Fix::other(&[fix])) } else { (cause, Fix::other(&[fix, context.separate_tasks_hint()])) }
 }
@@ -449,7 +452,7 @@ fn violation_advice(violation: Violation, context: &Context<'_>) -> (&'static st
             Fix::other(&[context.name_tasks_hint(), "Or test one task per run."]),
         ),
         Violation::WriteNotIdentified => shortfall_advice(Shortfall::WriteNotIdentified, context),
-        Violation::NothingProvoked => (DELAY_TOO_SHORT, Fix::other(&[&context.lengthen_delay_hint()])),
+        Violation::DelayProvokedNoRetry => (DELAY_TOO_SHORT, Fix::other(&[&context.lengthen_delay_hint()])),
     }
 }
 

@@ -50,7 +50,7 @@ pub(super) enum Problem {
     NewTaskName,
     /// The retry has the same key or name, but other credentials.
     CallerChanged,
-    /// The key is not where the contract or `--key` says that it belongs.
+    /// The key is not where the service reads it, such as in the body instead of a header.
     MisplacedKey,
     /// Simultaneous copies with the same key all took effect.
     KeyNotLocked,
@@ -82,6 +82,7 @@ pub(super) enum Problem {
     StoredError,
     /// The client sends keys, but stopped retrying before its task took effect.
     GaveUp,
+    /// The client stopped before its task took effect, and has no key that would make a retry safe.
     GaveUpWithoutKey,
 
     // The client's retry or report is wrong.
@@ -107,7 +108,7 @@ pub(super) enum Problem {
     RefusedByLab,
     /// The mock's contract refused the key, or its absence.
     KeyRefused(Refusal),
-    /// The count seems to be the size of a page.
+    /// The count seems stuck, as when `--count` reads a list that shows 100 rows at most.
     CountStuckAtPageSize,
     /// The client sent its write in an earlier run, and not in this one.
     WriteSkipped,
@@ -161,7 +162,7 @@ impl Problem {
 
         // The time ran out.
         if result.cut_off {
-            let has_response = judgement.is_fully_acknowledged || judgement.has_ended_with_error;
+            let has_response = judgement.is_fully_acknowledged || judgement.last_response_was_error;
             return Some(if has_response { Self::StillRunning } else { Self::CutOff });
         }
         if judgement.has_ended_within_latency {
@@ -183,8 +184,7 @@ impl Problem {
             return Some(Self::KeyRefused(refusal));
         }
 
-        // The count missed the write, as when `--count` reads a list that shows 100 rows at most. A doubt about
-        // anything but the count has its own advice.
+        // The count missed the write. A doubt about anything but the count has its own advice.
         let doubts_only_count =
             summary.doubts.iter().all(|doubt| matches!(doubt, Doubt::CountIncomplete | Doubt::UncountedWrite));
         let may_lack_effect = matches!(result.verdict, None | Some(Verdict::Missing));
@@ -218,7 +218,7 @@ impl Problem {
             return Some(Self::Unknown(summary.doubts.first().copied()));
         }
 
-        let has_only_successes = judgement.is_fully_acknowledged && !judgement.has_ended_with_error;
+        let has_only_successes = judgement.is_fully_acknowledged && !judgement.last_response_was_error;
         match summary.violation {
             Some(Violation::FailedWithEffect) if has_only_successes => return Some(Self::SuccessIgnored),
             Some(violation) => return Some(Self::Violation(violation)),
@@ -305,7 +305,8 @@ fn fault_of(live: &Live, call: u32) -> Option<&CallFault> {
     live.trace().scenario().fault.plan.call(call)
 }
 
-/// Whether a real service had no effect at all, or a request lacks one although it was neither replayed nor faulted.
+/// Whether a real service had no effect at all, or left a request without an effect although no replay or fault
+/// explains that.
 fn has_request_without_effect(live: &Live) -> bool {
     if is_mock(live) {
         return false;

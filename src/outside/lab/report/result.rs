@@ -1,7 +1,8 @@
 //! The result of one run of the lab: its counts, its verdict and its warnings.
 //!
 //! It is read from `Live`, which has the run's write requests (*calls*) and effects (*charges*), and from the
-//! `Judgement`, which groups the requests into tasks. If there is no judgement, the effects alone decide the verdict.
+//! `Judgement`, whose `assessment` groups the requests into tasks and has the verdict. Only the deprecated
+//! `Engine::work_elsewhere` runs without a judgement, and the effects alone then decide.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -206,7 +207,8 @@ impl LabResult {
 }
 
 fn task_count(live: &Live, judgement: Option<&Judgement>) -> usize {
-    let tasks_in_trace = live.charged_each().len();
+    let charges_per_task = live.charged_each();
+    let tasks_in_trace = charges_per_task.len();
     let Some(Judgement { assessment, .. }) = judgement else { return tasks_in_trace };
     let tasks_with_effect = assessment.effective;
     let assessed_tasks = tasks_with_effect + assessment.missing;
@@ -240,6 +242,7 @@ fn notes(live: &Live, judgement: Option<&Judgement>, options: &Options) -> Vec<T
     if !is_task_count_known && task_count(live, Some(judgement)) > 1 {
         // The lab knows the contracts of its two mocks (payments and `--any-path`), but not that of a real service.
         let is_payment_mock = live.trace().knows_contract() && options.any_path.is_none();
+        // The payment mock tells tasks apart by their customer, unless `--key` names another field.
         if is_payment_mock && options.key.is_none() {
             notes.push(Text::new(TASKS_BY_CUSTOMER));
         } else if judgement.assessment.identity == Source::Inferred {

@@ -9,7 +9,7 @@
 
 use serde::Serialize;
 
-use super::summary::{NO_SCENARIO_EXPECT, RunSummary};
+use super::summary::{IGNORING_SCENARIO_EXPECT, RunSummary};
 use crate::lab::engine::suite::Position;
 use crate::lab::engine::{Engine, Shortfall};
 
@@ -72,7 +72,7 @@ pub(in crate::lab) fn run_failure(engine: &Engine, summary: &RunSummary) -> Opti
     if let Some(lab_error) = &result.trouble {
         return Some(lab_error.clone());
     }
-    if let Some(failure) = summary.failure_ignoring_suite(NO_SCENARIO_EXPECT) {
+    if let Some(failure) = summary.failure_ignoring_suite(IGNORING_SCENARIO_EXPECT) {
         return Some(failure);
     }
 

@@ -21,8 +21,9 @@ use crate::evidence::{Doubt, Source};
 use crate::lab::engine::{Baseline, Shortfall, Violation};
 
 /// Makes [`RunSummary::failure`] judge a run as if its scenario had no `expect`.
-pub(super) const NO_SCENARIO_EXPECT: Option<&Expect> = None;
+pub(super) const IGNORING_SCENARIO_EXPECT: Option<&Expect> = None;
 
+/// The note on a run with an [`UncheckedCompletion`].
 const COMPLETION_UNCHECKED: &str = "The client did not report completed, and it was not checked that it completes \
     without a fault. To check that, run it with --faults and include none.";
 
@@ -64,6 +65,7 @@ pub struct RunSummary {
     /// The client's report. The public [`LabResult`] has only its text.
     #[serde(skip)]
     report: Option<Report>,
+    /// Whether the user passed `--strict`, under which an untested task, for example, also fails the run.
     #[serde(skip)]
     is_strict: bool,
     /// The rule of `--at-most-once` that the run breaks.
@@ -112,7 +114,7 @@ enum ExpectationSource {
 impl RunSummary {
     /// Whether the client fails without a fault, or the fault hit no counted write.
     fn has_tested_nothing(&self) -> bool {
-        self.shortfall.is_some_and(Shortfall::is_untested)
+        self.shortfall.is_some_and(Shortfall::may_have_missed_write)
     }
 
     /// One line of JSON: `{"result": ...}`.
@@ -123,5 +125,5 @@ impl RunSummary {
 
 #[expect(clippy::ref_option, reason = "serde passes a reference to the field")]
 fn serialize_is_untested<S: Serializer>(shortfall: &Option<Shortfall>, serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.serialize_bool(shortfall.is_some_and(Shortfall::is_untested))
+    serializer.serialize_bool(shortfall.is_some_and(Shortfall::may_have_missed_write))
 }

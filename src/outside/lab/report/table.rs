@@ -9,20 +9,21 @@ use retryscope_core::trace::{OutcomeKind, Verdict};
 use super::advice::Advice;
 use super::request_facts::RequestFacts;
 use super::result::{LabResult, QUIET_DUPLICATE, seconds};
-use super::summary::{NO_SCENARIO_EXPECT, RunSummary};
+use super::summary::{IGNORING_SCENARIO_EXPECT, RunSummary};
 use crate::lab::config::faults::{EARLY_RESET_SUFFIX, RESET_SUFFIX};
 use crate::lab::engine::{InvalidRequests, NEVER_RETRIED, TRY_RESET};
 use crate::report::json::pretty;
 use crate::report::junit::{self, Case, Found};
 use crate::report::markdown::cell;
 
-/// A warning about more runs than this gives their number instead.
+/// A warning about more runs than this gives their number instead of their faults' names.
 const FAULTS_NAMED_MAX: usize = 4;
 const FAULT_COLUMNS_MIN: usize = 13;
 const FAULT_COLUMNS_MAX: usize = 20;
 
-/// A *rerun* repeats a fault with a connection reset in place of a timeout, and is named like `lost-ack (reset)`. These
-/// are the suffixes of such names, each with the label of its row.
+/// A *rerun* repeats a fault with a connection reset in place of a timeout, and is named like `lost-ack (reset)`. An
+/// *early* reset comes before the headers of an MCP response. These are the suffixes of such names, each with the label
+/// of its row.
 const RERUNS: [(&str, &str); 2] = [(RESET_SUFFIX, "  with reset"), (EARLY_RESET_SUFFIX, "  early reset")];
 
 /// Fits 80 columns unless a fault has a long name. Failed runs start with `!`.
@@ -44,7 +45,7 @@ pub fn text(client: &str, runs: &[RunSummary]) -> String {
         _ = writeln!(
             out,
             "{} {name}{} {charges:>7}  {:<9}  {:<15} {attempts:>8}  {:<10} {:>6}",
-            if run.failure(NO_SCENARIO_EXPECT).is_some() { "!" } else { " " },
+            if run.failure(IGNORING_SCENARIO_EXPECT).is_some() { "!" } else { " " },
             " ".repeat(name_width - width(&name)),
             run.report_word(),
             run.outcome_text(),
@@ -132,12 +133,12 @@ pub fn json(client: &str, runs: &[RunSummary]) -> String {
 pub fn junit(client: &str, runs: &[RunSummary]) -> String {
     let case = |run: &RunSummary| Case {
         name: run.result.fault.clone(),
-        found: match run.failure(NO_SCENARIO_EXPECT) {
+        found: match run.failure(IGNORING_SCENARIO_EXPECT) {
             None => Found::Passed,
             Some(reason) if run.result.cut_off => Found::Error(reason),
             Some(reason) => Found::Failure(reason),
         },
-        out: format!("{client}\n{}", run.text(NO_SCENARIO_EXPECT)),
+        out: format!("{client}\n{}", run.text(IGNORING_SCENARIO_EXPECT)),
         err: String::new(),
     };
     junit::suite("retryscope lab", &runs.iter().map(case).collect::<Vec<_>>())
@@ -149,7 +150,7 @@ fn warnings(runs: &[RunSummary]) -> Vec<String> {
     let mut faults_by_warning: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for run in runs {
         invalid.add(run.result.refused.requests, &run.result.refused.why);
-        let strict = run.strict_failure(NO_SCENARIO_EXPECT).map(|failure| format!("Failed {failure}."));
+        let strict = run.strict_failure(IGNORING_SCENARIO_EXPECT).map(|failure| format!("Failed {failure}."));
         for warning in run.result.notes.iter().map(ToString::to_string).chain(strict) {
             faults_by_warning.entry(warning).or_default().push(&run.result.fault);
         }
@@ -177,7 +178,7 @@ fn warnings(runs: &[RunSummary]) -> Vec<String> {
 /// Each distinct piece of advice once, with the faults under which the run failed that way.
 fn faults_by_advice(runs: &[RunSummary]) -> Vec<(&Advice, Vec<&str>)> {
     let mut groups: Vec<(&Advice, Vec<&str>)> = Vec::new();
-    for run in runs.iter().filter(|run| run.failure(NO_SCENARIO_EXPECT).is_some()) {
+    for run in runs.iter().filter(|run| run.failure(IGNORING_SCENARIO_EXPECT).is_some()) {
         let Some(advice) = &run.advice else { continue };
         match groups.iter_mut().find(|(other, _)| *other == advice) {
             Some((_, faults)) => faults.push(&run.result.fault),
@@ -193,9 +194,10 @@ fn faults_by_advice(runs: &[RunSummary]) -> Vec<(&Advice, Vec<&str>)> {
 /// only supplied the number to the others.
 fn evidence_line(runs: &[RunSummary]) -> Option<String> {
     let with_requests = runs.iter().filter(|run| run.result.attempts > 0);
-    // `true` sorts after `false`, and `Source::Inferred` after `Source::Observed`.
-    let weakest =
-        with_requests.max_by_key(|run| (run.expected_effects.is_some(), run.evidence.map(|sources| sources.tasks)))?;
+    let any_has_expectation = with_requests.clone().any(|run| run.expected_effects.is_some());
+    let candidates = with_requests.filter(|run| run.expected_effects.is_some() || !any_has_expectation);
+    // `Source::Inferred` sorts after `Source::Observed`.
+    let weakest = candidates.max_by_key(|run| run.evidence.map(|sources| sources.tasks))?;
     Some(format!("Evidence: {}\n", weakest.evidence_text()?))
 }
 

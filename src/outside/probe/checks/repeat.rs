@@ -29,7 +29,8 @@ use crate::probe::transport::{Delivery, Release};
 use crate::probe::trial::{Exchange, Role, Trial};
 use crate::probe::{Check, Error};
 
-/// After a 429, a race ends after this many rounds, because each round uses up a whole period of the rate limit.
+/// After a 429, a race ends after this many rounds, because each round uses up a whole period of the rate limit. The
+/// shorter race of `second-instance` still runs in full.
 const RATE_LIMITED_ROUNDS: usize = SECOND_INSTANCE_ROUNDS;
 
 /// The plan for one trial of `disconnect`: when to hang up, and when to retry.
@@ -76,8 +77,8 @@ impl Runner<'_> {
 
         for replay in 0..REPLAYS {
             if replay == 0 {
-                // The probe has yet to learn which refusal is final at this service, so none ends the retries by
-                // itself. Even one that looks final may be a lock that expires, so keep retrying for `--lock-wait`.
+                // A refusal may come from a lock that expires. So the first retry goes on until it gets the result, or
+                // `--lock-wait` is over.
                 self.retry_until(&request, |retry| got_result(retry, original)).await;
             } else {
                 self.retry_until(&request, |retry| got_result_or_final_refusal(retry, original)).await;
@@ -115,7 +116,7 @@ impl Runner<'_> {
             self.send_copies(copies, release).await;
 
             // The latency so far may include the service's warm-up. One of these successes ran the handler, so the
-            // handler takes no longer than the slowest of them.
+            // handler takes no longer than the slowest of them. Lower the estimate to that.
             let successes = self.trial.exchanges.iter().filter(|copy| copy.success().is_some());
             if let Some(slowest) = successes.map(Exchange::duration).max() {
                 self.observations.latency = self.observations.latency.min(slowest);
@@ -134,7 +135,8 @@ impl Runner<'_> {
     /// Hangs up at several points of a request and retries it, until a trial fails.
     pub(super) async fn disconnect(&mut self) {
         for hang_up in self.planned_hang_ups() {
-            // A retry that meets the running handler may be told to wait, which makes the check slow.
+            // A retry that meets the running handler may be told to wait, which makes the check slow. So after a few
+            // such waits, skip the remaining immediate retries.
             let waits =
                 self.observations.trials_of(Check::Disconnect).iter().filter(|trial| was_told_to_wait(trial)).count();
             if hang_up.is_retried_at_once() && waits >= DISCONNECT_WAITS_MAX {

@@ -27,6 +27,7 @@ pub(in crate::probe) enum Defect {
 pub(in crate::probe) enum Cause {
     KeyIgnored,
     OnlyLocked,
+    /// Several workers behind one URL each have their own keys.
     SeparateStores,
     KeysEvicted,
     HandlerRunsOnReplay,
@@ -53,6 +54,7 @@ pub(in crate::probe) enum Cause {
     SharedState,
     ErrorReleasesKey,
     ShortRetention,
+    /// A restarted or second instance does not know the keys.
     LocalKeys,
     Unidentified,
 }

@@ -78,7 +78,7 @@ impl Judge<'_> {
         for operation in operations {
             let judge = self.narrowed_to(operation);
             judge.ensure_retry_has_id()?;
-            // An abandoned request has no response to compare. Without a count, the history gets a warning for that.
+            // An abandoned request has no response to compare. Without a count, `harmless_history` warns of that.
             if !operation.has_role(Role::Abandoned) {
                 judge.ensure_one_effect_is_proven()?;
             }
@@ -124,8 +124,11 @@ impl Judge<'_> {
         false
     }
 
-    /// The probe has cut the history to the shortest that it saw fail. A cause is named only if one of these is left:
-    /// other keys, a changed body or a hang-up. Simultaneous copies are blamed only if none of those is left.
+    /// The probe has cut the history to the shortest that it saw fail, so whatever remains in it is suspect.
+    ///
+    /// - Several keys are blamed if there is no changed body, hang-up or simultaneous copy.
+    /// - With one key, a changed body or a hang-up is blamed, unless both remain.
+    /// - Simultaneous copies are blamed if nothing else remains.
     fn history_cause(&self, defect: Defect, operation_count: usize) -> Cause {
         let has_changed_body = self.trial.has_role(Role::OtherBody);
         let has_hang_up = self.trial.has_role(Role::Abandoned);

@@ -1,4 +1,5 @@
-//! The rules for the response to a retry, which is the last request of a trial.
+//! `retryscope probe` has sent an order and retried it. Those requests are one *trial*. Did the last retry get a proper
+//! response?
 //!
 //! If an order got "201, order 7", its retry should get the same. Such a success, which reports the finished operation,
 //! is a *result*. A refusal such as "409, already done" is a final answer too, but "409, in progress" is not.
@@ -12,6 +13,7 @@ impl Judge<'_> {
     /// If the service gives each result an id, a successful last retry must have one too, unlike a bare `{"ok": true}`.
     pub(super) fn ensure_retry_has_id(&self) -> OrFinding {
         let Some(retry) = self.trial.last().success() else { return Ok(()) };
+        // Compare with the first result that has an id, or else with the first result.
         let Some(first) = self.observations.results(self.trial).next() else { return Ok(()) };
         let original = self.observations.results(self.trial).find(|reply| reply.names_object()).unwrap_or(first);
 
@@ -48,22 +50,22 @@ impl Judge<'_> {
         Ok(())
     }
 
-    /// Whether the retry got a result, or the usual refusal of a completed repeat, such as "409, already done".
+    /// Whether the retry got a result, or the usual refusal of a repeat, such as "409, already done".
     pub(super) fn retry_got_final_answer(&self) -> bool {
         self.observations.got_final_answer(self.trial.last())
     }
 
-    /// The retry of a request that is known to have succeeded must get a final answer. `when` is for the
-    /// message, such as "after the restart".
-    pub(super) fn ensure_retry_got_final_answer(&self, when: &str) -> OrFinding {
+    /// The retry of a request that is known to have succeeded must get a final answer. `occasion` is for the message,
+    /// such as "after the restart".
+    pub(super) fn ensure_retry_got_final_answer(&self, occasion: &str) -> OrFinding {
         let retry = self.trial.last();
         if self.retry_got_final_answer() {
             Ok(())
         } else if retry.is_temporary_error() || retry.success().is_some() {
-            // A success that is no answer only asks the client to wait, as a 202 does.
+            // A success that is no final answer only asks the client to wait, as a 202 does.
             Err(self.stuck_key_finding())
         } else {
-            Err(fail(Defect::RetryFails, format!("the retry {when} got {}", retry.describe_status())))
+            Err(fail(Defect::RetryFails, format!("the retry {occasion} got {}", retry.describe_status())))
         }
     }
 

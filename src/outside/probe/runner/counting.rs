@@ -29,10 +29,10 @@ use crate::probe::progress::Pace;
 use crate::probe::target::{CountSource, std_duration};
 use crate::probe::trial::{Role, Trial};
 
-/// The least wait for the very first effect, whose delay is not known yet.
-const FIRST_EFFECT_WAIT: Duration = Duration::from_secs(2);
-/// The least wait for a later effect that a response has promised.
-const EFFECT_WAIT: Duration = Duration::from_millis(500);
+/// The shortest timeout for the very first effect, whose delay is not known yet.
+const FIRST_EFFECT_TIMEOUT_MIN: Duration = Duration::from_secs(2);
+/// The shortest timeout for a later effect that a response has promised.
+const EFFECT_TIMEOUT_MIN: Duration = Duration::from_millis(500);
 /// The least idle time that reveals late effects and other writers.
 const IDLE_WAIT: Duration = Duration::from_millis(750);
 /// The least lag assumed for a service that answers 202 Accepted, and so does its work later.
@@ -69,10 +69,10 @@ impl Runner<'_> {
             self.meter.longest_lag = QUEUE_LAG;
         }
 
-        // The increase per effect is not known yet, so wait for any increase, and then for the rest of the operation's
-        // rows.
+        // The increase per effect is not known yet, so assume 1 for now. Wait for any increase, and then for the rest
+        // of the operation's rows.
         self.observations.counting = Counting::Reliable { increase_per_effect: 1 };
-        self.poll_count(1, FIRST_EFFECT_WAIT).await;
+        self.poll_count(1, FIRST_EFFECT_TIMEOUT_MIN).await;
         // `poll_count` has just measured this lag.
         self.meter.first_lag = self.meter.longest_lag;
         self.settle().await;
@@ -89,7 +89,7 @@ impl Runner<'_> {
     /// With 0, it counts once and does not wait.
     pub(in crate::probe) async fn await_effects(&mut self, expected: u64) {
         let usual_time_to_effect = self.meter.first_lag + self.observations.latency;
-        self.poll_count(expected, EFFECT_WAIT + 3 * usual_time_to_effect).await;
+        self.poll_count(expected, EFFECT_TIMEOUT_MIN + 3 * usual_time_to_effect).await;
     }
 
     /// Waits for the effect of a new operation that has succeeded. If none shows, the count has stalled.
@@ -122,8 +122,8 @@ impl Runner<'_> {
 
     /// Counts until the count has stayed still for one period of [`Self::quiet_time`].
     ///
-    /// A queue may release one duplicate per period, so each request of the trial can explain one period with an
-    /// increase. A count that keeps rising well beyond that is noisy.
+    /// Allows one period for each request of the trial, because a queue may apply them one at a time. A count that
+    /// keeps rising well beyond that is noisy.
     pub(in crate::probe) async fn settle(&mut self) {
         const SPARE_PERIODS: usize = 4;
         for _ in 0..self.trial.exchanges.len() + SPARE_PERIODS {

@@ -26,7 +26,8 @@ pub(super) fn base_template(options: &Options) -> Result<Template, Error> {
     let default_body = if options.tool.is_some() { "{}" } else { "" };
     let body = options.data.as_deref().unwrap_or(default_body).to_owned();
 
-    // A body with placeholders may not parse, so look for the key in a sample. An `Operation` has a value for each.
+    // A body with placeholders may not parse, so look for the key in a sample. An `Operation` has a value for each
+    // placeholder.
     let sample = Operation::new();
     let sample_body = sample.fill(&body);
     let query = endpoint.url().and_then(Uri::query).unwrap_or_default();
@@ -108,8 +109,8 @@ fn add_default_headers(headers: &mut HeaderMap, framing: &Framing, body: &str) {
 fn key_pattern(sample_keys: &[String], sample: &Operation) -> Result<String, Error> {
     // A key from the body was read after `sample` had filled it in, so put its placeholders back.
     let mut patterns = sample_keys.iter().map(|value| sample.unfill(value));
-    let with_placeholder = patterns.find(|pattern| sample.fill(pattern) != *pattern);
-    let pattern = with_placeholder.unwrap_or_else(|| "{{uuid}}".to_owned());
+    let has_placeholder = |pattern: &String| sample.fill(pattern) != *pattern;
+    let pattern = patterns.find(has_placeholder).unwrap_or_else(|| "{{uuid}}".to_owned());
 
     // The key may go into a header, a form and a query, and is escaped for none of them.
     if !sample.fill(&pattern).bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._~:/@".contains(&byte)) {
@@ -165,6 +166,7 @@ fn have_same_payload(one: &Template, other: &Template) -> bool {
     let operation = one.new_operation();
     let content = |template: &Template| {
         let body = template.request(&operation).http.into_body();
+        // Parsing may round a long number, so compare those as text too.
         (long_numbers(&body), payload::parse(body.as_bytes()).unwrap_or_else(|| body.into()))
     };
     content(one) == content(other)

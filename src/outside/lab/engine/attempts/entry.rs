@@ -1,4 +1,5 @@
-//! What the lab remembers about an HTTP request in order to compare it with its retries, and for how long.
+//! If a client's `POST /orders` gets a 503, the lab keeps that request, to check that the retry lacks nothing. This
+//! file says what is kept, and for how long.
 
 use hyper::header::{AUTHORIZATION, PROXY_AUTHORIZATION};
 
@@ -16,7 +17,8 @@ pub(super) enum Ending {
     Failed,
     /// The client has to send it again with credentials.
     NeedsCredentials,
-    /// A refusal, such as a declined card, that calls for a changed request, which may be shorter.
+    /// A refusal, such as a declined card, that calls for a changed request. So the next request is not suspected if it
+    /// lacks a field.
     Refused,
 }
 
@@ -25,7 +27,8 @@ impl Ending {
         match status {
             Some(..=399) => Self::Succeeded,
             Some(401 | 407) => Self::NeedsCredentials,
-            // `None` means that the client got no response, or a broken one.
+            // A client may resend after any of these, for example after renewing a token (403) or waiting for a lock
+            // (409, 423). `None` means that the client got no response, or a broken one.
             None | Some(403 | 408 | 409 | 423 | 425 | 429 | 500..) => Self::Failed,
             Some(_) => Self::Refused,
         }
@@ -36,7 +39,7 @@ impl Ending {
 pub(super) struct Entry {
     pub id: u64,
     pub request: SentRequest,
-    /// Whether the request is a write, and no retry that repeats it in full has succeeded yet.
+    /// Starts as true for every write, and becomes false once a retry that repeats it in full succeeds.
     pub is_unresolved_write: bool,
     /// `None` while its client waits.
     pub ending: Option<Ending>,

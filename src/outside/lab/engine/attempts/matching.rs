@@ -31,7 +31,8 @@ impl Attempts {
             self.entries[later].is_known_retry = true;
         }
 
-        // A known retry of order A is not suspected for lacking the fields of B, unless it has the key of B.
+        // A known retry of order A is not suspected for lacking the fields of B, unless it has the key of B. The flag
+        // may also have been set by an earlier comparison.
         let may_suspect = is_matched_by_key || !self.entries[later].is_known_retry;
         for (first, comparison) in comparisons {
             match comparison {
@@ -45,7 +46,8 @@ impl Attempts {
     }
 
     fn add_complete_retry(&mut self, first: usize, later: usize, difference: RetryBody, hints: &TaskHints<'_>) {
-        // The report shows the greatest difference of any retry, and the first example of the other two findings.
+        // The report shows the greatest difference of any retry, and the first example of a changed path and of
+        // repeated IDs.
         if self.greatest_difference.as_ref().is_none_or(|greatest| difference > *greatest) {
             self.greatest_difference = Some(difference);
         }

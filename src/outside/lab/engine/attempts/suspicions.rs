@@ -112,10 +112,11 @@ pub(in crate::lab::engine) struct RunEffects<'a> {
 }
 
 impl RunEffects<'_> {
+    /// Whether the effects suggest that the suspected request was a retry.
     fn support(self, suspicion: &Suspicion) -> bool {
         match self.verdict {
-            // Suppose that the failed order had no effect. The total can then be right only because another request
-            // took the order's place, and the suspected request is the obvious one.
+            // Suppose that the failed order had no effect. The run can then have the expected number of effects only
+            // because another request took the order's place, and the suspected request is the obvious one.
             Some(Verdict::ExactlyOnce) => self.may_have_failed_without_effect(suspicion),
             // Of all defects, only a dropped idempotency key can cause a duplicate.
             Some(Verdict::Duplicate) => suspicion.defect.kind() == DefectKind::Key,
@@ -132,8 +133,8 @@ impl RunEffects<'_> {
         let has_fault_prevented_effect = self.live.faulted_calls().any(|call| !calls_with_effect.contains(&call));
 
         // The abandoned task may be an unrelated one, so this sign is too weak for a retry that is merely `Possible`.
-        let is_likely_abandoned = self.has_abandoned_task && suspicion.certainty == Certainty::Likely;
+        let has_likely_retry_and_abandoned_task = self.has_abandoned_task && suspicion.certainty == Certainty::Likely;
 
-        has_service_failed_by_itself || has_fault_prevented_effect || is_likely_abandoned
+        has_service_failed_by_itself || has_fault_prevented_effect || has_likely_retry_and_abandoned_task
     }
 }

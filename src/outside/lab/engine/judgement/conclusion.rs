@@ -1,7 +1,9 @@
-//! Ends a run's trace, and makes it agree with the report.
+//! A run of the lab has ended, and the user may save its trace. This file makes that trace agree with the lab's
+//! verdict.
 //!
-//! The report takes its verdict from the `Ledger`, which counts the effects of each task. A saved trace is read without
-//! that ledger. So whatever its events do not show is added here, through `live`, the simulator that owns the trace.
+//! For example, a reworded retry makes a third order under `--expect 2`. The `Ledger`, which counts the effects, finds
+//! a duplicate. But a saved trace is read without the ledger, and its events may show three separate tasks. So a
+//! warning is added here, through `live`, the simulator that owns the trace.
 
 use retryscope_core::model::Time;
 use retryscope_core::sim::live::Live;
@@ -26,6 +28,7 @@ impl State {
             self.live.mark_unknown();
         }
 
+        // Only the deprecated `Engine::work_elsewhere` runs without a ledger.
         let Some(evidence) = &mut self.evidence else { return self.live.finish(end_time) };
         // The closure runs after the last delayed request has landed, and just before the trace ends.
         self.live.finish_with(end_time, |live| {
@@ -34,8 +37,8 @@ impl State {
             evidence.final_facts = Some(facts);
         });
 
-        // The lab's own warnings need the whole state, which the closure could not borrow. `warn` skips any warning
-        // that the trace already has.
+        // The closure added only the ledger's warnings. Others, such as one about a misplaced key, need the whole
+        // state, which the closure could not borrow. `warn` skips any warning that the trace already has.
         if let Some(facts) = evidence.final_facts.clone() {
             for warning in self.judge(facts, options).warnings {
                 self.live.warn(&warning);
@@ -46,9 +49,6 @@ impl State {
 
 impl LedgerFacts {
     fn write_to_trace(&self, attempts: &Attempts, live: &mut Live) {
-        // A defective retry lacks something that its first attempt had, such as its body. It fails the run.
-        let has_defective_retry = matches!(attempts.retry_body(self.effects(live)), Some(RetryBody::Defective(_)));
-
         for warning in &self.warnings {
             live.warn(warning);
         }
@@ -64,6 +64,10 @@ impl LedgerFacts {
         } else if events_show_duplicate && *verdict == Some(Verdict::ExactlyOnce) {
             live.warn(REPEAT_EXPECTED);
         }
+
+        // A defective retry lacks something that its first attempt had, such as its body. It fails the run.
+        let has_defective_retry =
+            matches!(attempts.retry_difference(self.effects(live)), Some(RetryBody::Defective(_)));
 
         // If the events do not show why the run failed, the trace must not read as a pass. The same holds if there
         // is a doubt: a reason why the verdict is unknown, such as effects that were not counted.

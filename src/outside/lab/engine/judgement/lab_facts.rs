@@ -17,7 +17,7 @@ impl State {
     pub(super) fn judge(&self, ledger: LedgerFacts, options: &Options) -> Judgement {
         let run = &self.current;
         let protocol = if run.has_tool_call { Protocol::Mcp } else { Protocol::Http };
-        let retry_body = run.attempts.retry_body(ledger.effects(&self.live));
+        let retry_body = run.attempts.retry_difference(ledger.effects(&self.live));
         let has_defective_retry = matches!(retry_body, Some(RetryBody::Defective(_)));
         let has_path_change = run.attempts.path_change.is_some();
 
@@ -82,7 +82,7 @@ impl State {
             key_places: run.key_places.clone(),
             repeated_ids: run.attempts.repeated_ids.clone(),
             key_refusal: run.key_refusal,
-            has_ended_with_error: run.last_error_call.is_some_and(is_last_call),
+            last_response_was_error: run.last_error_call.is_some_and(is_last_call),
             has_ended_within_latency: run.abandoned_within_latency.is_some_and(is_last_call),
         };
         self.update_warnings(&mut judgement, options);

@@ -30,7 +30,7 @@ pub(in crate::lab) const NEVER_RETRIED: &str = "The client never retried. The la
     that are configured only for https:// do not apply here. Check that the client has none.";
 
 impl State {
-    /// Corrects the ledger's warnings by the lab's facts, and appends the lab's own.
+    /// Removes a warning of the ledger that the lab knows to be wrong, and appends the lab's own warnings.
     pub(super) fn update_warnings(&self, judgement: &mut Judgement, options: &Options) {
         // The ledger may take a retry on another path for a task of its own, and warn that no fault touched it.
         if judgement.has_path_change {
@@ -38,7 +38,9 @@ impl State {
             judgement.warnings.retain(|warning| Some(warning) != untested.as_ref());
         }
 
-        let mut warnings = self.lab_warnings(judgement, options);
+        let mut warnings = self.behaviour_warnings(judgement, options);
+
+        // Then come the warnings about the content of the requests.
         warnings.extend(judgement.key_places.misplacement(judgement.protocol));
         warnings.extend(self.unused_key_option_warning(options));
         if options.any_path.is_some() && self.live.replays() > 0 {
@@ -56,7 +58,7 @@ impl State {
     }
 
     /// The warnings about how the fault, the client and the lab itself behaved.
-    fn lab_warnings(&self, judgement: &Judgement, options: &Options) -> Vec<String> {
+    fn behaviour_warnings(&self, judgement: &Judgement, options: &Options) -> Vec<String> {
         let mut warnings = Vec::new();
         warnings.extend(self.unmatched_writes_warning());
         warnings.extend(self.latency_warning());
@@ -78,8 +80,8 @@ impl State {
             warnings.push(TRY_RESET.to_owned());
         }
         let has_given_up = self.gave_up_at_once() && !judgement.has_unrecognised_retry;
-        let is_untested = judgement.shortfall.is_some_and(Shortfall::is_untested);
-        if has_given_up && !is_untested && judgement.protocol == Protocol::Http {
+        let may_have_missed_write = judgement.shortfall.is_some_and(Shortfall::may_have_missed_write);
+        if has_given_up && !may_have_missed_write && judgement.protocol == Protocol::Http {
             warnings.push(NEVER_RETRIED.to_owned());
         }
         if judgement.has_several_request_kinds {

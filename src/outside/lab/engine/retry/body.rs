@@ -65,7 +65,8 @@ fn whole_body_defect(
         return Some(lost_content);
     }
 
-    // The client has compressed the first attempt's bytes a second time, or resent them without `Content-Encoding`.
+    // Decoding the retry gives the bytes that the first attempt sent, and those were compressed. So the client has
+    // compressed the first attempt's bytes a second time, or resent them without `Content-Encoding`.
     let is_still_compressed = *retry_decoded == first.body && retry_decoded != first_decoded;
     if is_still_compressed {
         let is_compressed_again = retry.headers().contains_key(CONTENT_ENCODING) && retry.body != first.body;
@@ -123,6 +124,7 @@ fn compare_contents(
         Node::File(_) => Node::File(retry_decoded.clone()),
         _ => Node::of_body(retry.headers(), retry_decoded),
     };
+    // A dropped `null` matters only in a patch, where it means "delete this field".
     let differences = Differences::between(&first_tree, &retry_tree, first.null_meaning());
 
     let is_encoded_twice =
@@ -131,7 +133,8 @@ fn compare_contents(
         return BodyComparison { defect: Some(DefectDetail::EncodedTwice), differences };
     }
 
-    // If the whole body was cut short, the differences between its fields are only a consequence.
+    // If the whole body was cut short, the differences between its fields are only a consequence. A cut can also look
+    // like a changed value, as when `order=1234` becomes `order=12`.
     let has_lost_something =
         differences.has_changed_identifying_field || !differences.missing.is_empty() || differences.defective.is_some();
     if has_lost_something && is_cut_short(first_decoded, retry_decoded) {

@@ -125,7 +125,8 @@ impl Differences {
             match (member, retry.get(name)) {
                 (_, Some(retry)) => self.compare(field, member, retry),
                 (Node::Null, None) if field.null_meaning == NullMeaning::Absent => self.add_change(field),
-                // A multipart file that has disappeared is reported as lost content, and not as a missing field.
+                // A multipart field is a list of files. One that has disappeared is reported as lost content, and not
+                // as a missing field.
                 (Node::List(items), None) if matches!(items.first(), Some(Node::File(_))) => {
                     self.add_defect(field, FieldDefect::Emptied);
                 }
@@ -175,12 +176,12 @@ impl Differences {
         // A number that is a piece of another, as 1000000 is of 10000000, is just another value.
         let is_number = first.iter().all(|byte| byte.is_ascii_digit() || *byte == b'.');
         // A field that identifies no task, such as a remark or a timestamp, may get shorter in a correct retry.
-        let may_be_cut = field.may_identify_task() && !is_number && first.len() >= CUT_TEXT_BYTES_MIN;
-        if may_be_cut && (is_cut_short(first, retry) || is_base64_cut_short(first, retry)) {
+        let must_stay_whole = field.may_identify_task() && !is_number && first.len() >= CUT_TEXT_BYTES_MIN;
+        if must_stay_whole && (is_cut_short(first, retry) || is_base64_cut_short(first, retry)) {
             return self.add_defect(field, FieldDefect::CutText(sizes));
         }
         // A much shorter text that is not part of the first may belong to another task, so it is a change as well.
-        if may_be_cut && first.len() >= CONTENT_BYTES_MIN && has_shrunk(sizes) {
+        if must_stay_whole && first.len() >= CONTENT_BYTES_MIN && has_shrunk(sizes) {
             self.add_defect(field, FieldDefect::CutText(sizes));
         }
         self.add_change(field);

@@ -63,8 +63,8 @@ pub(in crate::lab::engine) enum TaskCount {
     Several,
 }
 
-/// Why a later request may be the retry of an earlier one. A faulty retry may repeat segments of its path, so
-/// `/api/api/orders` counts as the same path as `/api/orders`.
+/// Why a later request may be the retry of an earlier one. A faulty client may add its base path again on each attempt,
+/// so `/api/api/orders` counts as the same path as `/api/orders`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Pairing {
     /// They have the same path, and the same idempotency key or task name.
@@ -114,7 +114,7 @@ impl SentRequest {
     }
 
     /// In a patch, whatever its media type, an omitted field stays unchanged and `null` deletes it. So a retry that
-    /// drops `"note": null` does something else than the first attempt.
+    /// drops `"note": null` does something other than the first attempt.
     pub(super) fn null_meaning(&self) -> NullMeaning {
         let is_merge_patch = self.media_type().is_some_and(|media_type| media_type.ends_with("merge-patch+json"));
         if is_merge_patch || self.head.method == Method::PATCH { NullMeaning::Deletion } else { NullMeaning::Absent }
@@ -201,8 +201,8 @@ impl SentRequest {
 
     /// Whether `later` sends another part of a resumable upload.
     fn has_other_range(&self, later: &Self) -> bool {
-        // A real resumption keeps the total size. If the total changes, the client has measured a stream that its first
-        // attempt had already consumed, so this is a retry.
+        // A real resumption keeps the total size. If the total falls from 500 to 400 bytes, the first attempt has
+        // consumed 100 bytes of a stream, and this is a retry that sends what is left.
         if let (Some(first), Some(retry)) = (self.announced_total(), later.announced_total())
             && first != retry
         {

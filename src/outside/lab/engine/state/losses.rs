@@ -1,8 +1,8 @@
 //! What a real client sees when the simulator (`live`) loses the response to a *call*, which is one write request:
 //! silence, a connection reset, a gateway's error or a part of the response.
 //!
-//! A *waiter* is the client that waits for that response. Resetting its simulated connection makes the simulator emit
-//! a broken answer. The client then gets the waiter's `partial_response` if there is one, and otherwise a real reset.
+//! A *waiter* is the client that waits for that response. If its simulated connection is reset, the client gets the
+//! waiter's `partial_response` if there is one, and otherwise a real reset.
 
 use hyper::StatusCode;
 use retryscope_core::internal::live::{fail_at_gateway, lost_response};
@@ -25,7 +25,7 @@ impl State {
 
         let substitute = self.current.waiters.get(&call).and_then(|waiter| waiter.substitute);
         match substitute {
-            Some(LostResponseSubstitute::GatewayError(status)) => self.fail_at_gateway(call, status),
+            Some(LostResponseSubstitute::GatewayError(status)) => self.send_gateway_error(call, status),
             Some(LostResponseSubstitute::BrokenResponse) => self.break_response(call),
             // The connection stays open until the client times out.
             None if self.setup.lost == LossMode::Hold => {}
@@ -33,8 +33,8 @@ impl State {
         }
     }
 
-    /// Resets the simulated connection. If the client can resume its event stream, only that stream is cut, and the
-    /// call stays open.
+    /// Resets the simulated connection. If the client can resume its event stream, its call has a callback `cut`. That
+    /// ends only the stream, and the call stays open.
     fn end_connection(&mut self, call: u32) {
         match self.hooks(call).and_then(|hooks| hooks.cut.take()) {
             Some(cut_resumable_stream) => cut_resumable_stream(),
@@ -42,7 +42,7 @@ impl State {
         }
     }
 
-    fn fail_at_gateway(&mut self, call: u32, status: StatusCode) {
+    fn send_gateway_error(&mut self, call: u32, status: StatusCode) {
         fail_at_gateway(&mut self.live, call);
         if let Some(waiter) = self.current.waiters.remove(&call) {
             self.current.last_error_call = Some(call);

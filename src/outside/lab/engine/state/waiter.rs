@@ -1,4 +1,5 @@
-//! A client that waits for the response to a *call*, which is one write request, and how that wait ends.
+//! A client has sent a write request, or *call*, such as `POST /orders`. A fault may delay or lose the response, so the
+//! lab keeps the client as a [`Waiter`]. This file has that type, and the ways in which the wait ends.
 
 use retryscope_core::model::Time;
 use retryscope_core::trace::Response;

@@ -56,7 +56,7 @@ pub async fn handle(server: &McpServer, request: &BufferedRequest) -> io::Result
         return Ok(into_reply(invalid_request(StatusCode::FORBIDDEN, "Origin must be a loopback host")));
     }
 
-    let has_sessions = !declares_stateless(headers);
+    let has_sessions = !has_stateless_version_header(headers);
     let result = match *request.method() {
         Method::POST => match parse_post(server, request) {
             Ok((session, message)) => return respond(server, session, &message, headers).await,
@@ -95,7 +95,8 @@ fn parse_post(server: &McpServer, request: &BufferedRequest) -> Result<(Arc<Sess
     let message = rpc::parse(request.body()).map_err(Rejection::bad_request)?;
     let is_handshake = message.method == "initialize" && !headers.contains_key(SESSION_HEADER);
     // A handshake negotiates its revision in its body, so the version header alone does not make it stateless.
-    let is_stateless = stateless::applies_to(&message) || (declares_stateless(headers) && !is_handshake);
+    let is_stateless_by_body = stateless::applies_to(&message);
+    let is_stateless = is_stateless_by_body || (has_stateless_version_header(headers) && !is_handshake);
     if is_stateless {
         stateless::validate_http(headers, &message).map_err(Rejection::bad_request)?;
         let single_use_session = Arc::default();
@@ -290,7 +291,7 @@ fn header<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
     headers.get(name).and_then(|value| value.to_str().ok())
 }
 
-fn declares_stateless(headers: &HeaderMap) -> bool {
+fn has_stateless_version_header(headers: &HeaderMap) -> bool {
     header(headers, VERSION_HEADER) == Some(stateless::VERSION)
 }
 

@@ -141,7 +141,7 @@ impl McpServer {
 
         let request = tools::parse(name, arguments).map_err(|error| {
             if name == "create_charge" {
-                self.engine.record_refused_write(&error);
+                self.engine.record_invalid_write(&error);
             } else {
                 self.engine.record_invalid_request(&error.message);
             }

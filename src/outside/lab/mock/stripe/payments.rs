@@ -90,6 +90,7 @@ impl Account {
         // A valid request goes to the engine even if the intent is already paid or cancelled. It may be a retry that
         // needs a replay, and a fault may delay it, so the engine checks the state on arrival.
         match self.prepare_payment(CONFIRMATION, &params) {
+            // If the intent is paid or cancelled, that error outranks one about the card.
             Err(_) if !self.is_intent_open(id) => Err(StripeError::unexpected_state("confirm", intent_json)),
             Err(error) if error.is_decline() => self.decline_intent(id, error),
             result => result,
@@ -139,7 +140,8 @@ impl Stripe {
             // The intent was already paid or cancelled when this confirmation arrived.
             (Response::Refused(Refusal::Status { .. }), Some(id)) => {
                 let error = StripeError::unexpected_state("confirm", self.account().current_intent(&id)?);
-                // Turn the error into a response here. Otherwise the caller would record the rejection a second time.
+                // The engine has already recorded this refusal. The caller would record an `Err` again, so return a
+                // response.
                 return error.response().ok_or(StripeError::ConnectionReset);
             }
             _ => return Err(StripeError::Service(ApiError::from_service(result))),

@@ -17,7 +17,7 @@ use super::params::Params;
 use super::payments::CONFIRMED_ON_CREATION;
 use super::{Stripe, objects};
 use crate::http::ApiError;
-use crate::lab::engine::{charge_id, strict_charge_id};
+use crate::lab::engine::{charge_id, parse_ch_id};
 use crate::lab::mock::api;
 
 const DEFAULT_LIMIT: usize = 10;
@@ -84,10 +84,10 @@ impl Stripe {
 
     async fn retrieve_charge(&self, id: &str) -> Result<Value, StripeError> {
         let not_found = || StripeError::not_found("charge", id);
-        // "Strict" accepts `ch_3`, but not `pi_3`.
-        let query = Query::Charge(strict_charge_id(id).ok_or_else(not_found)?);
+        let query = Query::Charge(parse_ch_id(id).ok_or_else(not_found)?);
         let charge = self.look_up(query).await?.first_page.pop().ok_or_else(not_found)?;
         let account = self.account();
+        // The settlement says whether the charge has since been captured or refunded.
         Ok(account.render_charge(&charge, account.settlement(&charge)))
     }
 
@@ -112,12 +112,13 @@ impl Stripe {
     }
 
     /// Merges the two kinds of payment intent. An intent that was paid on creation exists only as a charge in the
-    /// ledger, and any other is stored in the account.
+    /// ledger, and any other is stored in the account. A [`Position`] puts both kinds in one order.
     async fn list_intents(&self, params: &Params) -> Result<Value, StripeError> {
         let paging = Paging::parse("payment_intents", params, &["customer"])?;
         let customer = params.text("customer");
         let cursor = self.intent_cursor(&paging)?;
         let after = cursor.map(|cursor| cursor.charge);
+        // Look up only the charges that an intent made on creation.
         let query = Newest { customer: customer.map(str::to_owned), object: Some(CONFIRMED_ON_CREATION), after };
         let in_ledger = self.look_up(Query::Newest(query)).await?;
 
@@ -152,8 +153,11 @@ impl Stripe {
     }
 }
 
-/// Sorts payment intents by creation. If the first two stored intents were created between `ch_2` and `ch_3`, the order
-/// is `(ch_2, MAX)`, `(ch_3, 0)`, `(ch_3, 1)`, `(ch_3, MAX)`.
+/// Sorts payment intents by creation. For example, from oldest to newest:
+///
+/// - `(ch_2, MAX)` was paid on creation, by the charge `ch_2`.
+/// - `(ch_3, 0)` and `(ch_3, 1)` are the first two stored intents.
+/// - `(ch_3, MAX)` was paid on creation, by `ch_3`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Position {
     /// For a stored intent, the next charge after its creation. Otherwise its own charge.

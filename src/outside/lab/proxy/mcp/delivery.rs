@@ -2,7 +2,7 @@
 //!
 //! A *delivery* is one forwarding of the call, and a fault can cause none or several. Each has these steps:
 //!
-//! 1. The meter counts the server's effects, if it needs a fresh count.
+//! 1. The [`Meter`], which measures each call's effects, reads the server's count if it needs a fresh one.
 //! 2. The call is sent, and the server responds.
 //! 3. The meter counts again, and passes the response on.
 //!
@@ -69,7 +69,8 @@ impl TrackedCall {
         _ = self.is_cancelled.subscribe().wait_for(|is_cancelled| *is_cancelled).await;
     }
 
-    /// Completes when the call has been cancelled, and its response is no longer worth waiting for.
+    /// Completes when the call has been cancelled, and its response is no longer worth waiting for. That takes
+    /// `CANCELLED_TIMEOUT` in all, or only `CANCELLED_GRACE` more once the run is ending.
     async fn cancellation_timeout(&self) {
         self.cancelled().await;
         let started = Instant::now();
@@ -84,7 +85,8 @@ pub(super) struct Delivery {
     call: Arc<TrackedCall>,
     /// True for the first delivery, unless the client had cancelled before it began.
     is_cancellable: bool,
-    /// Makes a cancellation wait. `None` if one has already asked for the lock, and so came before this delivery.
+    /// Makes a cancellation wait. `None` if a cancellation has already asked for the lock, and so came before this
+    /// delivery.
     unsent_guard: Option<OwnedRwLockReadGuard<()>>,
 }
 
@@ -102,7 +104,8 @@ impl Delivery {
         if self.is_cancellable { self.call.client_id.clone() } else { pending::fresh_id() }
     }
 
-    /// Takes all three steps. The server's response goes to `responses`, unless a fault replaces it.
+    /// Takes all three steps. `dispatch` identifies this delivery to the engine. The server's response goes to
+    /// `responses`, unless a fault replaces it.
     pub(super) async fn run<R>(
         self,
         meter: Arc<Meter>,

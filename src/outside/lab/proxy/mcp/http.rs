@@ -34,6 +34,7 @@ pub(in crate::lab::proxy) struct McpProxy {
     pub(super) forwarder: Forwarder,
     pub(super) interceptor: Interceptor,
     pub(super) legacy: LegacyStreams,
+    /// Calls `--count-tool`. The [`Meter`] decides when to count.
     counter: Option<Arc<ToolCounter>>,
 }
 
@@ -47,12 +48,13 @@ impl McpProxy {
         Self { forwarder, interceptor, legacy: LegacyStreams::default(), counter }
     }
 
-    /// Follows a passed-through response, in case it carries the results of tool calls.
-    pub(in crate::lab::proxy) fn watch_for_results(self: &Arc<Self>, request: &Parts, reply: Reply) -> Reply {
+    /// Follows a passed-through response, in case it carries the results of tool calls. The legacy transport's event
+    /// stream does, and so does a stream that the client resumes.
+    pub(in crate::lab::proxy) fn watch_for_tool_results(self: &Arc<Self>, request: &Parts, reply: Reply) -> Reply {
         watch_legacy_stream(self, request, watch_resumed_stream(self, request, reply))
     }
 
-    /// The response to a request in a session that `--lost session` has ended.
+    /// With `--lost session`, a lost response also ends the client's session. Later requests in it get this 404.
     pub(in crate::lab::proxy) fn refuse_ended_session(&self, request: &Parts) -> Option<Reply> {
         self.interceptor.resumption.refuse_ended_session(request)
     }

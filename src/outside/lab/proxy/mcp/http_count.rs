@@ -34,11 +34,11 @@ pub(in crate::lab::proxy) struct ToolCounter {
     template: Mutex<Option<RequestTemplate>>,
 }
 
-/// How to reach the server, copied from the first tool call of `run`.
+/// How to reach the server, copied from the first tool call of a run.
 #[derive(Clone, Debug)]
 struct RequestTemplate {
     forwarder: Forwarder,
-    run: u32,
+    run_number: u32,
     head: Parts,
     transport: Transport,
 }
@@ -73,9 +73,9 @@ impl ToolCounter {
         call: &Message,
         legacy_stream: Option<Uri>,
     ) {
-        let run = forwarder.engine.run();
+        let run_number = forwarder.engine.run();
         let mut template = self.template.lock();
-        if template.as_ref().is_some_and(|template| template.run == run) {
+        if template.as_ref().is_some_and(|template| template.run_number == run_number) {
             return;
         }
         let transport = match legacy_stream {
@@ -83,8 +83,12 @@ impl ToolCounter {
             None if head.headers.contains_key(SESSION_HEADER) => Transport::WithSessions,
             None => Transport::Stateless(Session::with_meta_of(call)),
         };
-        *template =
-            Some(RequestTemplate { forwarder: forwarder.clone(), run, head: without_call_headers(head), transport });
+        *template = Some(RequestTemplate {
+            forwarder: forwarder.clone(),
+            run_number,
+            head: without_call_headers(head),
+            transport,
+        });
     }
 
     async fn count(&self) -> Result<u64, BoxError> {
@@ -93,11 +97,12 @@ impl ToolCounter {
         let forwarder = template.forwarder;
         let mut channel = ServerChannel { forwarder: &forwarder, head: template.head, legacy_stream: None };
         let response = channel.call_tool(&self.tool, template.transport).await?;
-        Ok(CountTool::read_count(&response, &forwarder.engine.options().pointer)?)
+        let json_pointer_to_count = &forwarder.engine.options().pointer;
+        Ok(CountTool::read_count(&response, json_pointer_to_count)?)
     }
 }
 
-/// Keeps the credentials, and drops the headers that belong to one call or session.
+/// Keeps the credentials, and drops the headers that belong to one call or session, such as its idempotency key.
 fn without_call_headers(call: &Parts) -> Parts {
     let mut head = call.clone();
     for name in call.headers.keys().map(hyper::header::HeaderName::as_str) {

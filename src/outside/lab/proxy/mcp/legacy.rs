@@ -105,12 +105,12 @@ async fn find_endpoint_or_pass_through(reader: &mut EventReader<ReplyBody>, clie
     None
 }
 
-/// An endpoint as a path on the lab, so that the client does not bypass it. `stream` is the path of the event stream.
-/// For the upstream `http://host/api`, the endpoint `http://host/api/messages?s=1` becomes `/messages?s=1`.
-pub(super) fn resolve_endpoint(upstream: &Uri, stream: &Uri, endpoint: &str) -> String {
+/// An endpoint as a path on the lab, so that the client does not bypass it. For the upstream `http://host/api`, the
+/// endpoint `http://host/api/messages?s=1` becomes `/messages?s=1`.
+pub(super) fn resolve_endpoint(upstream: &Uri, event_stream_uri: &Uri, endpoint: &str) -> String {
     let base_path = upstream.path().trim_end_matches('/');
     let endpoint_path = reference::split(endpoint).path_and_query;
-    let path = reference::resolve(&format!("{base_path}{}", stream.path()), endpoint_path);
+    let path = reference::resolve(&format!("{base_path}{}", event_stream_uri.path()), endpoint_path);
     let without_base = path.strip_prefix(base_path).filter(|rest| rest.starts_with(['/', '?']));
     format!("/{}", without_base.unwrap_or(&path).trim_start_matches('/'))
 }
@@ -127,7 +127,7 @@ impl LegacyStream {
         while let Some(event) = reader.next().await.transpose() {
             let Ok(event) = event else { return self.send_to_client(Err(reset())).await };
             if event.is_message() {
-                // `route` hands the response to an intercepted call to the waiting `exchange`, and returns any other
+                // `route` gives an intercepted call's response to the waiting `exchange`, and returns any other
                 // message.
                 let Some(message) = self.pending.route(Message::parse(event.data)) else { continue };
                 proxy.interceptor.update_read_only_tools(&message);

@@ -33,10 +33,10 @@ use crate::process::Process;
 
 /// How long the server may take to finish its calls after the client has gone, and then again to exit.
 pub const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
-/// After the wait of [`HALF_CLOSE_TIMEOUT`], the client still gets responses for this long.
-const HALF_CLOSE_GRACE: Duration = Duration::from_millis(500);
 /// A client may close its output and keep reading. The lab then waits up to this long for its running tool calls.
 const HALF_CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
+/// After the wait of [`HALF_CLOSE_TIMEOUT`], the client still gets responses for this long.
+const HALF_CLOSE_GRACE: Duration = Duration::from_millis(500);
 
 /// A running MCP server.
 #[derive(Debug)]
@@ -74,7 +74,8 @@ impl StdioProxy {
     /// Attaches to the engine. The future relays messages until the run ends, and then shuts the server down.
     pub(in crate::lab) fn start(client: Pipes, server: ServerProcess, engine: Engine) -> impl Future<Output = ()> {
         let ServerProcess { mut process, pipes: server, patterns } = server;
-        // The proxy owns the meter, whose counter calls `--count-tool` through the proxy.
+        // The proxy owns the meter, which counts the server's effects by calling `--count-tool` through that same
+        // proxy.
         let proxy = Arc::new_cyclic(|proxy| {
             let meter = Meter::new(engine.clone(), effect_counter(&engine, proxy.clone()), SHUTDOWN_TIMEOUT);
             Self {
@@ -241,7 +242,8 @@ impl StdioProxy {
         }
     }
 
-    /// Closes the lab's output, which ends the run. Requests in flight are still delivered.
+    /// Closes the lab's output. The session notices that its writer has finished, and ends the run. Requests in flight
+    /// are still delivered.
     fn disconnect_client(&self) {
         self.client.send_replace(None);
     }

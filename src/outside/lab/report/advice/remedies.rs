@@ -4,9 +4,10 @@
 //! what to change instead: `settle_hint` is "Pass --settle TIME." without that option, and "Raise --settle." with it. A
 //! hint that does not apply is empty or `None`, and is left out of the advice.
 //!
-//! A hint must work: any option that it names is allowed in this set-up, and comes with the options that it needs.
-//! A hint never blames an option that the user did not pass. `options.has_explicit_match` means that the user passed
-//! `--match`, and `options.has_default_contract` that the user chose no contract.
+//! A hint must work: any option that it names is allowed in this set-up, and comes with the options that it needs. A
+//! hint never blames an option that the user did not pass. `options.has_explicit_match` means that the user passed
+//! `--match`, and `options.has_default_contract` that the user chose no contract. `has_default_match` means a command
+//! line without `--match`, so a caller of the library has neither kind of match.
 
 use retryscope_core::model::SimDuration;
 
@@ -51,6 +52,7 @@ impl Context<'_> {
 
     /// How to give an SDK a response that it accepts, under `--any-path`.
     pub(super) fn response_body_hint(&self) -> &'static str {
+        // The value is empty if the user passed `--any-path` without a response body.
         let is_body_made_up = self.options.any_path.as_deref() == Some("");
         if is_body_made_up {
             "Save a response body that the SDK accepts in a file, and pass it: --any-path \"@response.json\". Every \
@@ -83,8 +85,6 @@ impl Context<'_> {
         if matches!(self.service, Service::PaymentMock) {
             ""
         } else if self.options.has_default_match {
-            // The command line had no `--match`. For a user of the library, this and `has_explicit_match` are both
-            // false.
             "If the write is not a POST, select it with --match."
         } else {
             "Check --match."
@@ -112,6 +112,7 @@ impl Context<'_> {
         }
     }
 
+    /// For a run in which no fault touched one of the tasks.
     pub(super) const fn reach_other_tasks_hint(&self) -> &'static str {
         if self.has_fault_schedule {
             "Inject the fault more often: lower --every, or raise --probability."
@@ -122,6 +123,7 @@ impl Context<'_> {
         }
     }
 
+    /// For a run that ended before the request that was to get the fault.
     pub(super) const fn inject_sooner_hint(&self) -> &'static str {
         if self.options.has_explicit_match {
             "Lower --every or the scenario's call number, raise --probability, or check that --match fits the write."
@@ -140,7 +142,8 @@ impl Context<'_> {
         let shorten = format!("make the client give up within {limit} in the test, for example with a shorter timeout");
 
         // `--time-scale` stretches outages too, and most clients give up before a full-length outage ends. So advise
-        // the full length only with `--at-most-once`, which lets a client give up.
+        // the full length only with `--at-most-once`, which lets a client give up. Otherwise advise raising the scale
+        // only as far as needed.
         if self.options.at_most_once && self.time_scale < 1.0 {
             format!("Use --time-scale 1, so that the delay has its full length. Or {shorten}.")
         } else {
@@ -302,6 +305,7 @@ impl Context<'_> {
         }
     }
 
+    /// For a run in which the count seems to have missed a write.
     pub(super) const fn complete_count_hint(&self) -> &'static str {
         match (self.options.has_explicit_match, self.options.settle) {
             (false, None) => "Count all rows, exclude other requests with --match, or pass --settle TIME.",

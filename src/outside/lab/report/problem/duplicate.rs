@@ -30,6 +30,7 @@ impl Problem {
         if judgement.has_several_request_kinds && !has_repeat {
             return Self::SeveralRequestKinds;
         }
+        // A PUT with a query may append instead of overwriting, so the mock counts its repeat as a second effect.
         if judgement.has_repeated_put_with_query {
             return Self::PutWithQuery;
         }
@@ -39,6 +40,7 @@ impl Problem {
             None => Self::of_unattributed_duplicate(judgement, live),
         };
         let could_key_help = !matches!(problem, Self::KeylessApi | Self::CopiedToKeylessApi | Self::ExtraEffects);
+        // For example, the key is in the body, and the service reads only a header.
         let is_key_misplaced = judgement.key_places.misplacement(judgement.protocol).is_some();
         if could_key_help && is_key_misplaced { Self::MisplacedKey } else { problem }
     }
@@ -68,7 +70,7 @@ impl Problem {
         }
 
         if is_keyless_mock(live) {
-            // Unless the user has chosen a contract, `--at-most-once` makes the mock of `--any-path` ignore keys.
+            // The client did resend its key, and the mock ignores keys only because of `--at-most-once`.
             if have_same_key && options.at_most_once && options.has_default_contract {
                 return Self::KeysTurnedOff;
             }
@@ -114,15 +116,15 @@ impl Problem {
 
         let key_by_call: BTreeMap<_, _> = live.charges().iter().map(|entry| (entry.call, entry.key)).collect();
         let are_all_keyed = key_by_call.values().all(Option::is_some);
-        let distinct_keys = live.keys();
-        let has_each_call_own_key = distinct_keys == live.calls_keyed();
+        let distinct_key_count = live.keys();
+        let has_each_call_own_key = distinct_key_count == live.calls_keyed();
         if key_by_call.len() < 2 {
             Self::ExtraEffects
         } else if key_by_call.values().all(Option::is_none) {
             Self::NoKey
         } else if are_all_keyed && has_each_call_own_key {
             Self::NewKey
-        } else if are_all_keyed && distinct_keys == 1 {
+        } else if are_all_keyed && distinct_key_count == 1 {
             Self::KeyIgnored
         } else {
             Self::ExtraEffects

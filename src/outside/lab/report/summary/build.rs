@@ -1,10 +1,13 @@
-//! Builds a [`RunSummary`] from a run's result and the engine's [`Judgement`], which has the evidence behind it.
+//! A run of the lab has ended, and the user needs to know why it passed or failed.
+//!
+//! For example, the run's result says "2 charges", and the engine's [`Judgement`] has the evidence: the retry had a new
+//! key. This file combines the two in a [`RunSummary`], and adds the advice to pin the key.
 
 use retryscope_core::model::Text;
 use retryscope_core::trace::Report;
 
 use super::{
-    COMPLETION_UNCHECKED, ExpectationSource, ExpectedEffects, NO_SCENARIO_EXPECT, RunSummary, Sources,
+    COMPLETION_UNCHECKED, ExpectationSource, ExpectedEffects, IGNORING_SCENARIO_EXPECT, RunSummary, Sources,
     UncheckedCompletion,
 };
 use crate::evidence::Expectation;
@@ -72,6 +75,7 @@ impl RunSummary {
         self.untested_tasks.clone_from(&judgement.untested_tasks);
         self.uncounted_tasks.clone_from(&judgement.uncounted_tasks);
         self.expected_effects = judgement.expectation.and_then(ExpectedEffects::of);
+        // A shortfall is a reason why the run tested too little, such as a fault that only hit a login.
         self.shortfall = *shortfall;
         self.delay_too_short = matches!(shortfall, Some(Shortfall::DelayOutlasted(_)));
         self.request_facts = RequestFacts::of(judgement);
@@ -82,7 +86,7 @@ impl RunSummary {
     fn add_advice(&mut self, engine: &Engine, judgement: &Judgement, context: &Context<'_>) {
         // An error in the lab or the real service has its own message, and needs no advice.
         let has_lab_error = self.result.trouble.is_some();
-        if self.failure(NO_SCENARIO_EXPECT).is_some() && !has_lab_error {
+        if self.failure(IGNORING_SCENARIO_EXPECT).is_some() && !has_lab_error {
             let problem = engine.inspect(|live, _| Problem::of(self, judgement, live, engine.options()));
             self.advice = problem.map(|problem| problem.advice(context));
         }
@@ -95,10 +99,11 @@ impl RunSummary {
         // be either, so try both.
         let setup = engine.setup();
         let may_pass =
-            self.failure(NO_SCENARIO_EXPECT).is_none() || self.failure(setup.scenario.expect.as_ref()).is_none();
+            self.failure(IGNORING_SCENARIO_EXPECT).is_none() || self.failure(setup.scenario.expect.as_ref()).is_none();
         let is_test_suite = engine.suite().is_active();
         if may_pass && !is_test_suite {
             self.result.notes.push(Text::new(COMPLETION_UNCHECKED));
+            // This is shown if the run without a fault fails too, and has no advice of its own.
             let fallback_advice = Problem::Shortfall(Shortfall::FailsWithoutFault).advice(context);
             self.unchecked_completion = Some(UncheckedCompletion { fallback_advice });
         }

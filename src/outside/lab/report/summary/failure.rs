@@ -37,6 +37,7 @@ impl RunSummary {
         {
             return Some(defect.reason());
         }
+        // For example, the client reported "failed" although its task took effect.
         if let Some(violation) = self.violation {
             return Some(format!("--at-most-once: {}", violation.reason()));
         }
@@ -49,7 +50,7 @@ impl RunSummary {
 
         // Even the right verdict proves nothing if, for example, the fault only hit a login.
         if let Some(shortfall) = self.shortfall
-            && shortfall.is_untested()
+            && shortfall.may_have_missed_write()
         {
             return Some(shortfall.reason());
         }
@@ -60,6 +61,7 @@ impl RunSummary {
         self.result.verdict == Some(Verdict::Duplicate)
     }
 
+    /// Computes the field `passes_at_most_once`, when the summary is built.
     pub(super) fn satisfies_at_most_once(&self) -> bool {
         let LabResult { verdict, attempts, refused, cut_off: was_client_stopped, .. } = &self.result;
         let has_allowed_verdict = match verdict {

@@ -3,7 +3,8 @@
 //! A request *runs* if the service executes its handler. The *count* of effects shows that, or else a new result does.
 //!
 //! - The *diagnosis* trial completes a request. It repeats that request as simultaneous *copies*, and then as *retries*
-//!   one after another. If the results are orders 1, 2, 1, 2, 1, then two workers each have their own key store.
+//!   one after another. If the results have the order IDs 1, 2, 1, 2, 1, then two workers each have their own key
+//!   store.
 //! - A *staggered* trial sends two copies in turn while a request is running. If the first copy is refused and the
 //!   second runs, the refusal has freed the key.
 
@@ -13,20 +14,21 @@ use crate::probe::observations::Observations;
 use crate::probe::reply::Reply;
 use crate::probe::trial::{Exchange, Role, Trial};
 
-/// Which repeats of a completed request run. The examples are the orders that the request and its repeats get.
+/// Which repeats of a completed request run. The examples are the order IDs that the requests get, written as "first
+/// request; copies; retries".
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Repeats {
-    /// 1, 1, 1, 1, 1.
+    /// 1; 1, 1; 1, 1, 1.
     NoneRuns,
-    /// 1, 2, 1, 2, 1: a few run, and their results exist side by side, because each worker has its own key store.
+    /// 1; 2, 1; 2, 1, 2: several results exist side by side, because each worker has its own key store.
     OnePerWorker,
-    /// 1, 2, 2, 2, 2: a few run, but at most one of the retries.
+    /// 1; 2, 2; 2, 2, 2: a new result replaces the first. Copies may run, but at most one retry does.
     FewRunThenStop,
-    /// 1, 1, 2, 2, 3: several retries run, but not all, as when each replay deletes the key.
+    /// 1; 1, 1; 2, 2, 3: several retries run, but not all, as when each replay deletes the key.
     SomeKeepRunning,
     /// All retries run, but a copy gets 409 while another is running.
     AllRunUnlessLocked,
-    /// 1, 2, 3, 4, 5, as when the key is ignored.
+    /// 1; 2, 3; 4, 5, 6, as when the key is ignored.
     AllRun,
 }
 

@@ -2,6 +2,9 @@
 //!
 //! There are two sources of evidence: the requests on which the check failed, and the *repeats*. After a duplicate, the
 //! probe completes one more request and repeats it many times, to see which repeats run the service's handler again.
+//!
+//! For example, a retry after a restart makes a duplicate, which suggests keys that are held in memory. But if ordinary
+//! repeats run again too, the restart is not to blame.
 
 use super::Diagnosis;
 use super::experiments::Repeats;
@@ -24,8 +27,8 @@ impl Diagnosis<'_> {
                 trial.exchanges.iter().filter_map(Exchange::reply).any(|reply| !reply.is_success())
             }
             Cause::HandlerRunsOnRefusal => trial.last().is_refused(),
-            // These say that the service took a retry with other headers or reordered JSON for another request. Only a
-            // response shows how the service took it.
+            // These say that the service mistook a retry for another request, because its headers or its JSON order
+            // differed. Only a response can show that.
             Cause::VolatileFingerprint | Cause::RawFingerprint => retry_got_response,
             // A second or restarted instance that does not know the key would run the retry, and not refuse it.
             Cause::LocalKeys => matches!(defect, Defect::Duplicate | Defect::OtherResult),
@@ -52,7 +55,7 @@ impl Diagnosis<'_> {
 impl Repeats {
     fn rule_out(self, cause: Cause, defect: Defect) -> bool {
         match cause {
-            // If the key were ignored, every repeat would run.
+            // If the key were ignored, every repeat would run. `FewRunThenStop` means order IDs such as 1, 2, 2, 2.
             Cause::KeyIgnored => matches!(self, Self::NoneRuns | Self::FewRunThenStop | Self::SomeKeepRunning),
             // If a replay deleted the key, the next repeat would run and store it again. So every second one would run.
             Cause::ReplayDeletesKey => self != Self::SomeKeepRunning,
@@ -74,7 +77,8 @@ impl Repeats {
         }
     }
 
-    /// Whether a repeat ran, other than by reaching a worker whose own key store had not seen the key yet.
+    /// Whether a repeat ran, other than by reaching a worker whose own key store had not seen the key yet. Two such
+    /// workers give the order IDs 1, 2, 1, 2.
     const fn some_ran_again(self) -> bool {
         !matches!(self, Self::NoneRuns | Self::OnePerWorker)
     }

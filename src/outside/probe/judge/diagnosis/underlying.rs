@@ -1,7 +1,8 @@
 //! Traces a failed check to a simpler check that found the same mistake, so that the report names that mistake once.
 //!
 //! For example, a service that ignores keys makes a duplicate in nearly every check. All of those are traced to
-//! `replay`, which sends a *plain* retry: a completed request, unchanged.
+//! `replay`, which sends a *plain* retry: a completed request, unchanged. The duplicate is the *defect*, and ignoring
+//! keys is its *cause*.
 
 use super::Diagnosis;
 use crate::probe::Check;
@@ -21,7 +22,8 @@ impl Diagnosis<'_> {
             (Check::Disconnect | Check::SecondInstance, Defect::Duplicate) if self.failed_on_overlap(check) => {
                 self.first_to_find(defect, &[Check::Concurrent])
             }
-            // The service finds repeats by body: an equal body is replayed under a new key, and another body runs.
+            // The service finds repeats by body: an equal body is replayed under a new key, and a different body runs
+            // again under the old key.
             (Check::ChangedBody | Check::ReorderedJson, Defect::Duplicate)
                 if self.found_defect(Check::NewKey, Defect::WrongReplay) =>
             {
@@ -71,6 +73,7 @@ impl Diagnosis<'_> {
         // After a hang-up, `disconnect` either retries at once, or gives the handler 1.5 response times to end.
         let retried_right_after_hang_up =
             first.role == Role::Abandoned && second.sent < first.sent + self.observations.latency * 3 / 2;
-        first.role == Role::Copy || retried_right_after_hang_up
+        let were_sent_simultaneously = first.role == Role::Copy;
+        were_sent_simultaneously || retried_right_after_hang_up
     }
 }

@@ -36,7 +36,8 @@ impl Judge<'_> {
             return Ok(Handling::Replayed);
         }
 
-        // Without a successful control, a refusal may only mean that the changed request is invalid.
+        // Without a successful control, a refusal may only mean that the changed request is invalid. The probe sends no
+        // control if even Ann's request failed.
         let control = control.ok_or_else(|| self.not_accepted_finding())?;
         let Some(control_reply) = control.first().success() else {
             return Err(unknown(format!(

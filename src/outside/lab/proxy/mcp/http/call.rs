@@ -40,6 +40,7 @@ pub(in crate::lab::proxy::mcp) struct HeldCall {
 impl HeldCall {
     pub(super) async fn intercept(self: Arc<Self>) -> io::Result<Reply> {
         let (events, body) = sse::channel();
+        // The sender is weak, so that a late delivery does not keep the client's stream open.
         let early = EarlyEvents { headers: watch::Sender::default(), events: events.downgrade() };
         let mut stream_headers = early.headers.subscribe();
         let mut running = Box::pin(Arc::clone(&self).run(early.clone()));
@@ -50,7 +51,7 @@ impl HeldCall {
             _ = stream_headers.changed() => None,
         };
         let Some(headers) = stream_headers.borrow().clone() else {
-            // There was no early event, so the call has ended, and its result is present.
+            // There was no early event, so the call has ended, and `result_if_ended` is always `Some`.
             return self.whole_reply(result_if_ended.ok_or_else(reset)?);
         };
 
@@ -108,6 +109,8 @@ impl HeldCall {
         }
     }
 
+    /// The client's stream has already begun, so it gets only the response's remaining events, `stream_tail`. The other
+    /// form of that response, `whole_reply`, shows whether it failed.
     async fn end_stream(&self, result: Interception<FinalResponse>, events: &EventSender) {
         let last = match result {
             // The server's own stream broke off, so the client gets the same part of it, and then a reset.

@@ -47,6 +47,7 @@ pub(super) struct EarlyEvents {
 
 impl EarlyEvents {
     async fn send(&self, headers: &HeaderMap, event: Bytes) {
+        // Only the headers of the first event count.
         self.headers.send_modify(|first_headers| _ = first_headers.get_or_insert_with(|| headers.clone()));
         if let Some(events) = self.events.upgrade() {
             _ = events.send(Ok(event)).await;
@@ -121,6 +122,7 @@ pub(super) async fn read_stream(
         let message = Message::parse(event.data.clone());
         if event.is_message() && message.is_response() {
             if message.id() == client_id {
+                // The raw event, with its last line break completed.
                 unsent.extend(event.into_final_bytes());
             } else {
                 unsent.extend(sse::encode("message", &message.with_id(client_id)));
@@ -129,8 +131,8 @@ pub(super) async fn read_stream(
         }
 
         unsent.extend(event.raw);
-        // The first event commits the reply to status 200. `--errors http` may need another status, so it holds events
-        // back for as long as it can.
+        // The first event commits the reply to status 200. With `--errors http`, an injected error needs a status such
+        // as 503, so hold the events back for as long as possible.
         let server_needs_input = message.is_request();
         let can_hold_back = !server_needs_input && unsent.len() <= MESSAGE_BYTES_MAX;
         if options.mcp.http_errors && can_hold_back {
