@@ -143,7 +143,7 @@ impl<M: Clone> Coordinator<M> {
             Ok(step) => step,
             // If the journal fails, a request that already waits for a call goes on waiting. Any other is refused.
             Err(_) if pending.binding.is_some() => Step::Wait,
-            Err(error) => Step::Reply(Answer::Unavailable(error.to_string()), ClientLearns::Nothing),
+            Err(error) => Step::Reply(Answer::Unavailable(error.to_string()), ClientLearns::NothingToRecord),
         };
 
         let action = match step {

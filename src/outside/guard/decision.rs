@@ -24,7 +24,7 @@ mod sharing;
 mod tests;
 
 pub(super) use self::doubt::{WithheldUntil, WithholdReason};
-pub(super) use self::sharing::input_digests;
+pub(super) use self::sharing::join_input_digests;
 use super::record::{CallId, Client, REPLAY_PERIOD, Record, State, Timestamp};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,8 +33,8 @@ pub(super) enum Decision {
     Forward {
         /// An earlier call of the same operation that had no effect. The new call inherits its key.
         key_from: Option<CallId>,
-        /// An earlier call of the same operation that returned a result such as "Still running". The model has had a
-        /// warning and calls again, so it is polling.
+        /// An earlier call of the same operation that returned a result such as "Still running". The model is polling,
+        /// so the new call inherits the record of its warnings, and further polls need none.
         warnings_from: Option<CallId>,
     },
     /// Send the earlier call's arguments again, under its key.
@@ -118,8 +118,8 @@ impl Case<'_> {
         if is_same_directory && !has_other_identity { Some(Relation::OtherArguments) } else { None }
     }
 
-    /// The request that is being decided may itself have joined `earlier`. Its own wait does not count, so that it
-    /// never waits for its own reply, and gets the same decision as its repeat would.
+    /// Whether a request other than this one waits for `earlier`. This request may itself have joined `earlier`, and
+    /// must not wait for its own reply.
     fn is_awaited_by_other_request(&self, earlier: &EarlierCall) -> bool {
         earlier.is_awaited && self.awaited_call != Some(earlier.record.id)
     }
@@ -148,12 +148,12 @@ pub(super) struct NewCall {
     pub(super) operation: String,
     /// The digest of the `--identity` arguments.
     pub(super) identity: Option<String>,
-    /// The answers to the server's requests for input. See [`input_digests`].
+    /// The answers to the server's requests for input. See [`join_input_digests`].
     pub(super) inputs: Option<String>,
-    /// The client's key or else `new_key`, as JSON. `None` if the tool takes no key.
+    /// The client's key or else `generated_key`, as JSON. `None` if the tool takes no key.
     pub(super) key: Option<String>,
     /// A fresh key that the guard has generated.
-    pub(super) new_key: Option<String>,
+    pub(super) generated_key: Option<String>,
     /// When the request reached the guard. A result or a warning delivered after this time cannot have influenced it.
     pub(super) arrived_at: Timestamp,
 }
@@ -189,7 +189,8 @@ pub(super) struct EarlierCall {
 }
 
 impl EarlierCall {
-    fn is_running(&self, now: Timestamp) -> bool {
+    /// Whether the server is working on the call, either before its response or in a background task.
+    fn is_running_or_has_live_task(&self, now: Timestamp) -> bool {
         match self.state {
             State::Running => true,
             // The guard learns only from the client's polls that a task has ended. So a task counts as running only

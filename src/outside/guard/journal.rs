@@ -41,6 +41,7 @@ pub(super) struct Journal {
     /// `None` for a command that sends no calls.
     process: Option<ProcessId>,
     open: Option<OpenJournal>,
+    /// Stays set once the file has vanished. A new file would lack the earlier calls, and let their retries through.
     is_deleted: bool,
     lock_timeout: Duration,
 }
@@ -48,6 +49,7 @@ pub(super) struct Journal {
 #[derive(Debug)]
 struct OpenJournal {
     connection: Connection,
+    /// Tells which guards are still running.
     liveness: Liveness,
     /// The connection's current setting. `None` before the first transaction.
     durability: Option<Durability>,
@@ -139,6 +141,7 @@ impl Journal {
         {
             _ = self.access(Durability::SurvivesProcessCrash, |calls| {
                 calls.delete_expired(now())?;
+                // This spares the calls that are kept longer, such as one whose result the client has not seen.
                 let expiring_by = now() + BRIEF_RETENTION;
                 calls.delete_single_request_calls(process, expiring_by)
             });

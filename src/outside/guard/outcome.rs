@@ -59,6 +59,7 @@ pub(super) fn revise_if_sdk_may_throw(outcome: Outcome, response: &Message, sche
     }
 
     match conformance(result, schema) {
+        // The result is not what the tool declares for a success, so it does not prove one.
         Conformance::WrongShape => Outcome::Unknown,
         // Only a success needs revising. After any other outcome, a repeat is either harmless or already held back.
         Conformance::SdkMayThrow if outcome == Outcome::Success => Outcome::SuccessButSdkMayThrow,
@@ -69,6 +70,7 @@ pub(super) fn revise_if_sdk_may_throw(outcome: Outcome, response: &Message, sche
 /// Predicts whether the TypeScript and Python SDKs accept the result, throw on it (`WrongShape`), or may do either
 /// (`SdkMayThrow`).
 fn conformance(result: &Value, schema: Option<&OutputSchema>) -> Conformance {
+    // This breaks MCP's own format. `WrongShape` is only for content that breaks the tool's schema.
     if !result.is_object() {
         return Conformance::SdkMayThrow;
     }
@@ -100,7 +102,7 @@ pub(super) fn task_lifetime(task: &Value) -> Option<i64> {
 pub(super) fn is_unknown_task(response: &Message) -> bool {
     let error = &response.json["error"];
     // MCP prescribes the code `INVALID_PARAMS`. But if the server's task store throws an exception, the SDK sends its
-    // default code, so the message has to be read too.
+    // default code, so the message, such as "Task not found", has to be read too.
     let rule = reader::read(Input::ClientError(error["message"].as_str().unwrap_or_default()), Call::default()).rule;
     error["code"] == reader::INVALID_PARAMS || matches!(rule, Rule::WordedRefusal | Rule::RelayedStatus(404 | 410))
 }
@@ -110,6 +112,7 @@ pub(super) fn cancellation_reason(reason: &Value) -> CancellationReason {
     let text = reason.as_str().unwrap_or_default().trim();
     let rule = reader::read(Input::ClientError(text), Call::default()).rule;
     if text.is_empty() {
+        // The C# SDK never gives a reason, even for a timeout.
         CancellationReason::NoResult
     } else if matches!(rule, Rule::Timeout | Rule::Disconnect | Rule::ServerError(_)) {
         CancellationReason::Timeout
@@ -122,7 +125,7 @@ pub(super) fn cancellation_reason(reason: &Value) -> CancellationReason {
 
 /// Whether an official SDK sends this reason only if its caller got no result.
 ///
-/// The C# SDK sends no reason. The TypeScript, Rust, Ruby and Swift SDKs pass on their caller's reason, so they have no
+/// The TypeScript, Rust, Ruby and Swift SDKs pass on their caller's reason, so they have no
 /// fixed text to match. `AbortError` proves nothing, because version 1 of the TypeScript SDK sends it even after it has
 /// returned the result.
 fn proves_missing_result(reason: &str) -> bool {

@@ -50,8 +50,8 @@ use super::tools::Catalog;
 const OPEN_CALLS_MAX: usize = 256;
 /// How often a waiting request looks for news from other processes.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// How often the journal is checked for a Stop in another process, and for an outcome about which the user need no
-/// longer be asked.
+/// How often the journal is checked for a Stop in another process, and for outcomes that settle an open question to the
+/// user.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 const PURGE_INTERVAL: Duration = Duration::from_secs(10);
 /// How long running writes may take after the client has left.
@@ -149,7 +149,8 @@ enum Relayed {
 }
 
 impl Proxy<'_> {
-    /// Relays messages until the session ends, and then shuts the server down in stages. Returns the exit status.
+    /// Relays messages until the session ends. Then lets running writes finish, closes the server's input, asks the
+    /// server to terminate, and finally kills it, as far as each is needed. Returns the exit status.
     fn run(mut self) -> u8 {
         self.relay_while(Duration::MAX, |proxy| proxy.is_client_open && proxy.caught_signal().is_none());
         let has_server_left_first = !self.is_server_open;
@@ -286,7 +287,7 @@ impl Proxy<'_> {
     fn deliver(&mut self, reply: Reply, receipt: Receipt) {
         // The time is taken first, because the client's next call may arrive before the write returns.
         let replied_at = now();
-        // A reply does not convey its answer if that is a task handle which this client cannot read.
+        // The reply also counts as lost if the answer was a background job's handle, which this client cannot use.
         if self.send_to_client(reply.line) && reply.conveys_answer {
             self.coordinator.note_reply_written(&mut self.journal, receipt, replied_at);
         } else {

@@ -84,7 +84,8 @@ pub(super) struct Record {
     pub(super) inputs: Option<String>,
     /// The first call's idempotency key, as JSON.
     pub(super) key: Option<String>,
-    /// Whether a person has resolved an earlier call with this key as not applied.
+    /// Whether the key has failed before: a person found that an earlier call with it had no effect. After a second
+    /// failure the key is replaced, because the service may have stored an error under it.
     pub(super) has_failed_key: bool,
     /// `None` in a call from format version 1, which counts in every directory.
     pub(super) directory: Option<DirectoryId>,
@@ -121,11 +122,11 @@ pub(super) struct Record {
     /// When the result reached the client.
     pub(super) seen_at: Option<Timestamp>,
 
-    /// If a request may be a retry but cannot get this call's result, the guard answers with a *warning*, and sends
-    /// only the next try. These are the warnings so far.
+    /// If a request may be a retry but cannot get this call's result, the guard does not send it, and answers with a
+    /// *warning*. If the client asks again, that request is sent. These are the warnings so far.
     pub(super) warnings: Vec<Warning>,
-    /// The end of the warning period, which starts when the client gets a reply that invites a retry, such as an error.
-    /// See [`delivery`].
+    /// The end of the *warning period*, in which a repeat first gets a warning. It starts when the client gets a reply
+    /// that invites a retry, such as an error. See [`delivery`].
     pub(super) warn_until: Option<Timestamp>,
     /// Until when the result may answer a retry. `None` once another write has been sent or has ended, because that
     /// write may have undone this one.
@@ -146,9 +147,9 @@ impl Record {
         }
     }
 
-    /// Whether a person must resolve this call if it fails or is stopped. Normally a warning will do. But a warning
-    /// lets the next repeat through, which `--strict` and `--identity` forbid, and a failed resend says nothing
-    /// about the first send.
+    /// Whether a person must resolve this call if it fails, or if the user presses Stop. Normally a warning will do.
+    /// But a warning lets the next repeat through, which `--strict` and `--identity` forbid, and a failed resend says
+    /// nothing about the first send.
     const fn treats_failure_as_unknown(&self) -> bool {
         self.is_strict || self.identity.is_some() || self.is_resent
     }

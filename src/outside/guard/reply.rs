@@ -1,8 +1,12 @@
 //! Writes the JSON-RPC response to a tool call, once the guard has decided on its [`Answer`].
 //!
 //! The response is the server's own, a *replay* of the response to an identical earlier call, or an error that explains
-//! what happened. It must have a form that the client can read. A request that *requires* a task (MCP's background job)
-//! can read only a task handle or a protocol error, and a request that does not *accept* a task cannot read a handle.
+//! what happened. It must have a form that the client can read. A *task* here is MCP's background job, for which the
+//! server returns a handle:
+//!
+//! - An ordinary request cannot read a handle.
+//! - A request that *accepts* a task can read a handle or a result.
+//! - A request that *requires* a task can read only a handle or a protocol error.
 
 pub(super) mod wording;
 
@@ -26,7 +30,8 @@ const PREFIX: &str = "retryscope guard:";
 #[derive(Debug)]
 pub(super) struct Reply {
     pub(super) line: String,
-    /// False if the answer is a task handle that the client cannot read, so that `line` is only an error about it.
+    /// False if the answer is a task handle that the client cannot read, so that `line` is only an error about it. The
+    /// proxy then records the answer as not seen.
     pub(super) conveys_answer: bool,
 }
 
@@ -49,6 +54,7 @@ impl ReplyWriter<'_> {
             Answer::Replay(call, Some(response)) => {
                 return self.replay(call, &Message::parse(response), "had already ended");
             }
+            // Only a call that a person has resolved has no stored response.
             Answer::Replay(call, None) => self.confirmed_by_person(call),
             Answer::NoResponse(call) => self.error(&wording::no_response(call, self.journal)),
             // A refusal lasts until a person has checked. A withheld call is normally sent at the next try.

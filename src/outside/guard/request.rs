@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 use self::raw_json::{canonical, member, members, with_member};
-use super::decision::{NewCall, input_digests};
+use super::decision::{NewCall, join_input_digests};
 use super::options::Options;
 use super::record::{Timestamp, now};
 use super::tools::{KeyArgument, Tool};
@@ -34,7 +34,7 @@ pub(super) struct ToolRequest {
     key_name: Option<String>,
     pub(super) arrived_at: Timestamp,
     /// Whether the user was asked "Did the earlier call take effect?" and did not decide. The guard does not ask again.
-    pub(super) was_question_left_open: bool,
+    pub(super) has_user_declined_to_decide: bool,
 }
 
 impl ToolRequest {
@@ -44,7 +44,7 @@ impl ToolRequest {
             Some(name) if message.json["params"]["arguments"].get(name).is_some() => Some(name.clone()),
             _ => tool.key.as_ref().map(|key| key.name.clone()),
         };
-        Self { message, tool, key_name, arrived_at, was_question_left_open: false }
+        Self { message, tool, key_name, arrived_at, has_user_declined_to_decide: false }
     }
 
     pub(super) fn tool_name(&self) -> &str {
@@ -61,10 +61,12 @@ impl ToolRequest {
     }
 
     /// Whether the client uses revision 2026-07-28, in which the Python SDK throws on a result without `resultType`.
+    /// Earlier revisions put no version in `_meta`.
     pub(super) fn requires_result_type(&self) -> bool {
         self.message.meta()[META_VERSION].is_string()
     }
 
+    /// Whether the client can read the handle of a background task.
     pub(super) fn accepts_task(&self) -> bool {
         self.requires_task() || self.message.meta()[META_CAPABILITIES]["extensions"][TASKS_EXTENSION].is_object()
     }
@@ -82,11 +84,11 @@ impl ToolRequest {
         // but they still need a digest of their own.
         let arguments = members(text).unwrap_or_else(|| [(String::new(), text)].into());
 
-        // The guard's own key is used if the client sent none. It is also the coordinator's spare for a key that has
-        // failed.
-        let new_key = self.tool.key.as_ref().map(generate_key);
+        // The guard's own key is used if the client sent none. It also replaces the client's key once a person has
+        // twice found that a call with that key had no effect.
+        let generated_key = self.tool.key.as_ref().map(generate_key);
         let key = match &self.key_name {
-            Some(name) => non_empty_argument(&arguments, name).map(str::to_owned).or_else(|| new_key.clone()),
+            Some(name) => non_empty_argument(&arguments, name).map(str::to_owned).or_else(|| generated_key.clone()),
             None => None,
         };
 
@@ -97,7 +99,7 @@ impl ToolRequest {
             identity: options.identity_arguments(self.tool_name()).and_then(|names| identity_digest(&arguments, names)),
             inputs: input_response_digests(&params),
             key,
-            new_key,
+            generated_key,
             arrived_at: self.arrived_at,
         }
     }
@@ -142,10 +144,11 @@ fn input_response_digests(params: &BTreeMap<String, &str>) -> Option<String> {
         return None;
     }
 
-    // After a resend, the server asks again with a new `requestState`, so the answers also need a digest of their own.
+    // A retry must normally match the digest with the state. But after a resend, the server asks again with a new
+    // `requestState`, so the digest without it is enough.
     let with_state = digest(&json!([answers, state]).to_string());
     let without_state = digest(&json!(answers).to_string());
-    Some(input_digests(&with_state, &without_state))
+    Some(join_input_digests(&with_state, &without_state))
 }
 
 /// The digest of the arguments that `--identity` names, such as an invoice's id. `None` if the call has none of them.

@@ -56,10 +56,9 @@ fn describe(calls: &CallsTable<'_>, record: Record) -> store::Result<UnresolvedC
     let call = UnresolvedCall {
         id: record.id.to_string(),
         state: match record.state_at(now(), |process| calls.is_alive(process)) {
-            // A task is MCP's background job, whose end the guard can still learn.
             State::Running | State::BackgroundTask => "running",
-            // The server has given its last response, even if an SDK may reject it (`SucceededButSdkMayThrow`) or it
-            // says "still working". Such a call is unresolved only under `--strict`.
+            // The server has responded without an error. Such a call is listed only under `--strict`, until the client
+            // has seen that response.
             State::Succeeded | State::SucceededButSdkMayThrow | State::RepliedStillRunning => "unseen",
             _ => "unknown",
         },
@@ -77,6 +76,7 @@ fn describe(calls: &CallsTable<'_>, record: Record) -> store::Result<UnresolvedC
 fn without_secrets(mut call: UnresolvedCall) -> store::Result<UnresolvedCall> {
     let mut arguments = json_text::read(call.arguments.get(), JSON_DEPTH_MAX);
     let mut key: Option<String> = call.key.as_ref().and_then(|key| serde_json::from_str(key.get()).ok());
+    // The masker calls this closure for each of its passes over the input.
     let has_secret = Masker::default().mask(|pass| {
         if let Some(key) = &mut key {
             pass.mask_idempotency_key(key);
@@ -89,6 +89,7 @@ fn without_secrets(mut call: UnresolvedCall) -> store::Result<UnresolvedCall> {
     });
 
     if has_secret {
+        // The original text supplies the spelling of numbers.
         call.arguments = raw_json(json_text::write_like(&arguments, call.arguments.get()))?;
         if let Some(key) = key {
             call.key = Some(raw_json(Value::from(key).to_string())?);

@@ -3,6 +3,9 @@
 //! A tool is guarded unless it is known to be read-only or idempotent. For example, `set_title(text)` with
 //! `idempotentHint` is not guarded. `charge(amount, idempotencyKey)` is guarded even with that hint, because a model
 //! may change the key when it retries.
+//!
+//! Output schemas are kept too. A client's SDK throws on a result that does not fit, and the model may then retry a
+//! call that succeeded.
 
 use std::collections::HashMap;
 use std::rc::Rc;
@@ -93,9 +96,11 @@ pub(super) fn matches_read_tool_option(name: &str, options: &Options) -> bool {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Tool {
     is_read_only: bool,
-    /// Whether it has `idempotentHint`, and takes no key or request ID on which that may depend.
+    /// Whether it has `idempotentHint`, and takes no key or request ID.
     is_idempotent: bool,
+    /// For writing a result of the guard's own.
     pub(super) output_shape: OutputShape,
+    /// For checking the server's results.
     pub(super) output_schema: Option<Rc<OutputSchema>>,
     argument_names: Vec<String>,
     pub(super) key: Option<KeyArgument>,
@@ -123,8 +128,8 @@ impl Tool {
 /// Whether a schema has a key or a request ID at any depth. Such a tool is idempotent only while that value stays the
 /// same.
 ///
-/// A request ID does not become the tool's key, because it may also name a record, as in `approve(requestId)`. Calls
-/// that differ in it must then never share a result.
+/// A request ID does not become the tool's key, because it may also name a business object, as in `approve(requestId)`.
+/// Calls that differ in it must then never share a result.
 fn takes_request_id(schema: &Value) -> bool {
     match schema {
         Value::Object(keywords) => {
@@ -138,7 +143,7 @@ fn takes_request_id(schema: &Value) -> bool {
 }
 
 /// What a tool's `outputSchema` demands of a success that the guard writes itself, after a person has confirmed a call.
-/// With any schema, a client rejects a success without structured content.
+/// If the tool has a schema, a client rejects a success without structured content.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum OutputShape {
     #[default]

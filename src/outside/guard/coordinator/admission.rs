@@ -62,7 +62,7 @@ pub(super) fn next_step<M>(
 /// request, which then needs a new decision.
 fn check_awaited_call(journal: &dyn Table, binding: Binding, now: Timestamp) -> Result<Option<Step>> {
     let Some(record) = journal.find(&Target::Call(binding.send_id.call))? else {
-        return Ok(Some(Step::Reply(Answer::Expired, ClientLearns::Nothing)));
+        return Ok(Some(Step::Reply(Answer::Expired, ClientLearns::NothingToRecord)));
     };
     if record.state == State::Running && journal.is_alive(record.sender) {
         return Ok(Some(Step::Wait));

@@ -84,6 +84,7 @@ impl<M: Clone> Coordinator<M> {
                     // "caller cancelled" (`NoResult`).
                     let lacks_result =
                         reason == CancellationReason::NoResult || may_be_timeout(reason, receipt.deadline, now);
+                    // The journal may delete a seen call after these 10 seconds.
                     let is_soon_after_reply = now < replied_at + BRIEF_RETENTION;
                     if lacks_result && is_soon_after_reply {
                         self.note_reply_lost(store, &receipt);
@@ -116,8 +117,8 @@ impl<M: Clone> Coordinator<M> {
             return vec![give_up];
         }
 
-        // Any other cancellation before the reply, even one without a reason, counts as a person's Stop. The number of
-        // the message to the server (`send`) keeps it from stopping a later resend.
+        // Any other cancellation before the reply, even one without a reason, counts as a person's Stop. The Stop names
+        // the message to the server by its number, so it does not apply to a later resend.
         let stop = Change::Stop { process: self.settings.client.process, send: binding.send_id.send };
         vec![Update::of_call(call, stop), give_up]
     }

@@ -1,18 +1,21 @@
 //! A model checker for the guard. It runs the real coordinator through every order of events for a few requests.
 //!
 //! A [`World`] holds one or two guards and their shared journal. [`explore`] applies each possible [`Event`] to a copy
-//! of the world, depth first. The test fails if a guard breaks one of its three promises: no silent repeat, no lost
-//! write, and no delay, warning or question to a person if nothing has gone wrong.
+//! of the world, depth first. The test fails if a guard breaks a promise:
+//!
+//! 1. No write is repeated silently.
+//! 2. No write is lost.
+//! 3. If nothing has gone wrong, the guard does not interfere.
 //!
 //! For example, a client makes a request, times out and retries. The server must not simply run the tool again:
 //!
 //! | If | The guard |
 //! |---|---|
 //! | the retry is identical | *shares* the first call's result with it |
-//! | the retry is reworded | replies with a *warning*, and sends only the next try |
+//! | the retry is reworded | replies with a *warning*, and sends it only if the client tries again |
 //! | the retry is identical, but the outcome is unknown | *refuses* it until a person says what happened |
 //!
-//! The number of requests depends on how the tests are run:
+//! Each of two independent variables raises the number of requests for one kind of test:
 //!
 //! | Run | `assert_one_guard_keeps_promises` | `assert_two_guards_keep_promises` |
 //! |---|---|---|
@@ -122,7 +125,8 @@ fn explore(world: &World, path: &mut Vec<Event>, visited: &mut HashSet<u64>) -> 
     Ok(visited.len())
 }
 
-/// Runs guards that are configured as `actual`, and holds them to the promises of `promised`.
+/// Runs guards that are configured as `actual`, and holds them to the promises of `promised`. The two differ only in
+/// [`defects`], where a faulty guard must be caught.
 fn explore_from_start(promised: Setup, actual: Setup) -> Result<usize, String> {
     explore(&World::new(promised, actual), &mut Vec::new(), &mut HashSet::new())
 }

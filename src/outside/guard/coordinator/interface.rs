@@ -17,7 +17,8 @@ use crate::guard::decision::{EarlierCall, Policy, Relation, WithheldUntil, Withh
 use crate::guard::record::{CallId, Change, Client, NEVER, Outcome, SECOND, State, Timestamp};
 use crate::guard::store::{Payload, Target, Update};
 
-/// A response is overdue this many client timeouts after the client stopped waiting, and never sooner than the minimum.
+/// Once the client stops waiting, the server has this multiple of the client's timeout to respond, or at least
+/// `OVERDUE_MIN`.
 const OVERDUE_FACTOR: i64 = 10;
 const OVERDUE_MIN: i64 = 10 * SECOND;
 /// How long a request waits for the end of another call. The shortest default timeout of a known client is 5 s.
@@ -63,8 +64,8 @@ pub(in crate::guard) struct TaskEnd {
     pub(in crate::guard) response: String,
 }
 
-/// The reason that a client gives for a cancellation. Before the reply and the client's timeout, every reason but
-/// `Timeout` means that a person pressed Stop.
+/// The reason that a client gives for a cancellation. If the request is unanswered and has not yet timed out, any
+/// reason except `Timeout` means that a person pressed Stop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::guard) enum CancellationReason {
     /// The reason names a timeout or a broken connection.
@@ -128,6 +129,7 @@ pub(in crate::guard) enum Answer {
     /// The request was not sent, because it repeats a call whose outcome is unknown.
     Refused(Box<Obstacle>),
     /// The request gets a warning and is not sent, because it may repeat these calls. The latest call comes first.
+    /// Unlike a refusal, this needs a person only under `--strict` or `--identity`.
     Withheld(Vec<Obstacle>),
     /// The call that this request waited for was deleted from the journal before this process saw its result.
     Expired,
@@ -158,9 +160,9 @@ pub(in crate::guard) struct Receipt {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum ClientLearns {
     /// The reply says nothing that the journal tracks. A refusal is an example.
-    Nothing,
+    NothingToRecord,
     /// The reply says that the call `target` ended in `state`. `attempt` is the number of the request among that call's
-    /// requests, or `None` for the latest.
+    /// requests, or `None` for the latest. `target` names the call by its id, or by that of its background task.
     Result { target: Target, attempt: Option<u32>, state: State },
     /// The reply warns about these earlier calls.
     Warning(Vec<WithholdReason>),
@@ -171,7 +173,7 @@ impl Receipt {
     pub(super) fn updates_if_delivered(&self, client: Client, at: Timestamp) -> Vec<Update> {
         let is_late = at >= self.deadline;
         match self.client_learns {
-            ClientLearns::Nothing => Vec::new(),
+            ClientLearns::NothingToRecord => Vec::new(),
             ClientLearns::Result { ref target, attempt, state } => {
                 vec![Update::new(target.clone(), Change::Deliver { attempt, state, is_late, at })]
             }

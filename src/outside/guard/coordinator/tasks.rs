@@ -13,7 +13,7 @@ use crate::guard::store::{Durability, Store, Target, Update};
 impl<M: Clone> Coordinator<M> {
     /// Records that the client asked about a task, which is still running. `lifetime` is how long the server says that
     /// it keeps the task, in microseconds.
-    pub(in crate::guard) fn poll_task(
+    pub(in crate::guard) fn note_task_polled(
         &mut self,
         store: &mut impl Store,
         task_id: String,
@@ -26,18 +26,18 @@ impl<M: Clone> Coordinator<M> {
     }
 
     /// Records that the client no longer waits for a task.
-    pub(in crate::guard) fn abandon_task(&mut self, store: &mut impl Store, task_id: String, now: Timestamp) {
+    pub(in crate::guard) fn note_task_abandoned(&mut self, store: &mut impl Store, task_id: String, now: Timestamp) {
         let change = Change::GiveUp { attempt: None, overdue_at: self.settings.overdue_at(now) };
         self.commit_or_queue_once(store, Update::new(self.task_target(task_id), change));
     }
 
     /// Records that the client has cancelled a task. The call ends at once, because the client may never poll again.
-    pub(in crate::guard) fn stop_task(&mut self, store: &mut impl Store, task_id: String) {
+    pub(in crate::guard) fn note_task_stopped(&mut self, store: &mut impl Store, task_id: String) {
         self.commit_or_queue_once(store, Update::new(self.task_target(task_id), Change::StopTask));
     }
 
     /// Records the server's `response` that it does not know a task.
-    pub(in crate::guard) fn lose_task(&mut self, store: &mut impl Store, task_id: String, response: String) {
+    pub(in crate::guard) fn note_task_lost(&mut self, store: &mut impl Store, task_id: String, response: String) {
         let update = Update { target: self.task_target(task_id), change: Change::LoseTask, response: Some(response) };
         self.commit_or_queue_once(store, update);
     }

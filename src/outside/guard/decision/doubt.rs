@@ -5,6 +5,10 @@
 //!
 //! A *repeat* has the same arguments as the earlier call. It also gets a warning in the *warning period*: the 10
 //! minutes after a reply that invites a retry, such as an error.
+//!
+//! Guards in several working directories share their calls. [`Relation`] says whether the new call is a repeat from the
+//! earlier call's directory (`SameOperation`), a repeat from another one, or has other arguments. A [`Case`] is the new
+//! call with its client and options.
 
 use super::{Case, EarlierCall, Relation};
 use crate::guard::record::{CallId, Record, State};
@@ -22,8 +26,8 @@ pub(in crate::guard) struct WithholdReason {
 pub(in crate::guard) enum WithheldUntil {
     /// The client has had one warning.
     Warned,
-    /// The client has had a second warning. The coordinator puts this in place of `Warned` if the client has presumably
-    /// timed out, and so may not read the first.
+    /// The client has had a second warning. When the reply is prepared, this replaces `Warned` if the client has
+    /// presumably timed out, and so may not read the first.
     WarnedAgain,
     /// The earlier call has ended.
     CallEnds,
@@ -59,7 +63,7 @@ impl Case<'_> {
         }
 
         let is_repeat_in_same_directory = relation == Relation::SameOperation;
-        if is_repeat_in_same_directory && earlier.is_running(self.call.arrived_at) {
+        if is_repeat_in_same_directory && earlier.is_running_or_has_live_task(self.call.arrived_at) {
             return Some(WithheldUntil::CallEnds);
         }
 
@@ -86,7 +90,7 @@ impl Case<'_> {
         }
 
         match record.seen_at {
-            // The client has no result. That is normal only while it waits, and has never given up.
+            // Without a result, the call is in doubt if the client ever gave up, or if no other request still waits.
             None => record.was_abandoned || !self.is_awaited_by_other_request(earlier),
             // The client has the result now, but may have given up and made the new call before that.
             Some(seen_at) => record.was_abandoned && self.call.arrived_at < seen_at,

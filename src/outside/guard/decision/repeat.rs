@@ -7,7 +7,7 @@
 //! | has an unknown outcome | is refused until a person has checked |
 //!
 //! A *foreign* call was made with other environment variables, and so perhaps for another account. It can cause a
-//! refusal, but is never joined, replayed or resent.
+//! refusal here, or a warning later, but is never joined, replayed or resent.
 
 use super::sharing::may_share;
 use super::{Case, Decision, EarlierCall, Sharing};
@@ -18,7 +18,8 @@ impl Case<'_> {
     /// then still need a warning.
     pub(super) fn decide_repeat(&self, earlier: &EarlierCall) -> Option<Decision> {
         let record = &earlier.record;
-        // A result may not be shared if, for example, a later write may have undone it.
+        // To *share* is to give the earlier call's result to the repeat. That is forbidden if, for example, a later
+        // write may have undone the call. A repeat that joins then gets a warning at the call's end.
         let may_share = may_share(self.call, &self.client, earlier);
         let is_foreign = self.is_foreign(record);
 
@@ -53,7 +54,8 @@ impl Case<'_> {
             return Some(Decision::Replay(record.id));
         }
 
-        // A client that has read "sent" and asks again wants a second email, unless `--identity` forbids one.
+        // A client that has read a result, such as "email sent", and asks again wants a second write, unless
+        // `--identity` forbids one.
         let means_new_write = self.had_seen_result(record) && !self.call.may_run_only_once();
         if !earlier.state.has_result() || means_new_write {
             return None;

@@ -33,7 +33,7 @@ pub(super) fn may_share(call: &NewCall, client: &Client, earlier: &EarlierCall) 
         // Another write, such as "set off", has cleared the field when it was sent or ended.
         None => false,
         // The result must be recent. Yesterday's backup must not answer today's request.
-        Some(until) => earlier.is_running(call.arrived_at) || call.arrived_at < until,
+        Some(until) => earlier.is_running_or_has_live_task(call.arrived_at) || call.arrived_at < until,
     }
 }
 
@@ -42,11 +42,11 @@ pub(super) fn may_share(call: &NewCall, client: &Client, earlier: &EarlierCall) 
 /// A server can ask for input, such as a confirmation. The client then calls again, with its answers in
 /// `inputResponses`, and with the server's `requestState`, which holds the answers of earlier rounds. The first digest
 /// covers both members, and the second only `inputResponses`. Earlier releases stored only the first.
-pub(in crate::guard) fn input_digests(answers_and_state: &str, answers: &str) -> String {
+pub(in crate::guard) fn join_input_digests(answers_and_state: &str, answers: &str) -> String {
     format!("{answers_and_state} {answers}")
 }
 
-/// Whether the call gives the server no other answers than the earlier one did. See [`input_digests`].
+/// Whether the call gives the server no other answers than the earlier one did. See [`join_input_digests`].
 fn has_same_inputs(call: &NewCall, record: &Record) -> bool {
     let Some((answers_and_state, answers)) = call.inputs.as_deref().and_then(|inputs| inputs.split_once(' ')) else {
         // SDKs start a retry without the answers, and expect to be asked again.

@@ -2,7 +2,9 @@
 //!
 //! A row holds a [`Record`], the server that it belongs to, and a [`Payload`]: the arguments and the response, which
 //! can be large and are loaded separately. [`Table`] documents most of the methods, and [`Record`] the columns.
-//! `held_until` is its `warn_until`, and `task` is the ID of an MCP background job.
+//!
+//! The column `held_until` stores [`Record::warn_until`], and `task` the ID of an MCP background job. Two columns are
+//! computed at each save: new calls ignore the row from `relevant_until`, and it is deleted at `expires_at`.
 
 use rusqlite::types::{ToSql, Value, ValueRef};
 use rusqlite::{Connection, OptionalExtension as _, Params, Row, params, params_from_iter};
@@ -118,6 +120,7 @@ impl Table for CallsTable<'_> {
         if columns.is_empty() {
             return Ok(());
         }
+        // For example, `SET state = ?, seen_at = ?`.
         let statement = format!("UPDATE calls SET {} = ? WHERE id = ?", columns.join(" = ?, "));
         self.execute(&statement, params_from_iter(values.into_iter().chain([record.id.into()])))
     }
@@ -131,6 +134,7 @@ impl Table for CallsTable<'_> {
     }
 
     fn mark_results_outdated_except(&mut self, spared: Option<CallId>) -> Result<()> {
+        // Unlike `!=`, `IS NOT` is true for every row if `spared` is NULL.
         let statement =
             "UPDATE calls SET replay_until = NULL WHERE server = ? AND replay_until IS NOT NULL AND id IS NOT ?";
         self.execute(statement, params![self.server.digest, spared])

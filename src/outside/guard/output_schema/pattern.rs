@@ -1,4 +1,5 @@
-//! Reads the regular expression in a schema's `pattern`, to predict whether the MCP SDKs will accept a string.
+//! Reads the regular expression in a schema's `pattern`, to predict whether the MCP SDKs will accept a string in a
+//! tool's result. If an SDK throws, the model may retry a call that succeeded.
 //!
 //! The SDKs use the regex engines of JavaScript and Python, and our validator uses Rust's. A pattern is *portable* if
 //! it has only syntax that all three share. Even then they disagree about some strings, which are called *disputed*.
@@ -74,7 +75,8 @@ impl Pattern {
         self.required.iter().chain(&self.forbidden).map(|part| compiled_bytes(part)).sum()
     }
 
-    /// A schema that does the work of the keyword `pattern`. Disputed text fails, and is noted as undecidable.
+    /// A schema that does the work of the keyword `pattern`. Disputed text fails through [`undecidable`], which tells
+    /// our validator that this failure is only a guess.
     pub(super) fn to_schema(&self) -> Value {
         let required = self.required.iter().map(|part| json!({ "pattern": part }));
         let forbidden = self.forbidden.iter().map(|part| json!({ "not": { "type": "string", "pattern": part } }));
@@ -145,6 +147,7 @@ impl Pattern {
         Some(())
     }
 
+    /// `None` if this part of a `[...]` class is not portable.
     fn check_class_item(&mut self, item: &ClassSetItem) -> Option<()> {
         match item {
             ClassSetItem::Literal(literal) => check_literal(literal)?,

@@ -6,8 +6,8 @@
 //!
 //! The copy follows two rules:
 //!
-//! 1. Each `$ref` of the source is replaced with a copy of its target. `{"$ref": "#"}` would make a validator loop on
-//!    one value. Here it reaches [`DEPTH_MAX`], and the rewrite fails.
+//! 1. Each `$ref` of the source is replaced with a copy of its target. A root that is only `{"$ref": "#"}` would make a
+//!    validator loop on one value. Here it reaches [`DEPTH_MAX`], and the rewrite fails.
 //! 2. A *child*, the schema of a member or an item, is copied only once, into a numbered definition. A cycle through a
 //!    child therefore works. It is safe, because each round goes one level deeper into a finite value.
 //!
@@ -131,6 +131,7 @@ impl<'a> Rewriter<'a> {
         Some(copy.assemble())
     }
 
+    /// Copies the value of a keyword, with any schemas in it, for `copy_keyword` in [`keywords`].
     fn copy_keyword_value(&mut self, kind: KeywordKind, value: &'a Value, depth: usize) -> Option<Value> {
         match (kind, value) {
             (KeywordKind::SameValueSchemas | KeywordKind::ChildSchemas, Value::Array(schemas)) => {

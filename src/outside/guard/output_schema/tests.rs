@@ -103,15 +103,18 @@ fn a_value_is_accepted_only_if_both_sdks_accept_it() {
         [{ "format": "byte" }, "YWI=", "a-b_"],
         [{ "format": "currency", "maxLength": 3 }, "EUR", "EURO"],
         [{ "anyOf": [{ "format": "date" }, { "format": "time" }] }, "10:00:00Z", "noon"],
-        // Formats do not apply to a number, so 1 fits only the second. Python ignores formats, so a string fits both.
+        // Formats do not apply to a number, so 1 fits only the second. Python ignores formats, so a string fits both,
+        // and `oneOf` allows only one.
         [{ "oneOf": [{ "type": "string", "format": "date" }, { "format": "time" }] }, 1, "10:00:00Z"],
         [{ "$schema": DRAFT_7, "pattern": r"^(?!\.)(?=.*a)[a-z.]+$" }, "b.a", ".a"],
         // `\w` matches `é` only in Python.
         [{ "not": { "pattern": r"^\w$" } }, "-", "é"],
         [{ "pattern": "^.{1,255}$" }, "a", ""],
+        // JavaScript rounds the larger number down, and Python does not.
         [{ "maximum": 1_u64 << 53 }, 7, (1_u64 << 53) + 1],
         // In JavaScript, `{}` inherits a `constructor`, which is no string.
         [{ "properties": { "constructor": { "type": "string" } } }, { "constructor": "" }, {}],
+        // In draft 4, `1.0` is no integer.
         [{ "$schema": "http://json-schema.org/draft-04/schema#", "type": "integer" }, 1, 1.0],
     ]);
     for row in rows.as_array().unwrap() {
@@ -129,8 +132,11 @@ fn a_schema_with_an_unusable_part_accepts_nothing_but_still_finds_a_wrong_shape(
     for part in [
         // A lookahead is supported only at the start of a pattern.
         json!({ "pattern": "a(?!b)" }),
+        // Python lacks `\p`.
         json!({ "pattern": r"\p{L}" }),
+        // This is too large when compiled.
         json!({ "pattern": "(x{1000}){1000}" }),
+        // A description must be a string.
         json!({ "description": null }),
         json!({ "$ref": remote }),
         json!({ "$ref": "#/$defs/missing" }),
@@ -158,6 +164,8 @@ fn an_sdk_may_throw_on_an_invalid_circular_or_explosive_schema() {
         json!({ "$ref": "#/levels/1", "levels": levels }),
         json!({ "properties": members }),
     ] {
+        // These flaws also break the guard's fallback check of types and required fields, so the missing `id` is not
+        // found.
         schema["required"] = json!(["id"]);
         assert_eq!(check(&schema, &json!({})), SdkMayThrow);
     }
@@ -176,8 +184,8 @@ fn an_sdk_may_throw_on_a_validation_that_would_never_end() {
 #[test]
 fn the_deepest_content_under_the_deepest_schema_fits_the_stack() {
     let list = json!({ "type": "array", "items": { "$ref": "#" } });
-    // 15 levels and the `$ref` reach the rewrite's `DEPTH_MAX`, and 128 is the JSON parser's limit. The innermost
-    // value, 1, is no array, so the verdict shows that the validator got there.
+    // 15 levels and the `$ref` reach the guard's limit on nested schemas, and 128 is the JSON parser's limit. The
+    // innermost value, 1, is no array, so the verdict shows that the validator got there.
     let schema = (0..15).fold(list, |inner, _| json!({ "allOf": [{}], "oneOf": [inner] }));
     assert_eq!(check(&schema, &nested_lists(128)), WrongShape);
 }

@@ -28,7 +28,7 @@ pub(super) const NO_WHOLE_FLOAT: &str = "plain-integer";
 /// Fails for a string that JavaScript may not accept as a regular expression.
 pub(super) const PORTABLE_PATTERN_FORMAT: &str = "portable-pattern";
 /// Always fails, and sets [`HAS_UNDECIDABLE_VALUE`].
-const UNDECIDABLE: &str = "reason";
+const UNDECIDABLE: &str = "doubt";
 
 /// From 2⁵³ on, JavaScript rounds integers, and Python does not.
 pub(super) const LARGE_NUMBER: f64 = 9_007_199_254_740_992.0;

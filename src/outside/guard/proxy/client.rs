@@ -71,7 +71,8 @@ impl Proxy<'_> {
     }
 
     fn relay(&mut self, message: Message, kind: Relayed) {
-        // A relayed write may undo guarded calls, whose stored results must then answer no retry.
+        // A relayed write may undo guarded calls, so their stored results must no longer be replayed. After a relayed
+        // `delete(a)`, an old "created" must not answer another `create(a)`.
         self.note_relayed_write_starts(&message);
         if message.is_request() && self.relayed.len() < RELAYED_MAX {
             self.relayed.insert(message.id().clone(), kind);
@@ -89,7 +90,7 @@ impl Proxy<'_> {
 
         let tool = self.catalog.get(name).cloned().unwrap_or_default();
         let request = ToolRequest::new(message, tool, self.options, arrived_at);
-        // The request may carry the user's choice in a form that asked whether an earlier call took effect. `None`
+        // The request may carry the user's answer to the guard's question whether an earlier call took effect. `None`
         // means that recording the choice failed, and that the client has been told.
         let Some(request) = self.apply_attached_choice(request) else { return };
 

@@ -1,10 +1,10 @@
-//! Passes a long message from the server on in pieces, unless the guard needs to read it.
+//! Passes a message of more than 256 KiB from the server on in pieces, unless the guard needs to read it.
 //!
 //! Each message is one line. A result of many megabytes, such as a file's content, should not have to fit in memory.
 //! The message's `id` says which request it answers, and so whether the guard needs it. [`IdScanner`] looks for that ID
 //! while the pieces arrive.
 //!
-//! | The request was | Up to [`MESSAGE_BYTES_MAX`] | Longer |
+//! | The request was | Up to [`MESSAGE_BYTES_MAX`] (16 MiB) | Longer |
 //! |---|---|---|
 //! | The guard's: a write that it tracks (a *send*), or its own `tools/list` | Collect | Discard |
 //! | The client's, for the list of tools or about a background task | Collect | Stream |
@@ -68,6 +68,7 @@ impl Proxy<'_> {
 
     /// Stops tracking a request whose response was streamed or discarded. The outcome of a send becomes unknown.
     fn end_request_unread(&mut self, id: &Value) {
+        // A write to an idempotent tool is relayed, but may have undone a tracked one.
         self.note_relayed_write_end(id);
         self.relayed.remove(id);
         self.background_task_requests.remove(id);

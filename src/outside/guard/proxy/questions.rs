@@ -47,7 +47,7 @@ struct HeldCall {
     request: Rc<ToolRequest>,
     /// The reply if the user does not decide.
     refusal: Answer,
-    /// Goes back to the coordinator after the reply, to record what the client has learned.
+    /// What to record in the journal once the client has the reply.
     receipt: Receipt,
 }
 
@@ -79,7 +79,7 @@ impl Proxy<'_> {
     /// Replies with `answer`, unless a call with an unknown outcome blocks the request and the user can be asked about
     /// that call.
     pub(super) fn ask_or_reply(&mut self, request: Rc<ToolRequest>, answer: Answer, receipt: Receipt) {
-        if request.was_question_left_open || !self.is_client_open {
+        if request.has_user_declined_to_decide || !self.is_client_open {
             return self.reply(&request, answer, receipt);
         }
         let Some(obstacle) = answer.call_to_ask_about() else { return self.reply(&request, answer, receipt) };
@@ -106,8 +106,8 @@ impl Proxy<'_> {
         }
     }
 
-    /// Parallel calls share a question. Any later retry asks again, because the client may have dropped the question
-    /// without telling the guard.
+    /// Shares an open question if it is only a few seconds old and another call still waits for it, as with parallel
+    /// calls. Otherwise asks again, because the client may have dropped the question without telling the guard.
     fn hold_for_question(&mut self, subject: SendId, params: &Value, call: HeldCall) {
         let open_id = self.questions.open_question_id(subject);
         if let Some(question) = open_id.as_ref().and_then(|id| self.questions.open.get_mut(id)) {
@@ -165,8 +165,7 @@ impl Proxy<'_> {
         let recorded = self.record_choice(question.subject, choice);
         for call in question.calls {
             match &recorded {
-                // The request still holds its first time of arrival, because the client's timeout has been running
-                // since.
+                // Submit it with its original arrival time, because the client's timeout has been running since.
                 Ok(()) => self.submit(call.request),
                 Err(failure) => self.reply(&call.request, failure.clone(), call.receipt),
             }
@@ -183,7 +182,7 @@ impl Proxy<'_> {
         if let Some(text) = without_attached_choice(&request.message.text) {
             request.message = Message::parse(text);
         }
-        request.was_question_left_open = choice.is_none();
+        request.has_user_declined_to_decide = choice.is_none();
 
         if let Some(choice) = choice
             && let Err(failure) = self.record_choice(subject, choice)

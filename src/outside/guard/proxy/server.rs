@@ -15,7 +15,8 @@ use crate::mcp::message::Message;
 impl Proxy<'_> {
     pub(super) fn on_server_line(&mut self, line: String) {
         let message = Message::parse(line);
-        // A line may be a batch, in which each response may end a relayed write.
+        // A relayed write that ends, with any result, may have undone guarded calls. A line may be a batch of
+        // responses.
         for response in message.items().filter(|item| item.get("method").is_none()) {
             self.note_relayed_write_end(&response["id"]);
         }
@@ -32,8 +33,8 @@ impl Proxy<'_> {
         if let Some(Relayed::IdempotentWrite { sent_at }) = self.relayed.remove(response.id())
             && classify(&response, Call::default(), is_strict) == Outcome::Success
         {
-            // The repeat of a failed "write file" normally gets a warning. After "create folder" succeeds, it needs
-            // none.
+            // A successful write may have removed the cause of an earlier failure. After "create folder", the repeat of
+            // a failed "write file" needs no warning.
             self.coordinator.note_relayed_success(&mut self.journal, sent_at);
         }
 
@@ -104,7 +105,7 @@ impl Proxy<'_> {
         }
     }
 
-    /// Makes room for new calls.
+    /// Gives up on the cancelled and the overdue sends, so that they no longer count towards `OPEN_CALLS_MAX`.
     pub(super) fn abandon_overdue_sends(&mut self) {
         let now = now();
         let overdue: Vec<_> = self.sends.extract_if(|_, send| send.is_cancelled || now >= send.overdue_at).collect();

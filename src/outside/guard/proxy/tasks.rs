@@ -66,8 +66,9 @@ impl Proxy<'_> {
         };
         let Some(task) = request.json["params"].get("taskId").map(unquoted_text) else { return };
         if method == Method::Cancel {
-            self.coordinator.stop_task(&mut self.journal, task.clone());
+            self.coordinator.note_task_stopped(&mut self.journal, task.clone());
         }
+        // Beyond the limit, the request is still relayed, but the guard does not learn from its response.
         if self.background_task_requests.len() < OPEN_CALLS_MAX {
             self.background_task_requests.insert(request.id().clone(), TaskRequest { task, method, arrived_at });
         }
@@ -76,15 +77,14 @@ impl Proxy<'_> {
     /// A client that stops waiting for a task's result may retry the call.
     pub(super) fn cancel_task_request(&mut self, id: &Value) {
         if let Some(request) = self.background_task_requests.remove(id) {
-            self.coordinator.abandon_task(&mut self.journal, request.task, now());
+            self.coordinator.note_task_abandoned(&mut self.journal, request.task, now());
         }
     }
 
     pub(super) fn on_task_response(&mut self, request: TaskRequest, response: Message) {
         if request.method == Method::Result {
             let mut end = self.end_from_response(&request.task, &response);
-            // `end_from_response` goes by the kind of error. This also catches a server that says "task not found" in
-            // what looks like the tool's own error.
+            // "Task not found" can look like the tool's own error, but means that the tool's result is lost.
             if is_about_missing_task(&response, &request.task) {
                 end.outcome = Outcome::Unknown;
             }
@@ -94,7 +94,7 @@ impl Proxy<'_> {
         let Some(report) = member(&response.text, "result") else {
             // The request failed. That says nothing about the task, unless the server has forgotten the task.
             if is_unknown_task(&response) {
-                self.coordinator.lose_task(&mut self.journal, request.task, response.text.clone());
+                self.coordinator.note_task_lost(&mut self.journal, request.task, response.text.clone());
             }
             self.send_to_client(response.text);
             return;
@@ -106,7 +106,7 @@ impl Proxy<'_> {
         // The task has no outcome yet. A poll shows that the client is still waiting for it.
         if request.method == Method::Get {
             let lifetime = task_lifetime(&response.json["result"]);
-            self.coordinator.poll_task(&mut self.journal, request.task, lifetime, now());
+            self.coordinator.note_task_polled(&mut self.journal, request.task, lifetime, now());
         }
         self.send_to_client(response.text);
     }
@@ -142,6 +142,7 @@ impl Proxy<'_> {
             }
         }
 
+        // The report is only part of a message, but is parsed by the same rules.
         let fields = Message::parse(report.to_owned()).json;
         let status = fields["status"].as_str()?;
         if !matches!(status, "failed" | "cancelled") {

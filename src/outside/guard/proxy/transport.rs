@@ -1,7 +1,7 @@
 //! The pipes to the client and the server.
 //!
-//! Unlike [`Pipes`](crate::mcp::pipes::Pipes), these note when a request arrived and whether a reply was written. The
-//! guard needs both to tell what the client knew when it made a call.
+//! Unlike [`Pipes`](crate::mcp::pipes::Pipes), these note when a request arrived, and [`send_to_client`] returns
+//! whether a reply was written. The guard needs both to tell what the client knew when it made a call.
 //!
 //! Three threads do the blocking work. Only replies to the client are written by the event loop itself.
 //!
@@ -129,7 +129,7 @@ impl Transport {
         if descendants == Descendants::KeepIfServerExits && status.is_some() {
             self.process.leave_running();
         } else {
-            // The descendants get the rest of the grace period.
+            // This waits for the whole process tree, so the descendants get what is left of the grace period.
             let never_hurry = AtomicBool::new(false);
             self.process.wait_for_exit(grace.saturating_sub(started.elapsed()), &never_hurry);
         }

@@ -48,13 +48,18 @@ impl Record {
             State::Stopped => self.treats_failure_as_unknown(),
             // The server has responded without an error, and will say no more. `--strict` blocks other calls to the
             // tool until the client has seen that response.
-            State::Succeeded | State::SucceededButSdkMayThrow | State::RepliedStillRunning => self.is_strict && self.seen_at.is_none(),
-            // A failure that needs a person is stored as `Unknown`, so these need only a warning.
-            State::Failed | State::ReadsLikeTimeout | State::ErrorWithoutCause
-            // These had no effect.
-            | State::NeedsInput | State::Rejected
-            // A person has resolved these.
-            | State::Applied | State::NotApplied => false,
+            State::Succeeded | State::SucceededButSdkMayThrow | State::RepliedStillRunning => {
+                self.is_strict && self.seen_at.is_none()
+            }
+            // A failure that needs a person is stored as `Unknown`, so the first three need only a warning. The others
+            // had no effect, or a person has resolved them.
+            State::Failed
+            | State::ReadsLikeTimeout
+            | State::ErrorWithoutCause
+            | State::NeedsInput
+            | State::Rejected
+            | State::Applied
+            | State::NotApplied => false,
         }
     }
 

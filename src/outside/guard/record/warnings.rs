@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::{Client, DirectoryId, ProcessId, Record, Timestamp};
 
 /// A record keeps warnings per guard process, and some clients start a process for each call. Dropping the oldest
-/// warning can only cause another one.
+/// warning at worst warns a client twice.
 const WARNINGS_MAX: usize = 16;
 
 /// Who was warned, and when. The journal stores this as JSON.
@@ -55,7 +55,8 @@ impl Record {
             // warning counted, a second email to Ada would go out unquestioned. So a repeat needs its own warning.
             warnings.any(|warning| warning.is_repeat)
         } else {
-            // A warning that is older than the call comes from `inherit_repeat_warnings`, and serves only repeats.
+            // A warning that is older than this call was copied from an identical call before it, and serves only
+            // repeats.
             warnings.any(|warning| warning.at >= self.started_at)
         }
     }
@@ -78,8 +79,10 @@ impl Record {
     }
 
     /// Guesses whether a warning went to `client`. Clients have no ID, and some start a new guard process for each
-    /// request, even with new environment variables. So a client is recognised by whatever it has kept since this call.
+    /// request, even with new environment variables. So a client is recognised by whatever it has kept since this call:
+    /// its guard process, or else its environment and directory, or else only its directory.
     fn is_recipient(&self, client: Client, warning: &Warning) -> bool {
+        // `waiter` is the guard through which the latest request for this call came.
         let has_kept_its_guard = client.process == self.waiter;
         if has_kept_its_guard {
             return warning.process == client.process;

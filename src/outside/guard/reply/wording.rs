@@ -104,6 +104,7 @@ fn next_step(obstacles: &[Obstacle], is_repeat: bool, journal: &Path) -> String 
 
     let risk =
         if is_repeat { "doing this twice would do harm" } else { "this call would do the same thing a second time" };
+    // After a long wait, the client may have timed out and miss this warning, so the guard does not count it.
     let how_to_send = if call_blocking_until(obstacles, WithheldUntil::WarnedAgain).is_some() {
         "call the tool again. This warning comes after a long wait, so you will get it once more before the call is sent"
     } else {
@@ -131,7 +132,8 @@ fn describe_obstacle(obstacle: &Obstacle) -> String {
     let client_saw_result = record.seen_at.is_some();
     let is_unseen_repeat =
         reason.relation == Relation::SameOperation && !client_saw_result && earlier.state.has_result();
-    // For a call from another directory, `outcome_phrase` has already said that it came from elsewhere.
+    // Explain why the result was not simply replayed. One reason is enough. For a call from another directory,
+    // `outcome_phrase` has already given it.
     if *is_foreign && reason.relation != Relation::SameOperationElsewhere {
         text.push(' ');
         text.push_str(FOREIGN_NOTE);
@@ -191,6 +193,7 @@ fn outcome_phrase(Obstacle { reason, earlier, is_foreign, payload }: &Obstacle) 
             // `earlier.state` is `Unknown`.
             let has_ambiguous_response = record.state == State::Unknown && payload.response.is_some();
             if *is_foreign {
+                // A foreign call's response is hidden, so do not mention it.
                 "may have taken effect: its outcome is unknown."
             } else if has_ambiguous_response {
                 "may have taken effect: its response leaves the outcome unknown."

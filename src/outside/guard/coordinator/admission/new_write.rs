@@ -1,4 +1,5 @@
-//! Records a request that is sent to the server as a new write.
+//! The guard has decided that a client's request, such as a first `send_email`, is a new write. This file records it
+//! before it goes to the server.
 //!
 //! Usually the request gets a new [`Record`] in the journal. But it may *continue* an identical call that had no
 //! effect, because the server asked for input, or because a person checked and resolved it as *not applied*. The
@@ -11,8 +12,7 @@ use crate::guard::record::{REPLAY_PERIOD, Record, State};
 use crate::guard::store::Result;
 
 impl<M> Admission<'_, M> {
-    /// `warnings_from` is an identical call that returned "Still running". A model that keeps asking is warned only
-    /// once.
+    /// Records the request, and returns the step that sends it. `key_from` is the call that it continues, if any.
     pub(super) fn forward(
         &mut self,
         key_from: Option<&EarlierCall>,
@@ -22,6 +22,7 @@ impl<M> Admission<'_, M> {
         let client = self.settings.client;
         let mut record = self.new_record();
         if let Some(previous_poll) = warnings_from {
+            // The tool replied "Still running", and the model asks again. One warning about repeating is enough.
             record.inherit_repeat_warnings(&previous_poll.record, client);
         }
 
@@ -44,12 +45,12 @@ impl<M> Admission<'_, M> {
     /// Sends the request as a new write, whose `record` overwrites `previous` in the journal.
     fn forward_in_place_of(&mut self, previous: &Record, mut record: Record) -> Result<Step> {
         record.id = previous.id;
-        // The counters go on, so that a late response to the previous send is recognised as such.
+        // The counts of messages to the server (sends) and of the client's requests (attempts) go on, so that a late
+        // response or cancellation is not taken for this request's.
         record.latest_send = previous.latest_send;
         record.latest_attempt = previous.latest_attempt;
-        // An older request may still have been waiting when the person resolved the call. A record tracks only the
-        // latest request, so the older one could time out unnoticed, and its reworded retry get no warning. So assume
-        // that it has timed out.
+        // Mark a resolved call as abandoned, so that a reworded retry gets a warning. An older request may still be
+        // waiting for it. A record tracks only the latest request, so the older one could time out unnoticed.
         record.was_abandoned = previous.state == State::NotApplied;
 
         let arguments = &self.request.call.arguments;
@@ -99,8 +100,8 @@ fn inherit_key(record: &mut Record, previous: &Record, call: &NewCall) {
     if !has_failed_twice {
         record.key.clone_from(&previous.key);
         record.has_failed_key = was_not_applied || previous.has_failed_key;
-    } else if call.key == previous.key && call.new_key.is_some() {
-        // The client itself has repeated the failed key, so the guard uses the spare that it has generated.
-        record.key.clone_from(&call.new_key);
+    } else if call.key == previous.key && call.generated_key.is_some() {
+        // The client itself has repeated the failed key, so the guard uses the key that it has generated.
+        record.key.clone_from(&call.generated_key);
     }
 }

@@ -13,7 +13,7 @@ use crate::guard::store::{Payload, Result};
 const QUOTED_CALLS_MAX: usize = 3;
 
 impl<M> Admission<'_, M> {
-    /// Answers that the same operation is unknown, and that a person must resolve it.
+    /// Answers that the request repeats a call whose outcome is unknown, and that a person must resolve that call.
     pub(super) fn refuse(&mut self, earlier: &EarlierCall) -> Result<Step> {
         let reason = WithholdReason {
             call: earlier.record.id,
@@ -22,7 +22,7 @@ impl<M> Admission<'_, M> {
         };
         let mut obstacle = self.obstacle(reason, earlier);
         self.add_quotation(&mut obstacle)?;
-        Ok(Step::Reply(Answer::Refused(Box::new(obstacle)), ClientLearns::Nothing))
+        Ok(Step::Reply(Answer::Refused(Box::new(obstacle)), ClientLearns::NothingToRecord))
     }
 
     /// Answers with a warning about the calls that the request may repeat, from the latest.
@@ -49,8 +49,8 @@ impl<M> Admission<'_, M> {
         Obstacle { reason, earlier: earlier.clone(), is_foreign, payload: Payload::default() }
     }
 
-    /// Adds the earlier call's arguments and response. A *foreign* call had other environment variables, and may belong
-    /// to another account, so its response is left out.
+    /// Adds the earlier call's arguments and response, and records in the journal if that shows a result. A *foreign*
+    /// call had other environment variables, and may belong to another account, so its response is left out.
     fn add_quotation(&mut self, obstacle: &mut Obstacle) -> Result<()> {
         let record = &obstacle.earlier.record;
         obstacle.payload = self.journal.payload(record.id)?;

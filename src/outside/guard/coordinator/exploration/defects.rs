@@ -24,16 +24,20 @@ pub(super) enum Defect {
     CountsForeignWarning,
     /// A warning after the client's timeout lets a retry through.
     CountsLateWarning,
-    /// No warning lets a retry through.
+    /// A retry stays blocked even after a warning.
     ForgetsWarnings,
 }
 
 #[test]
 fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
     for (promised, actual, problem) in [
+        // The guard resends under the first key, but the server ignores keys.
         (DEFAULT, TRUSTING_KEYS, "an operation was repeated"),
+        // The guard only warns, although `--strict` promises to wait for a person.
         (STRICT, STATED_TIMEOUT, "a possible retry"),
+        // The guard counts a reply after the client's stated timeout as read.
         (STATED_TIMEOUT, DEFAULT, "a possible retry"),
+        // The guard is strict without being asked.
         (STATED_TIMEOUT, STRICT, "a person was needed"),
     ] {
         let violation =
@@ -60,7 +64,8 @@ fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
     let actual = Setup { requests: 2, guards: 2, ..DEFAULT };
     let mut world = World::new(Setup { has_two_environments: true, ..actual }, actual);
     world.apply(Event::Request { guard: 0, arguments: 0 }).unwrap();
-    // The second call is joined instead of sent, and then gets the first one's success.
+    // The second request is not sent. It waits for the first one's message to the server (`flight` 0), and gets its
+    // success.
     let delay = world.apply(Event::Request { guard: 1, arguments: 0 }).unwrap_err();
     assert!(delay.starts_with("a call was delayed"), "{delay}");
     world.apply(Event::Respond { flight: 0, response: Response::Success }).unwrap();
@@ -82,6 +87,7 @@ fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
     };
     explore_with(None).unwrap();
     let violation = explore_with(Some(defect)).unwrap_err();
+    // The search stops at the first violation, and a miscounted warning can also let a reworded retry through.
     assert!(violation.starts_with(problem) || violation.starts_with("a possible retry"), "{defect:?}: {violation}");
 }
 

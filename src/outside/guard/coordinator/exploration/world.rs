@@ -132,6 +132,7 @@ impl World {
                 let actions = self.guards[guard].poll(&mut self.journal, self.now);
                 self.perform(guard, actions)?;
             }
+            // A person says whether a write took effect, with `guard resolve` or in a form that the guard shows.
             Event::Resolve { write, resolution } => {
                 self.observer.resolve(write, resolution);
                 let change = Change::Resolve(resolution);
@@ -188,7 +189,8 @@ impl World {
         let key = Some(index.to_string());
         let operation = ARGUMENTS[request.arguments].into();
         let call = NewCall { operation, key, arrived_at: request.made_at, ..NewCall::default() };
-        self.guards[request.guard].submit(&mut self.journal, index.to_string(), index, call, self.now)
+        let request_id = index.to_string();
+        self.guards[request.guard].submit(&mut self.journal, request_id, index, call, self.now)
     }
 
     fn cancel(&mut self, request: usize, reason: CancellationReason) {
@@ -205,6 +207,7 @@ impl World {
         // The request now goes on, although its client may have timed out in the meantime.
         let blocked = &mut self.observer.requests[request];
         blocked.status = if self.now < blocked.made_at + CLIENT_TIMEOUT { Status::Waiting } else { Status::TimedOut };
+        // The guard remembers the request as refused, and is about to get the same id again.
         self.guards[guard].forget_ended_request(&request.to_string());
         self.guards[guard].resolve(&mut self.journal, subject, resolution, self.now).unwrap();
         let action = self.submit(request);
@@ -221,6 +224,7 @@ impl World {
             Response::AmbiguousError => Outcome::Unknown,
         };
         let text = self.observer.respond(write, response);
+        // `Defect::IgnoresEndedWrites` acts only while this flag is set.
         self.journal.is_recording_response = true;
         let actions = self.guards[guard].finish_send(&mut self.journal, send_id, outcome, Some(&text), self.now);
         self.journal.is_recording_response = false;
@@ -237,19 +241,20 @@ impl World {
 
     const fn has_restarted(&self, guard: usize) -> bool {
         let process_id = self.journal.live_processes[guard];
-        process_id >= GUARD_COUNT
+        let first_process_id = process_id % GUARD_COUNT;
+        process_id != first_process_id
     }
 
     fn perform(&mut self, guard: usize, actions: impl IntoIterator<Item = Action<RequestIndex>>) -> Checked {
         for action in actions {
             match action {
-                Action::Send { message, send_id, key, .. } => {
+                Action::Send { message: request, send_id, key, .. } => {
                     let earlier_writes = self.observer.writes.len();
-                    let write = self.observer.execute(message, send_id.call, key)?;
+                    let write = self.observer.execute(request, send_id.call, key)?;
                     self.flights.push(Flight { guard, send_id, write, is_resend: write < earlier_writes });
                 }
-                Action::Reply { message, answer, mut receipt } => {
-                    self.observer.reply(message, &answer)?;
+                Action::Reply { message: request, answer, mut receipt } => {
+                    self.observer.reply(request, &answer)?;
                     // The receipt says what the client learns from the reply. The guard records that once the receipt
                     // is handed back through `note_reply_written`.
                     if self.setup.defect == Some(Defect::CountsLateWarning) && matches!(answer, Answer::Withheld(_)) {
@@ -257,7 +262,7 @@ impl World {
                         receipt.deadline = NEVER;
                     }
                     self.guards[guard].note_reply_written(&mut self.journal, receipt, self.now);
-                    self.check_repeat_gets_through(message, &answer)?;
+                    self.check_repeat_gets_through(request, &answer)?;
 
                     // If an unknown outcome blocks the request, the person is asked about it.
                     if self.question.is_none()
@@ -266,7 +271,7 @@ impl World {
                         let subject =
                             SendId { call: obstacle.earlier.record.id, send: obstacle.earlier.record.latest_send };
                         let write = self.observer.writes.iter().rposition(|write| write.call == subject.call).unwrap();
-                        self.question = Some(Question { request: message, subject, write });
+                        self.question = Some(Question { request, subject, write });
                     }
                 }
             }
