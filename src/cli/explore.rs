@@ -265,8 +265,8 @@ impl ExploreArgs {
 
     fn exploration<'a>(&self, spec: &'a RunSpec, bounds: Bounds) -> Exploration<'a> {
         let forbid = if self.forbid.is_empty() { Forbid::USUAL.to_vec() } else { self.forbid.clone() };
-        // The bounds already lack the copies. But a search with fewer faults than usual skips its extra runs, such as
-        // the agent crash, and `--no-copies` must keep those.
+        // The bounds already lack the copies. But a search with fewer kinds of fault than usual skips its extra runs,
+        // such as the agent crash, and `--no-copies` must keep those.
         if self.no_copies { spec.exploration_without_copies(bounds, forbid) } else { spec.exploration(bounds, forbid) }
     }
 }

@@ -222,6 +222,7 @@ pub(super) fn expand_home(path: &Path) -> PathBuf {
 
 /// Opens a text file in any supported encoding, and reads it as UTF-8.
 fn open_text(file: &Path) -> Result<impl BufRead, String> {
+    // Invalid text stays invalid, so that the reader can report its position.
     let text = open_bytes(file).and_then(|bytes| to_utf8(bytes, InvalidUtf16::KeepInvalid));
     text.map(BufReader::new).map_err(|error| describe_read_error(file, &error))
 }
@@ -244,13 +245,14 @@ pub fn in_file(file: &Path, errors: json::Errors) -> String {
     lines.join("\n")
 }
 
-// A clearer name for the released function below.
-pub(super) use in_a as describe_errors;
-
-/// Formats a file's errors. If the file cannot be of the `wanted` kind, one line replaces them all, as in
-/// "mine.json: found a lesson, allowed: a scenario". A scenario with a stray field such as `data` may be a log or a
-/// scenario, so it keeps its errors, which name that field.
+/// Formats the errors of a file that should be of the `wanted` kind.
 pub fn in_a(wanted: Kind, file: &Path, errors: json::Errors) -> String {
+    describe_errors(wanted, file, errors)
+}
+
+/// If the file cannot be of the `wanted` kind, one line replaces all its errors, as in "mine.json: found a lesson,
+/// allowed: a scenario". A file that could be of either kind keeps its errors.
+pub(super) fn describe_errors(wanted: Kind, file: &Path, errors: json::Errors) -> String {
     let kinds = possible_kinds_of_file(file);
     let found = match kinds.first() {
         Some(found) if !kinds.contains(&wanted) => found,

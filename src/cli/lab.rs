@@ -116,7 +116,8 @@ fn run_once(options: &LabOptions, lab: &Lab, setup: Setup) -> Result<u8, Failure
     let result = follow(&mut session, signals, on_poll, should_stop);
     let mut summary = RunSummary::new(&lab.engine, result.map_err(Failure::Output)?);
 
-    // A client that could not start gets no text summary. JSON is still printed, and the error follows it below.
+    // A client that could not start gets no text summary. JSON is still printed, and the start error is then returned
+    // below, as `lab_error`.
     if !is_json && let Some(error) = client_start_error(&lab.engine) {
         return Err(error.into());
     }
@@ -139,8 +140,9 @@ fn run_once(options: &LabOptions, lab: &Lab, setup: Setup) -> Result<u8, Failure
 
 /// Runs the client once in the lab's current run, without an event log. `fault_table` and `fault_free` use this.
 fn run_client(options: &LabOptions, lab: &Lab, signals: &Signals) -> Result<RunSummary, Failure> {
-    let within = options.session.within.or(Some(CLIENT_TIMEOUT));
-    let mut session = Session::start(lab, SessionOptions { within, ..options.session.clone() }, Output::Passed)?;
+    let time_limit = options.session.within.unwrap_or(CLIENT_TIMEOUT);
+    let session_options = SessionOptions { within: Some(time_limit), ..options.session.clone() };
+    let mut session = Session::start(lab, session_options, Output::Passed)?;
     let mut countdown = Countdown::default();
     let on_poll = || {
         countdown.update(&lab.engine);

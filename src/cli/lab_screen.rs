@@ -40,7 +40,8 @@ pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<
     app.go_live(Box::new(feed));
     let screen_status = terminal::run_tui(runtime_with_saving(app), display)?;
 
-    // The user has quit. Poll once more to learn whether the run had finished by itself.
+    // The user has quit. Poll once more to learn whether the run had finished by itself. It is enough that it is
+    // *ending*: it has met an end condition, although it may still be closing.
     let mut session = session.borrow_mut();
     session.poll_ended();
     let had_finished = session.is_ending();
@@ -58,6 +59,7 @@ pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<
     if screen_status != EXIT_OK {
         return Ok(screen_status);
     }
+    // The session can fail to save the record or to restart the client. The run can fail to reach the service.
     if let Some(error) = session.trouble.take().or_else(|| summary.result.trouble.clone()) {
         return Err(Failure::from(error));
     }

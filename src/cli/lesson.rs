@@ -1,7 +1,7 @@
 //! `lesson`: creates and checks lesson files.
 //!
-//! A *beat* is one entry of a lesson file: a page, or a question with its answer. *Drift* is the model's rewording of
-//! the arguments in a retry.
+//! A *beat* is one step of a lesson: a page, or a question with its answer. Files call the model's rewording of a retry
+//! its `drift`.
 
 mod rewording;
 
@@ -83,6 +83,7 @@ fn full_lesson_text(scenario_file: Option<&Path>) -> Result<String, String> {
 fn parse_task(file: &Path, text: &str) -> Result<Task, String> {
     #[derive(Deserialize)]
     struct WithTask {
+        // `present` accepts an omitted field, but rejects `null`.
         #[serde(default, deserialize_with = "present")]
         task: Option<Task>,
     }

@@ -93,7 +93,8 @@ pub(super) fn run(args: &OddsArgs) -> Result<u8, Failure> {
 
 impl OddsArgs {
     /// The probabilities for each policy, until `stop` is set. Without `--samples`, all combinations of faults are
-    /// enumerated. Those less likely than `USUAL_CUT` are approximated. The cut rises if the work grows too large.
+    /// enumerated. Those below the probability `USUAL_CUT` are approximated. That threshold rises if the work grows too
+    /// large.
     fn rows(
         &self,
         specs: &[RunSpec],
@@ -106,7 +107,8 @@ impl OddsArgs {
             if stop.load(Ordering::Relaxed) {
                 break;
             }
-            progress.say((rows.len(), specs.len()));
+            let (done, total) = (rows.len(), specs.len());
+            progress.say((done, total));
 
             let strategy = &spec.settings().strategy;
             let row = if let Some(runs) = self.samples {
@@ -121,8 +123,7 @@ impl OddsArgs {
                     None => continue,
                 }
             };
-            let key_and_lookup = odds_policy(spec);
-            rows.push(Row { policy: key_and_lookup, ..row });
+            rows.push(Row { policy: odds_policy(spec), ..row });
         }
         Ok(rows)
     }

@@ -76,6 +76,7 @@ impl Form {
     }
 }
 
+/// Opens the quiz on screen. Without a terminal, prints it instead.
 pub(super) fn run(options: &QuizArgs) -> Result<u8, Failure> {
     if let Some(QuizSubcommand::Compare { before, after }) = &options.command {
         let before = quiz_results::read(before)?;

@@ -112,7 +112,7 @@ fn not_started(error: &io::Error) -> String {
     format!("--room: cannot start the server ({})", cause(error))
 }
 
-/// Starts the server for seats, which get the app's challenges.
+/// Starts the server for seats, which get the app's challenges. The caller has checked that there is a terminal.
 pub(super) fn open_seats(options: &RoomOptions, app: &mut App) -> Result<(), String> {
     let room = listen(options, |address| SeatRoom::open(address, app.challenges()))?;
     let JoinAddress { url, reach } = best_join_address(room.address(), SEATS_REACH);

@@ -40,6 +40,7 @@ const PRINTED_NOTES_COLUMNS: usize = 78;
 #[command(mut_arg("file", |file| file.help("Scenario, recorded run, log, lesson or challenge")))]
 #[command(mut_arg("room", |room| room.help("Let phones follow the talk, vote and play")))]
 pub(super) struct WalkthroughArgs {
+    // The file, strategy, fault and contract.
     #[command(flatten)]
     pub(super) which: Which,
     /// Start on the summary
@@ -96,9 +97,11 @@ pub(super) fn walkthrough(args: &WalkthroughArgs) -> Result<u8, Failure> {
     let display = args.display.clone();
     match args.which.file() {
         Some((file, Kind::Challenge)) => {
-            let room = if args.room.room { Some(args.room.clone()) } else { None };
+            let wants_room = args.room.room;
+            let room = if wants_room { Some(args.room.clone()) } else { None };
             challenge::run(&ChallengeArgs { files: vec![file.into()], room, display, ..Default::default() })
         }
+        // This kind of file is a log of a real system.
         Some((file, Kind::Trace)) => {
             import::run(&ImportArgs { files: vec![file.into()], display, ..Default::default() })
         }
@@ -135,6 +138,7 @@ fn print_without_terminal(
     if let Some((_, Kind::Record)) = file {
         return commands::run(&args.which, Format::Text);
     }
+    // Each cell of the summary varies this run: a default one, the file's, or the one that the options select.
     let base = match selected_spec {
         None => summary::default_base(&args.sets, None),
         Some(spec) if file.is_some() => spec,

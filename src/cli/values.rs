@@ -124,7 +124,7 @@ impl Which {
     }
 }
 
-/// Replaces the strategy `pinned-intent-key` with `pinned-key`. Any other preset stays as it is.
+/// The run as the summary has it: `pinned-intent-key` gains a record, and any other preset is unchanged.
 fn upgrade_pinned_intent_key(spec: &RunSpec) -> RunSpec {
     spec.with_summary_strategy(&spec.base_scenario().strategy)
 }
@@ -138,6 +138,7 @@ impl SetOptions {
         // For compatibility, `all` leaves out the newer `pinned-key` and `hashed-key`. They can be selected by name.
         let names_in_all = Strategy::names();
         let policies: Vec<Policy> = distinct_presets(&self.strategies, &names_in_all);
+        // A policy is a strategy plus its kind of key. Building a run recognises the preset, and restores that kind.
         policies.into_iter().map(|policy| policy.strategy).collect()
     }
 

@@ -7,7 +7,7 @@
 //!
 //! [`Talk::from_json`] validates a file. A [`Talk`] is a [`Lesson`], which lists the [`ResolvedBeat`]s, plus the
 //! [`Staging`] of each page. [`warnings`] gives style advice, such as text that exceeds the [`limits`]; a warning never
-//! stops a lesson from opening. [`full_text`] writes the built-in lesson about any task.
+//! stops a lesson from opening. [`full_text`] retells the built-in lesson for a given task.
 
 pub(crate) mod check;
 mod earlier;
@@ -41,7 +41,7 @@ pub struct Lesson {
     pub title: Text,
     pub about: Text,
     pub chapters: Vec<Chapter>,
-    /// The beats of all chapters, in order. They are parsed separately so that all errors are reported at once.
+    /// The beats of all chapters, in order. [`from_str`] parses them one by one, to report all their errors at once.
     #[serde(skip)]
     pub beats: Vec<ResolvedBeat>,
 }
@@ -158,7 +158,7 @@ impl Lesson {
         Talk::built_in().into_main_lesson()
     }
 
-    /// The optional chapters that the last page of the built-in lesson links to.
+    /// The chapters after the end of the built-in lesson. Unlike `extra` chapters, they open only on request.
     pub fn advanced() -> Self {
         let advanced = Talk::built_in().into_advanced_lesson();
         let about = "Answers about operation IDs, crashes, key expiry, SDK retries and the service's half of the fix.";

@@ -108,8 +108,8 @@ impl Question {
         } else if kind == CircumstanceKind::KeyExpiry
             && let Some(retry_after) = time_to_retry(run)
         {
-            // The key must expire before the retry arrives, so it lasts two thirds of the shorter time. With a retry
-            // after 31 s and a 30 s timeout, it lasts 20 s.
+            // The key must expire before the retry arrives. So it lasts two thirds of the time until the retry, or of
+            // the timeout if that is shorter. With a retry after 31 s and a 30 s timeout, it lasts 20 s.
             let key_lifetime = retry_after.min(scenario.strategy.timeout).scaled(2, 3);
             Circumstance::KeyExpiry(key_lifetime)
         } else {
@@ -162,6 +162,7 @@ fn check_can_add(circumstance: &Circumstance, run: &Trace) -> Result<(), Obstacl
             return Err(Obstacle::UndecidedKey);
         }
     }
+    // Even if the circumstance is not listed, the file's own settings or faults may have the same effect.
     if is_already_so(circumstance, run, &changed) {
         return Err(Obstacle::AlreadySo);
     }

@@ -24,8 +24,9 @@ const HURRIED_INTERVAL: Duration = Duration::from_millis(170);
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Frame {
-    /// In playing time, `played` has passed and `left` remains. In simulated time, `motion` is exact, and `at` is the
-    /// clock, which advances only at an event or a *tick* (a whole second).
+    /// - `played` and `left`: the playing time before and after this frame.
+    /// - `motion`: the exact simulated time, such as 1.4 s.
+    /// - `at`: the clock on screen, such as 00:01. It advances only at an event or a *tick* (a whole second).
     pub(super) position: Position,
     /// Whether the clock shows the same time as in the previous frame.
     pub(super) is_between_ticks: bool,
@@ -64,7 +65,7 @@ pub(super) fn caption_at(app: &mut App, at: Time) -> (StyleRole, String) {
 /// Which ticks of a wait get a frame.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Ticks {
-    /// Each tick, so that a reader can step through the run. Only long waits are thinned out.
+    /// Each tick of a short wait, and some of a long one, so that a reader can step through the run.
     Every,
     /// Only as many as smooth playback needs.
     Sampled,

@@ -132,8 +132,7 @@ fn error_message(answer: Response) -> Option<String> {
 impl SpanBuilder<'_> {
     /// Adds a span, and returns its index.
     ///
-    /// A real client can call again after it has reported. If `to` is the end of its task, it then lies before `from`,
-    /// and the span gets no duration.
+    /// `to` is raised to at least `from`, because a real client can call again after its task has ended.
     fn add(&mut self, actor: Actor, name: String, (from, to): (Time, Time), parent: Option<usize>) -> usize {
         self.spans.push(Span { actor, name, from, to: to.max(from), parent, ..Span::default() });
         self.spans.len() - 1

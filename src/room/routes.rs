@@ -10,7 +10,8 @@
 //! | `GET /lesson.html` | The *handout*: the whole lesson as a download |
 //!
 //! The audience may vote twice on a question, and each time is a *round*. In the JSON, `question` is the number of a
-//! round, and `mine` is the index of the option that the requesting device chose.
+//! round, and `mine` is the index of the option that the requesting device chose. `premise` has the sentences that
+//! introduce the question, and `quiz` its position in a quiz.
 
 use std::net::IpAddr;
 use std::sync::LazyLock;
@@ -107,6 +108,7 @@ fn question_response(room: &mut RoomState, device: Option<DeviceId>, ip: IpAddr)
     };
     if let Some(workshop) = &room.workshop {
         body["room"] = activity_json(room);
+        // When this id changes, a phone fetches `/page` again.
         body["page"] = json!(workshop.current_still().map(|still| still.id.to_string()));
         body["scores"] = json!(workshop.scores(|round| room.ballot.vote_of(round, device)));
     }
@@ -125,7 +127,7 @@ fn open_question_json(room: &RoomState, question: &Question, device: DeviceId) -
     })
 }
 
-/// Unlike an open question's body, this has a top-level `lesson`, which offers the handout with its answers.
+/// The handout has the answers, so this body offers it as `lesson`, and that of an open question does not.
 fn between_questions_json(room: &RoomState, device: DeviceId) -> Value {
     let mut body = json!({ "question": null });
     if let Some(Slide { title, text, link, code, marked, .. }) = &room.slide {

@@ -351,8 +351,8 @@ impl LabOptions {
             options.any_path_writes = parse_patterns(&self.patterns)?;
         }
 
-        // `Options` has no public fields for the following. `has_match` and `contract` say what the user typed, so
-        // that the lab's hints do not suggest an option that was already given.
+        // `Options` has no public fields for the following. `has_match` and `contract` tell a typed option from its
+        // default, for example so that a hint does not suggest an option that was already given.
         let command_options = CommandOptions {
             at_most_once: self.at_most_once,
             error_body: self.error_body.as_deref().map(text_or_file).transpose()?,

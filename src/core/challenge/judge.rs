@@ -7,9 +7,9 @@
 //! | `break` | The *claim* that no run breaks the strategy | A search, in [`claim`] |
 //! | `mend` | A retry policy, the *fix* | A search, in [`fix`] |
 //!
-//! A *plan* is the list of faults in one run, and a *move* is a fault or a circumstance. The *par* is the fewest moves
-//! that win, and a solution at par earns the *best mark*. For example, if the par is 1, a duplicate after two faults
-//! solves the challenge without that mark.
+//! A *plan* is the list of faults in one run. A *move* is a fault or a circumstance, which a level calls a trick. The
+//! *par* is the fewest moves that win, and a solution at par earns the *best mark*. For example, if the par is 1, a
+//! duplicate after two faults solves the challenge without that mark.
 
 mod claim;
 mod fix;
@@ -50,7 +50,7 @@ pub struct Grade {
     pub at_par: bool,
     /// The feedback for the player.
     pub told: String,
-    /// A plan under which the policy fails. `None` if it only fails after an agent crash.
+    /// A plan under which the policy fails. `None` if it fails only outside the challenge's moves, as after a crash.
     pub counterexample: Option<FaultPlan>,
 }
 
@@ -217,7 +217,7 @@ const fn harm(kind: OutcomeKind) -> &'static str {
     words(kind).noun_phrase
 }
 
-/// The ledger entries and reports of a run.
+/// The ledger entries and reports of a run, which the player of a `read` challenge has to reproduce.
 pub fn facts(trace: &Trace) -> Vec<Text> {
     let charges = trace.ledger().iter().map(|charge| format!("{} at {}", trace.effect_id(charge.id), charge.at));
     let end = Snapshot::at(trace, trace.end());

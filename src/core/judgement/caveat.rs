@@ -20,7 +20,7 @@ pub enum Caveat {
     LateRequest(LateRequest),
     /// The task took effect once, but with another amount or the like.
     OtherArguments(ChargeId),
-    /// A circumstance such as `second-worker` was not simulated, because the run has no room for another agent.
+    /// A circumstance such as `second-worker` was not simulated, because the run has the maximum of eight agents.
     LeftOut,
 }
 
@@ -111,7 +111,7 @@ pub fn charge_with_unintended_arguments(trace: &Trace) -> Option<ChargeId> {
 /// Whether `sent` differs from the task in more than wording. A new description is only a rewording, but another
 /// customer, or a change to a material argument such as the amount, is not.
 pub(crate) fn is_beyond_rewording(task: &Task, sent: &Args) -> bool {
-    // The customer is compared separately, in lower case, so that "Acme" for "acme" is only a rewording.
+    // `payee` gives the customer in lower case, so that "Acme" for "acme" is only a rewording.
     if payee(task.args.map()) != payee(sent.map()) {
         return true;
     }

@@ -29,8 +29,8 @@ const CHAPTERS_MAX: usize = 100;
 const BEATS_MAX: usize = 500;
 const SENTENCES_MAX: usize = 2;
 
-/// Parses and validates a lesson. Use [`Talk::from_json`] to get what a [`Lesson`] cannot hold: how its pages are
-/// presented, `whatIf`, and the keys `pinned` and `hashed`.
+/// Parses and validates a lesson. Use [`Talk::from_json`] to get what a [`Lesson`] cannot hold: `whatIf`, the keys
+/// `pinned` and `hashed`, and the presentation of each page.
 ///
 /// # Errors
 ///
@@ -227,7 +227,7 @@ impl Resolver {
                 let [naive_retry, ..] = Strategy::presets();
                 let [no_fault, ..] = Fault::presets();
                 let healthy = Scenario { task: self.task.clone(), ..Scenario::new(naive_retry, no_fault) };
-                Some(self.find_or_simulate(path, RunSpec::from_scenario(healthy), Ok(())))
+                Some(self.find_or_simulate(path, RunSpec::from_scenario(healthy)))
             }
             InheritedRun::NotYetNamed => {
                 self.error(path, "found no run, allowed: a run in the first beat; later beats inherit it");
@@ -240,31 +240,37 @@ impl Resolver {
 
     fn add_stated_run(&mut self, path: &str, file: &SpecFile) -> RunIndex {
         let (spec, validation) = file.resolve(&self.task);
-        self.find_or_simulate(path, spec, validation)
+        if let Err(errors) = validation {
+            self.report_run_errors(path, &spec, errors);
+        }
+        self.find_or_simulate(path, spec)
     }
 
     /// Checks the second run of a page with `versus`, which is its main run under another fault.
     fn check_versus_run(&mut self, path: &str, versus: Option<&Versus>, main_run: RunIndex) {
         if let Some(versus) = versus {
             let spec = versus_run(versus, &self.runs[main_run].spec);
-            let validation = spec.check();
-            self.find_or_simulate(&format!("{path}.versus"), spec, validation);
+            let path = format!("{path}.versus");
+            if let Err(errors) = spec.check() {
+                self.report_run_errors(&path, &spec, errors);
+            }
+            self.find_or_simulate(&path, spec);
         }
     }
 
-    /// Finds a run in `runs`, or else simulates and adds it. Also reports the errors of its `validation`.
-    fn find_or_simulate(&mut self, path: &str, spec: RunSpec, validation: Result<(), json::Errors>) -> RunIndex {
-        let known_index = self.runs.iter().position(|run| run.spec == spec);
-        if let Err(errors) = validation {
-            // `validation` checks the file's text, so it can fail although the resulting spec is valid, as with
-            // `keyLifetime` without a pinned key. Each beat reports such a mistake. An invalid spec is reported only
-            // for the first beat that states it.
-            let is_already_reported = known_index.is_some() && spec.check().is_err();
-            if !is_already_reported {
-                self.errors.extend(errors.under(&format!("{path}.run")));
-            }
+    /// If several beats state the same invalid run, only the first reports it.
+    ///
+    /// Some mistakes, such as `keyLifetime` without a pinned key, still give a valid spec. An earlier beat may have
+    /// stated that spec correctly, so such a mistake is always reported.
+    fn report_run_errors(&mut self, path: &str, spec: &RunSpec, errors: json::Errors) {
+        let is_already_reported = self.runs.iter().any(|run| run.spec == *spec) && spec.check().is_err();
+        if !is_already_reported {
+            self.errors.extend(errors.under(&format!("{path}.run")));
         }
-        if let Some(index) = known_index {
+    }
+
+    fn find_or_simulate(&mut self, path: &str, spec: RunSpec) -> RunIndex {
+        if let Some(index) = self.runs.iter().position(|run| run.spec == spec) {
             return index;
         }
 
@@ -292,13 +298,13 @@ impl Resolver {
         if let Some(say) = &beat.say {
             let is_question_without_picture = beat.question.is_some() && hides_picture(page);
             let limit = if is_question_without_picture { limits::SAY_WITHOUT_PICTURE } else { limits::SAY };
-            self.check_narration(path, say, limit);
+            self.check_sentences(path, say, limit);
         } else if !is_optional {
             self.error(format!("{path}.say"), "missing field; a page needs a headline or a sentence");
         }
     }
 
-    fn check_narration(&mut self, path: &str, sentences: &[Text], limit: Limit) {
+    fn check_sentences(&mut self, path: &str, sentences: &[Text], limit: Limit) {
         let path = format!("{path}.say");
         match sentences.len() {
             0 => return self.error(path, "found no sentences, allowed: one or two"),

@@ -61,7 +61,7 @@ pub(super) struct Beat {
     pub(super) future: Future,
     #[serde(default, deserialize_with = "present")]
     pub(super) headline: Option<Text>,
-    /// The narration. It may be omitted on a slide, below a headline and before a question.
+    /// The narration. It is optional if the beat is a slide, or has a headline or a question.
     #[serde(default, deserialize_with = "present")]
     pub(super) say: Option<Vec<Text>>,
     /// The presenter note.
@@ -91,7 +91,7 @@ pub(super) struct Beat {
     /// The title of a text slide.
     #[serde(default, deserialize_with = "present")]
     pub(super) title: Option<Text>,
-    /// The page's source.
+    /// The URL that the page cites.
     #[serde(default, deserialize_with = "present")]
     pub(super) link: Option<Text>,
     /// What each party provides, on a diagram slide.
@@ -111,6 +111,7 @@ pub(super) struct Beat {
     pub(super) setup: Option<Text>,
     #[serde(default, deserialize_with = "present")]
     pub(super) stop: Option<StopForm>,
+    // Files call the progress bar `lanes`.
     #[serde(default, rename = "lanes")]
     pub(super) has_progress_bar: bool,
 }

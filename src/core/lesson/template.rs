@@ -49,6 +49,7 @@ pub fn full_text_with_drift(task: &Task, drift: &Map<String, Value>) -> AdaptedL
     let used_name = authors_rewording.as_ref().map(|rewording| &rewording.name);
     let unused_arguments = drift.keys().filter(|name| Some(*name) != used_name).cloned().collect();
 
+    // The lesson's subject is the task, with the two wordings of its call.
     let subject = Subject::new(task, authors_rewording);
     let text = fill(&conditions::pages_about(TEMPLATE, &subject), &placeholders(&subject), indented_json);
     AdaptedLesson { text: text.expect("every placeholder of the built-in lesson has a value"), unused_arguments }
@@ -71,8 +72,8 @@ pub(super) fn fill_if_template(text: &str) -> Result<Cow<'_, str>, Errors> {
 
     let mut values = placeholders(&Subject::new(&Task::default(), None));
     values.extend(placeholders::of_earlier_releases());
-    // Every page applies to the default task, so only the fields that state their conditions are removed.
-    fill(&conditions::all_pages(text), &values, one_line_json).map(Cow::Owned)
+    // A page can have a condition, such as `"onlyIf": "an argument is material"`. The default task meets them all.
+    fill(&conditions::without_conditions(text), &values, one_line_json).map(Cow::Owned)
 }
 
 /// Replaces each placeholder in one pass, so that braces in a value stay as they are.

@@ -1,4 +1,5 @@
-//! Names and entry points from earlier releases, re-exported at their original paths.
+//! Names and entry points from earlier releases, re-exported at their original paths. `renamed` has the old names of
+//! methods.
 #![allow(deprecated, reason = "these items refer to each other")]
 
 mod renamed;
@@ -98,8 +99,7 @@ impl<'a> Participants<'a> {
     #[deprecated(note = "use `classes`")]
     pub fn kind(&self, args: ArgsId) -> cast::Kind {
         let class = self.classes().of(args);
-        // A run has at most eight agents.
-        let narrow = |class| u8::try_from(class).expect("at most two classes per agent");
+        let narrow = |class| u8::try_from(class).expect("at most 8 agents with 2 classes each");
         cast::Kind { like: narrow(class.look_alike), print: narrow(class.fingerprint) }
     }
 }

@@ -156,6 +156,7 @@ impl Effect {
         self.shown_names(args).iter().map(|name| Self::truncated_value(name, args, SHOWN_COLUMNS)).collect()
     }
 
+    /// The names of the arguments to show. By default, a payment shows its amount, and its customer if it has one.
     pub(crate) fn shown_names<'a>(&'a self, args: &'a Args) -> Vec<&'a str> {
         let map = args.map();
         if !self.shows.is_empty() {

@@ -25,7 +25,7 @@ pub use super::deprecated::{LookupFate, OutageAnswer, RequestFate, ResponseFate,
 pub use delivery::{Copies, LookupOutcome, MessageDelivery, RequestDelivery, ServiceOutcome};
 pub use delivery_serde::DelayFields;
 
-/// The number of a call, lookup or backoff delay, from 1.
+/// The number of a call, from 1. Despite its released name, this type also numbers lookups and backoff delays.
 pub type Call = WholeNumber<1, 10_000>;
 
 /// A named fault plan.

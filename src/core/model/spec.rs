@@ -46,7 +46,8 @@ use super::{AgentId, Fault, Scenario, SimDuration, Strategy, Text};
 pub struct RunSpec {
     /// Derived from `parts`, if there are any.
     settings: Settings,
-    /// The user's choices. `None` if they are only a scenario, which `settings` then holds unchanged.
+    /// The user's choices: the base scenario, the circumstances, and the pinned or hashed keys. `None` if there is
+    /// only a scenario, which `settings` then holds unchanged.
     parts: Option<Arc<Parts>>,
 }
 
@@ -77,7 +78,8 @@ impl RunSpec {
     }
 
     fn of_parts(mut parts: Parts) -> Self {
-        // An edit may have replaced a strategy whose key is pinned or hashed, so write that key into the new strategy.
+        // An edit may have replaced a strategy whose key is pinned or hashed, and the key outlives that edit. Set the
+        // new strategy's `key` field to the closest value that it has, `PerIntent`.
         parts.reapply_keys();
         // The preset `pinned-intent-key` needs a record once the model rewords, to resend its first arguments.
         parts.upgrade_pinned_intent_key_if_reworded();
@@ -103,7 +105,7 @@ impl RunSpec {
         self.with(|parts| parts.base_scenario.fault = fault)
     }
 
-    /// A copy whose horizon is long enough for a message delayed by `longest_delay` to arrive.
+    /// A copy that waits long enough after the last report (its *horizon*) for a message with this delay to arrive.
     pub fn with_horizon_for(&self, longest_delay: SimDuration) -> Self {
         self.with(|parts| parts.base_scenario.horizon = parts.base_scenario.horizon.max(longest_delay))
     }
@@ -123,7 +125,8 @@ impl RunSpec {
         // `no-responses`, or it would add an agent to a run that already has `AGENTS_MAX` agents.
         let left_out = self.unsimulated_circumstances();
         let is_missing_from_settings = |circumstance: &&Circumstance| {
-            circumstance.needs_simulator_rule(&self.settings) || left_out.contains(circumstance)
+            let fits_no_field = circumstance.needs_simulator_rule(&self.settings);
+            fits_no_field || left_out.contains(circumstance)
         };
         flat.circumstances = parts.circumstances.iter().filter(is_missing_from_settings).cloned().collect();
         Self::of_parts(flat)

@@ -221,8 +221,9 @@ fn with_other_opening(text: &str) -> Option<String> {
 fn with_sentences_swapped(text: &str) -> Option<String> {
     let (first, second) = text.split_once(". ")?;
     // A single word before a full stop is an abbreviation, as in "Dr. Lee".
-    let are_sentences = first.contains(' ') && second.ends_with('.') && !second.starts_with(first);
-    are_sentences.then(|| format!("{} {first}.", capital(second)))
+    let are_sentences = first.contains(' ') && second.ends_with('.');
+    let changes_opening = !second.starts_with(first);
+    (are_sentences && changes_opening).then(|| format!("{} {first}.", capital(second)))
 }
 
 /// `Chairs for the Berlin office` becomes `Berlin office: chairs`.

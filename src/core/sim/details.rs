@@ -9,9 +9,9 @@ use crate::trace::{Response, Trace};
 /// A heading and its text. An empty heading continues the previous paragraph.
 pub type Paragraph = (&'static str, String);
 
-/// Describes a run. Unless `with_future` is set, omits the fault, the outcome and any warning that would reveal them.
-pub fn of(trace: &Trace, with_future: bool) -> Vec<Paragraph> {
-    topics::by_topic(trace, with_future).into_iter().map(|(topic, text)| (topic.heading(), text)).collect()
+/// Describes a run. Without `reveals_ending`, omits the fault, the outcome and any warning that would reveal them.
+pub fn of(trace: &Trace, reveals_ending: bool) -> Vec<Paragraph> {
+    topics::by_topic(trace, reveals_ending).into_iter().map(|(topic, text)| (topic.heading(), text)).collect()
 }
 
 /// Two sentences about the vendor's documentation of a contract: where it was retrieved, and what it leaves open.

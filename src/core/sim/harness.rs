@@ -51,6 +51,7 @@ impl<R: Recorder> Run<'_, R> {
             Phase::Attempting(call) if self.may_resend(RetryTrigger::Timeout) => {
                 self.schedule_resend(call, SimDuration::ZERO);
             }
+            // The transport may not resend, so its timeout ends the attempt.
             Phase::Attempting(_) => self.time_out(),
             Phase::Resending => self.send_again(),
             Phase::Pausing => self.verify_or_retry(),
@@ -60,6 +61,7 @@ impl<R: Recorder> Run<'_, R> {
             }
             Phase::WaitingForRecord => self.consult_record(),
             Phase::Down => self.resume(),
+            // After a report, only the circumstance `turn-repeats` sets a timer.
             Phase::Reported => self.repeat_turn(),
         }
     }
@@ -227,13 +229,13 @@ impl<R: Recorder> Run<'_, R> {
         let retries_made = attempts_made - 1;
         let pause = strategy.backoff.pause(retries_made, draw);
         let until = self.now + pause.max(at_least);
-        self.pause_until(self.earliest_lookup(until));
+        self.pause_until(self.end_of_pause(until));
     }
 
-    /// The earliest time for a lookup, from `at` on. A strategy can give its request time to arrive (`verify_after`),
-    /// and then give the service's reads time to catch up (`verify_knows_lag`).
+    /// When a pause that is planned until `at` really ends. A strategy that verifies can wait longer: for its request
+    /// to arrive (`verify_after`), and then for the service's reads to catch up (`verify_knows_lag`).
     #[inline]
-    fn earliest_lookup(&self, at: Time) -> Time {
+    fn end_of_pause(&self, at: Time) -> Time {
         let strategy = self.agent_spec.strategy;
         if strategy.verify == Verify::None {
             return at;
@@ -410,7 +412,7 @@ impl<R: Recorder> Run<'_, R> {
         let until = match self.agent.pauses_until {
             Some(end_of_backoff) => end_of_backoff,
             // The crash came during an attempt, perhaps while the transport was waiting to resend.
-            None => self.earliest_lookup(self.now.max(self.agent.resends_at)),
+            None => self.end_of_pause(self.now.max(self.agent.resends_at)),
         };
         if until > self.now && !strategy.ends_after(attempts_made) {
             self.pause_until(until);

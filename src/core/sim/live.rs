@@ -100,7 +100,7 @@ pub enum Outgoing {
         /// The response.
         answer: Response,
     },
-    /// The request has reached the service.
+    /// The request has reached the service. The caller may now send its client a progress notification.
     InHand {
         /// The call number.
         call: u32,
@@ -171,7 +171,8 @@ pub struct Live {
     faults: Faults,
     /// The queue, the service's store, and the calls and lookups so far.
     state: Simulator,
-    /// Gives keys and arguments the numbers by which the simulator knows them.
+    /// Gives keys and arguments the numbers by which the simulator knows them. Its `classes` say which arguments the
+    /// service treats as equal.
     interner: Interner,
     /// Receives every event. It keeps the trace, counts the charges, and notes any message that was just lost.
     journal: Journal,
@@ -241,7 +242,7 @@ impl Live {
         }
     }
 
-    /// Stores the charges that stood in the ledger before the run, so that lookups can find them.
+    /// Stores the charges from before the run, so that lookups can find them. Each is logged as a `Stood` event.
     fn load_existing_charges(&mut self) {
         for n in 0..self.scenario.contract.ledger.len() {
             let args = &self.scenario.contract.ledger[n].0;
@@ -360,7 +361,10 @@ impl Live {
         self.run_step_for_task(call, self.task_of_next_charge(call), action)
     }
 
-    #[expect(clippy::disallowed_methods, reason = "a live run is always a plain scenario")]
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "a live run has no circumstance, and its clients make their own keys"
+    )]
     fn run_step_for_task<T>(&mut self, call: u32, task: TaskId, action: impl FnOnce(&mut Run<'_, Journal>) -> T) -> T {
         let participants = Participants::new(&self.scenario);
         let charges_before = self.charges().len();
@@ -387,7 +391,8 @@ impl Live {
             if let Some(lost_in_this_step) = self.journal.lost_response {
                 open.lost_response = Some(lost_in_this_step);
             }
-            // After one lost response, a copy of the request may still bring another.
+            // The lost message may be the request or a response. Either way, a copy in flight can still bring a
+            // response.
             if self.journal.has_lost_message && !self.is_in_flight(call) {
                 self.outgoing.push_back(Outgoing::Lost { call });
             }

@@ -3,8 +3,10 @@
 //! For example, a request that is sent at 00:00 with a latency of 2 s queues `Scheduled::Request` for 00:02.
 //! The event loop then passes that to `dispatch`. A lost message is recorded as sent, but nothing is queued for it.
 //!
-//! A *call* is one request of a client, numbered from 1. The fault plan says what is *planned* for its messages. A
-//! *leased* request comes through a message broker, which delivers it again unless a response arrives in time.
+//! A *call* is one request of a client, numbered from 1. The fault plan gives each message a `MessageDelivery`, such as
+//! "delayed by 90 s". Sending turns that into a `Delivery`, such as "arrives at 01:30". A `RequestDelivery` adds the
+//! cases that only a request has. For example, a *leased* request comes through a message broker, which delivers it
+//! again unless a response arrives in time.
 
 use super::Run;
 use super::queue::{LookupQuery, LookupResult, Scheduled, ScheduledEvent, SentCall};
@@ -61,8 +63,8 @@ impl<R: Recorder> Run<'_, R> {
     pub(super) fn send_request(&mut self, agent: AgentId, sent: SentCall) {
         let planned = match self.faults.call_at_index(sent.fault_index).map(|fault| fault.request) {
             None => MessageDelivery::Delivered,
-            Some(RequestDelivery::Once(planned)) if planned != MessageDelivery::Reset => planned,
-            Some(planned) => return self.send_faulty_request(agent, sent.call, planned),
+            Some(RequestDelivery::Once(single)) if single != MessageDelivery::Reset => single,
+            Some(unusual) => return self.send_faulty_request(agent, sent.call, unusual),
         };
         let SentCall { attempt, call, key, args, .. } = sent;
         let request = Payload::Request { attempt, call, copy_of: None, key, args };
@@ -129,6 +131,7 @@ impl<R: Recorder> Run<'_, R> {
     #[inline]
     fn delivery(&self, planned: MessageDelivery, stream: Stream, number: u32) -> Delivery {
         match planned {
+            // `Reset` never gets here, because each caller handles it first.
             MessageDelivery::Delivered | MessageDelivery::Reset => {
                 Delivery::Arrives(self.now + self.scenario.network.latency)
             }

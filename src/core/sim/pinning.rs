@@ -7,7 +7,8 @@
 //! for attempt 2, but the harness sends what it saved.
 //!
 //! All agents that run one operation share its record. An agent's *invocation* is its use of that record from its first
-//! attempt until it reports or restarts.
+//! attempt until it reports or restarts. `self.rules` holds each agent's kind of key, and is always set if one is
+//! pinned.
 
 mod results;
 
@@ -78,14 +79,14 @@ impl<'a, R: Recorder> Run<'a, R> {
             Some(record) => record,
         };
 
-        // If the service rejects this key, a mere retry must report that failure, and not pin another key. So the
-        // invocation remembers the key, by which `needs_new_key` tells a retry from a restart.
+        // Suppose that the service rejects this key. A retry must report that failure, but a restarted agent may pin a
+        // new key. To tell them apart, the invocation remembers the key. A restart begins one that knows no key.
         *self.invocation() = Some(Invocation { known_key: Some(record.key), ..invocation });
         self.operation().record.insert(record)
     }
 
-    /// Normally the *intent key*, a hash of the operation ID and the arguments. But an agent without a record may send
-    /// that same hash. The service would then treat two unrelated keys as one, so such a run pins an unused key.
+    /// The simulator normally pins the *intent key*, a hash of the operation ID and the arguments. But a second agent
+    /// without a record may send that hash too. Real agents would not share a key, so such a run pins an unused one.
     fn first_key(&self) -> Key {
         let is_taken = self.rules.is_some_and(|rules| rules.is_intent_key_taken);
         if is_taken { self.unused_key() } else { Key::Intent(self.agent.args) }

@@ -1,6 +1,8 @@
 //! The event queue: message arrivals, finished work and lease expiries, in time order.
 //!
 //! A *lease* is the time for which a message broker waits for a response before it delivers a request again.
+//!
+//! An event names its request or lookup by number. The run keeps the content as a [`SentCall`] or a [`LookupQuery`].
 
 use crate::model::{AgentId, ArgsId, Time};
 use crate::trace::{ChargeId, Key, MessageId, Response};
@@ -44,7 +46,7 @@ pub(super) enum Scheduled {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct SentCall {
     pub(super) attempt: u32,
-    /// Its number among all calls of the run, from 1.
+    /// Its number among all calls of the run, from 1. One attempt has several calls if an SDK resends it.
     pub(super) call: u32,
     pub(super) key: Option<Key>,
     pub(super) args: ArgsId,
@@ -73,9 +75,9 @@ pub(super) enum LookupQuery {
     All,
 }
 
-/// Scheduled actions, ordered by [`ScheduledEvent::rank`] and then by insertion.
+/// Scheduled events, ordered by [`ScheduledEvent::rank`] and then by insertion.
 ///
-/// The queue is short, so a sorted list is faster than a heap. The earliest item is last.
+/// The queue is short, so a sorted list is faster than a heap. The earliest event is last.
 #[derive(Debug, Default)]
 pub(super) struct Queue {
     latest_first: Vec<ScheduledEvent>,
@@ -132,7 +134,7 @@ impl Queue {
         })
     }
 
-    /// Keeps only the service's internal work. Returns the number of in-flight messages dropped.
+    /// At the end of a run, keeps only the service's internal work. Returns the number of in-flight messages dropped.
     #[cold]
     pub(super) fn drop_messages(&mut self) -> u32 {
         // `PersonLooks` cannot be queued now, because a run does not end before its person has decided.

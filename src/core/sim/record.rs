@@ -1,6 +1,6 @@
 //! The record that a pinning harness keeps of one operation.
 //!
-//! A *call* here is an [`Invocation`] of `once`. It spans an agent's retries, until the agent reports or restarts.
+//! A *call* here is one execution of the tool. It spans an agent's retries, until the agent reports or restarts.
 //!
 //! For example, a first call saves a key (the state is `Ready`), sends it (`Sending`) and times out (`Unknown`). A
 //! second call sends the same key again or, if the service may have forgotten it, is blocked. A person can then resolve
@@ -45,7 +45,7 @@ pub(super) struct PendingAttempt {
     pub(super) in_flight_until: Time,
 }
 
-/// One call of `once`.
+/// What one call remembers across its retries.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Invocation {
     pub(super) started_at: Time,
@@ -95,7 +95,7 @@ pub const fn patience(timeout: SimDuration) -> SimDuration {
     SimDuration::ms(timeout.as_ms() / 3)
 }
 
-/// A call does not wait into this last part of the key's lifetime, which is left for sending the key.
+/// A call stops waiting at least this long before its key expires, so that it can still send the key.
 pub(crate) const SENDING_MARGIN: SimDuration = SimDuration::secs(1);
 
 impl Record {
@@ -118,7 +118,8 @@ impl Record {
             // Under the old key, the service may replay its rejection, so a new call needs a new key. A call that has
             // sent or waited for the old key is not new, and gets the failure as its answer.
             RecordState::Failed => call.known_key != Some(self.key),
-            // Nothing has taken effect, so a call may correct the amount. The service may refuse that with the old key.
+            // Nothing has taken effect, so a call may correct the amount. But the service may refuse new arguments
+            // under the old key.
             RecordState::Ready => !is_same_write,
             RecordState::Sending | RecordState::Unknown | RecordState::Completed => false,
         }
@@ -175,7 +176,7 @@ impl Record {
     }
 
     /// Stores what an attempt has proved. A completed record stays so (F1), and a rejection fails it only if no other
-    /// attempt may have had an effect (F5, F6).
+    /// attempt may have had an effect (F5, F6). F4, for a result that comes after the record has failed, is left out.
     pub(super) fn finish(&mut self, agent: AgentId, number: u32, result: AttemptResult) {
         self.pending.retain(|attempt| (attempt.agent, attempt.number) != (agent, number));
         self.revision += 1;

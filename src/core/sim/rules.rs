@@ -14,7 +14,7 @@ use crate::model::{AgentId, Time};
 use crate::trace::steps::{HarnessStep, StepKind};
 use crate::trace::{ChargeId, EventKind, Key, KeyId, Recorder};
 
-/// What outlives an agent's restart.
+/// The state that is kept outside the agents. All but an agent's invocation outlives its restart.
 #[derive(Debug, Default)]
 pub(super) struct DurableState {
     /// Indexed by task.
@@ -62,7 +62,8 @@ impl<'a, R: Recorder> Run<'a, R> {
         }
 
         match agent_rules.key {
-            // A scenario's strategy can state these keys by itself, so they need no rule.
+            // A scenario's strategy can state these keys by itself. That includes `HashedWithId`, which is `PerIntent`
+            // computed again for each call.
             KeySource::None
             | KeySource::PerAttempt
             | KeySource::PerIntent

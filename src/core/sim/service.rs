@@ -69,11 +69,11 @@ impl<R: Recorder> Run<'_, R> {
             StoreDecision::Run => self.begin_processing(agent, request, call),
             StoreDecision::Replay(charge) => {
                 self.log_event(agent, EventKind::Replayed { charge, request });
-                self.respond(agent, request, call, Response::Success { charge, replayed: true });
+                self.send_replay_or_error(agent, request, call, Response::Success { charge, replayed: true });
             }
             StoreDecision::ReplayError => {
                 self.log_event(agent, EventKind::Failed { request, replayed: true });
-                self.respond(agent, request, call, Response::Error { replayed: true });
+                self.send_replay_or_error(agent, request, call, Response::Error { replayed: true });
             }
             StoreDecision::Refuse(refusal) => self.refuse(agent, request, call, refusal),
             StoreDecision::Hold(until) => {
@@ -104,8 +104,8 @@ impl<R: Recorder> Run<'_, R> {
         let key = self.key_to_store(sent);
         let charge = self.state.store.commit(LedgerRow { look_alike: Some(look_alike), at: Some(self.now), key });
 
-        // Note the first effect for a person who may look later. `operations` is empty in a run that has neither a
-        // circumstance nor a pinned or hashed key.
+        // A simulated person may check the ledger after an unknown outcome, and then finds this effect. Only a run with
+        // a circumstance, or with a pinned or hashed key, tracks `operations`.
         if let Some(operation) = self.state.durable.operations.get_mut(task.index()) {
             operation.first_effect.get_or_insert(charge);
         }
@@ -146,12 +146,12 @@ impl<R: Recorder> Run<'_, R> {
 
     pub(super) fn refuse(&mut self, agent: AgentId, request: MessageId, call: u32, refusal: Refusal) {
         self.log_event(agent, EventKind::Refused { refusal, request });
-        self.respond(agent, request, call, Response::Refused(refusal));
+        self.send_replay_or_error(agent, request, call, Response::Refused(refusal));
     }
 
     /// Sends any response other than a new charge, which has its own inlined fast path.
     #[inline(never)]
-    fn respond(&mut self, agent: AgentId, request: MessageId, call: u32, answer: Response) {
+    fn send_replay_or_error(&mut self, agent: AgentId, request: MessageId, call: u32, answer: Response) {
         self.send_response(agent, request, self.sent_call(call), answer);
     }
 
@@ -264,7 +264,7 @@ impl<R: Recorder> Run<'_, R> {
                 let stored = if stores_errors { KeyState::Failed } else { KeyState::Charged(charge) };
                 self.store_result(request, sent, stored);
             }
-            // The error comes before the commit. Unless the service stores the error, the key is free for a retry.
+            // `ErrorBefore` commits nothing. Unless the service stores the error, the key is free for a retry.
             _ => {
                 if stores_errors {
                     self.store_result(request, sent, KeyState::Failed);
@@ -274,7 +274,7 @@ impl<R: Recorder> Run<'_, R> {
             }
         }
         self.log_event(agent, EventKind::Failed { request, replayed: false });
-        self.respond(agent, request, call, Response::Error { replayed: false });
+        self.send_replay_or_error(agent, request, call, Response::Error { replayed: false });
     }
 
     /// Crashes at the commit. A service that records the key `Before` the effect is left with only the key. One that

@@ -185,6 +185,7 @@ impl Store {
     #[inline]
     pub(super) fn store_result(&mut self, result: KeyEntry) {
         let keys = self.bucket_mut(result.key);
+        // This is only a fast path: `update_or_insert` would give the same result.
         if keys.is_empty() {
             keys.push(result);
         } else {
@@ -214,7 +215,8 @@ impl Store {
         u32::try_from(seen).unwrap_or(u32::MAX)
     }
 
-    /// The matches for `query` among the first `visible_count` charges.
+    /// The matches for `query` among the first `visible_count` charges. `classes` gives the customer of each
+    /// `look_alike` number.
     pub(super) fn matching_charges(
         &self,
         classes: &ArgsClasses,

@@ -68,7 +68,7 @@ impl Trace {
     /// of the worst real task: the highest count if there is a duplicate, else 0 if a task has no charge, else 1.
     pub fn tally(&self) -> Tally {
         let mut tally = self.timeline().tally;
-        // For tasks with 1, 1 and 0 charges, the timeline keeps the highest count. That would hide the missing charge.
+        // The timeline stores the highest count, which is 1 for tasks with 1, 1 and 0 charges. Correct that to 0.
         let worst_task_charges = &mut tally.by_task[0];
         if *worst_task_charges == 1 && self.observed().is_some_and(|observed| observed.tasks_missing > 0) {
             *worst_task_charges = 0;

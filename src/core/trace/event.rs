@@ -11,9 +11,11 @@ mod message;
 use serde::{Deserialize, Serialize};
 use strum::{Display, IntoStaticStr};
 
+pub use super::deprecated::{Answer, Fate, What};
 use crate::model::number::WholeNumber;
 use crate::model::participants::index;
 use crate::model::{AgentId, ArgsId, SimDuration, TaskId, Time};
+pub use message::{Delivery, Message, Notice, Payload, Refusal, Response};
 
 /// One thing that happened in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -239,8 +241,6 @@ macro_rules! service_event {
     };
 }
 
-pub use super::deprecated::{Answer, Fate, What};
-pub use message::{Delivery, Message, Notice, Payload, Refusal, Response};
 pub use {agent_event, any_event, attempt_event, ledger_event, service_event, wire_event};
 
 /// Defines 1-based id types and their display formats.
@@ -296,8 +296,8 @@ index!(KeyId);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
 pub enum Key {
-    /// The key derived from a task and these arguments, which is the same for every attempt. A pinned key is usually
-    /// of this kind.
+    /// The key derived from a task and these arguments, which is the same for every attempt. A pinned key has this
+    /// value too, unless it replaces an earlier key, or an agent without a record sends this value.
     Intent(ArgsId),
     /// The key of one attempt of an agent.
     Attempt(AgentId, u32),

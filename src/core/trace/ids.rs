@@ -1,4 +1,5 @@
-//! Resolves the ids by which events refer to keys and arguments.
+//! Events refer to keys and arguments by small ids, so that they are cheap to copy. A screen or a report needs the
+//! real values, which this file looks up. For example, a `Key::Intent` becomes `task-42:create_charge:d92921d3b53e`.
 
 use super::world::Charge;
 use super::{IdTables, Key, Trace};

@@ -85,8 +85,7 @@ impl Trace {
         self.misses_report().then(|| format!("{}; the report is not known", self.tally().verdict().name()))
     }
 
-    /// Each agent's outcome. If the evidence is incomplete, all are honest unknowns, whereas an `AgentResult` then
-    /// has no outcome.
+    /// Each agent's outcome. If the evidence is incomplete, each is `HonestUnknown`.
     pub fn kinds(&self) -> Vec<OutcomeKind> {
         if self.incomplete_outcome().is_some() {
             return self.agents().map(|_| OutcomeKind::HonestUnknown).collect();
@@ -105,7 +104,8 @@ impl Trace {
         format!("{} under {}", self.client_name(), self.scenario().fault.name)
     }
 
-    /// The worst verdict of any task. For an observed run, check [`Trace::unknown_verdict_reason`] first.
+    /// The worst verdict of any task, whereas `tally().verdict()` covers only the first agent's. For an observed run,
+    /// check [`Trace::unknown_verdict_reason`] first.
     pub fn verdict(&self) -> Verdict {
         let task_verdict = |agent| self.tally().verdict_of(self.task_id_of(agent));
         self.agents().map(task_verdict).max().unwrap_or(Verdict::Missing)

@@ -59,11 +59,11 @@ const CANCELLATION: Names = names("cancellation", "cancel");
 /// redelivered request has the label `request 1 (copy)` and the single word `copy`.
 pub const fn noun(payload: Payload) -> Names {
     match payload {
-        Payload::Request { copy_of: None, .. } => names(REQUEST.long, REQUEST.long),
-        Payload::Request { copy_of: Some(_), .. } => names(REQUEST.long, COPY.short),
+        Payload::Request { copy_of: None, .. } => names("request", "request"),
+        Payload::Request { copy_of: Some(_), .. } => names("request", "copy"),
         Payload::Response { answer: Response::Broken { .. }, .. } => names("connection error", "error"),
         Payload::Response { .. } => names("response", "response"),
-        Payload::Lookup { .. } => names(LOOKUP.long, LOOKUP.long),
+        Payload::Lookup { .. } => names("lookup", "lookup"),
         Payload::Finding { .. } => names("lookup result", "result"),
         Payload::LookupFailed { .. } => LOOKUP_ERROR,
         Payload::Notice { notice: Notice::Progress, .. } => names("progress notification", PROGRESS.short),
@@ -91,6 +91,7 @@ pub const fn of_response(response: Response) -> Names {
         Response::Success { .. } => SUCCESS,
         Response::Refused(refusal) => of_refusal(refusal),
         Response::Error { .. } => SERVER_ERROR,
+        // Here, the connection itself was refused.
         Response::Broken { refused: true } => NO_CONNECTION,
         Response::Broken { refused: false } => RESET,
     }
@@ -109,6 +110,7 @@ pub(super) enum RefusalKind {
 impl RefusalKind {
     pub(super) const fn of(refusal: Refusal) -> Self {
         match refusal {
+            // `KeyNotTaken` means that the service does not accept keys.
             Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { status: 400 | 422 } => {
                 Self::Refused
             }

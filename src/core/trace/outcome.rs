@@ -39,8 +39,8 @@ pub struct Tally {
     /// When the first agent reported. The other agents' times are left out, because they would double the size of a
     /// tally, and searches copy millions of tallies.
     reported_at: Time,
-    /// The charges per task, of which each simulated agent has one. A run observed on real systems can have more tasks
-    /// than fit here, so it uses only entry 0, for the task with the worst verdict.
+    /// The charges per task. Each simulated agent has one task. An observed run can have more tasks than fit here, so
+    /// it uses only entry 0, for the highest count. `Trace::tally` lowers a 1 there to 0 if some task has no charge.
     pub by_task: [u16; Scenario::AGENTS_MAX],
 }
 

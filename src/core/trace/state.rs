@@ -168,6 +168,7 @@ impl State {
                     open.awaited_call = Some(call);
                 }
             }
+            // A `Finding` is a lookup's result, and a `Notice` reports progress or a cancellation.
             Payload::Response { .. }
             | Payload::Finding { .. }
             | Payload::LookupFailed { .. }
@@ -257,7 +258,7 @@ impl State {
             on_end(EndedWait::Attempt(open.timeline_index, end));
         }
 
-        // After a refusal, the agent keeps waiting if it has another open attempt, which could still take effect.
+        // A refusal proves nothing while another open attempt could take effect. Learning `Waiting` changes no belief.
         let has_other_attempt = self.open_attempts.iter().any(|open| open.agent == agent);
         self.agents[agent.index()].learn(match end {
             AttemptEnd::Answered(Response::Refused(_)) if has_other_attempt => Belief::Waiting,
@@ -280,15 +281,19 @@ impl State {
 
     /// Records that an agent learned of a charge. If it has seen another one before, it knows of a duplicate.
     fn learn_charge(&mut self, agent: AgentId, charge: ChargeId) {
-        // One real client can work on several tasks, and then two different charges need not be a duplicate. In such a
-        // run, `charges_by_task` counts only one task, so it does not add up to `new_charges`: two tasks with one
-        // charge each give a sum of 1, but 2 new charges.
-        let has_uncounted_tasks = self.new_charges > self.charges_by_task.iter().sum::<u32>() as usize;
+        // One real client can work on several tasks, and then two different charges need not be a duplicate.
+        let has_uncounted_tasks = self.has_uncounted_tasks();
         let agent = &mut self.agents[agent.index()];
         let previous = agent.last_charge_seen.replace(charge);
         if !has_uncounted_tasks && previous.is_some_and(|previous| previous != charge) {
             agent.learn(Belief::Several);
         }
+    }
+
+    /// Whether a real client was charged for several tasks, of which `charges_by_task` counts only one. For example,
+    /// two tasks with one charge each give a sum of 1, but 2 new charges.
+    fn has_uncounted_tasks(&self) -> bool {
+        self.new_charges > self.charges_by_task.iter().sum::<u32>() as usize
     }
 
     fn update_activity(&mut self, agent: AgentId) {

@@ -52,7 +52,7 @@ pub enum StepKind {
     Confirms,
     /// The process restarts, which ends its call. The record survives.
     Restarts,
-    /// Later work in the agent's turn has failed, so the agent runs the operation again without its memory.
+    /// Later work for the same prompt has failed, so the agent forgets its call and starts over. The record survives.
     RepeatsTurn,
     /// After a report of unknown, a person sees the record, and waits until this time.
     PersonWaits(Time),

@@ -44,7 +44,7 @@ impl Actor {
         <Self as strum::VariantNames>::VARIANTS[*self as usize]
     }
 
-    /// The machine-readable name, such as `agent`.
+    /// The machine-readable name, such as `agent`. It equals `into_str`, and both are released.
     pub const fn word(self) -> &'static str {
         self.into_str()
     }
@@ -64,8 +64,8 @@ pub fn who(trace: &Trace, event: &Event) -> Actor {
 
 /// The party that a message's `Sent` event is attributed to.
 fn sending_actor(trace: &Trace, message: &Message) -> Actor {
-    // If a log shows only the sending or only the arrival, the event belongs to the side that was observed. That is the
-    // agent, except for a response that the service sent and that nobody saw arrive.
+    // A log may show only one end of a message. The event then belongs to the side that was observed: the agent for a
+    // request or for a response that arrived, and the service for a response that was only sent.
     let is_half_observed = trace.is_unseen(message.id);
     if is_half_observed {
         let was_seen_at_agent = message.is_outbound() || message.arrives_at().is_some();
@@ -142,7 +142,8 @@ pub(super) fn unprefixed_sentence(trace: &Trace, event: &Event) -> String {
             format!("{} arrives, but the agent is no longer waiting for it.", capital(&label))
         }
 
-        // The service. `earlier` means that only a replay of the charge was observed, and not its commit.
+        // The service
+        // `earlier` means that only a replay of the charge was observed, and not its commit.
         EventKind::Committed { charge, earlier: true, .. } => {
             format!("The service recognises {label} as a repeat: {} had already been {made}.", effect_id(charge))
         }

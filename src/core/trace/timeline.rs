@@ -160,7 +160,8 @@ impl Timeline {
         self.checkpoints.reserve(events / CHECKPOINT_INTERVAL);
     }
 
-    /// How many attempts of an agent carry a key. Of its actions, exactly those need an extra line.
+    /// How many attempts of an agent carry a key. `with_more` counts the actions that need an extra line on screen, and
+    /// a keyed attempt is an agent's only such action.
     pub(super) fn keyed_attempts(&self, agent: AgentId, until: Time) -> usize {
         let actions = up_to(&self.agent_actions[agent.index()], until, |action| action.at);
         actions.last().map_or(0, |last| last.with_more)

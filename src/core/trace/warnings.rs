@@ -14,6 +14,8 @@ use crate::model::number;
 use crate::model::strategy::{Crash, Jitter};
 use crate::model::{AgentId, Time};
 
+const WHOLE_FAULT: &str = "The fault";
+
 impl Trace {
     /// Warns about unused faults, and about a charge whose arguments differ from its task's.
     pub fn run_warnings(&self) -> Vec<String> {
@@ -195,8 +197,8 @@ impl Trace {
             let mut own_events = self.events().iter().filter(|event| event.agent == agent);
             own_events.any(|event| matches!(event.what, EventKind::HarnessCrashed { .. }))
         } else {
-            // With circumstances, the agent may have two planned crashes, and a repeated turn is logged as
-            // `HarnessCrashed` too. Only a `Restarts` step at the planned time shows that this very crash happened.
+            // With circumstances, the agent may have two planned crashes, and `turn-repeats` logs a `HarnessCrashed`
+            // too. Only a `Restarts` step at the planned time shows that this very crash happened.
             steps::at(self, agent, Time::ZERO + crash.at).any(|step| step.what == steps::StepKind::Restarts)
         };
         if has_happened {
@@ -239,8 +241,6 @@ impl Trace {
         self.messages().filter_map(Message::answers).any(|request| is_target(self.message(request)))
     }
 }
-
-const WHOLE_FAULT: &str = "The fault";
 
 const fn warning_subject(is_partly_injected: bool) -> &'static str {
     if is_partly_injected { "Part of the fault" } else { WHOLE_FAULT }

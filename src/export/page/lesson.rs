@@ -11,7 +11,7 @@
 //! ```
 //!
 //! `data-clip` selects the page's animation. While that plays, or waits at a *stop*, a sentence called a *cue* replaces
-//! the text. A *slide*, such as a title or a chart, has no animation.
+//! the text. A *slide*, such as a title or a chart, has no animation. A summary's animation is in `data-summary`.
 //!
 //! The content comes from `beat()`, the page's entry in the lesson file, and from `staging()`, which says how it looks.
 
@@ -102,6 +102,7 @@ pub(super) fn section_classes(app: &App) -> &'static str {
         (PageKind::Answer, _) => "answer",
         // A text slide looks like a title, unless it has a bar chart.
         (_, Some(Slide::Text { .. })) if bars(lesson.staging()).is_empty() => "title",
+        // The lesson opens with a conversation, in place of the explanation of its run.
         _ if lesson.is_title_page() && lesson.staging().chat.is_some() => "plain opening",
         _ => "plain",
     }
@@ -198,7 +199,8 @@ pub(super) fn text(app: &App) -> Element {
     text.children(headline).children(sentences).children(source).children(speech::paragraph(app))
 }
 
-/// The page's own headline, or else its question, or else the lesson's title on its title page.
+/// A question page shows its question. Any other page shows its own headline, or else the question that it answers, or
+/// else the lesson's title if it is the title page.
 fn headline(app: &App) -> Option<&Text> {
     let lesson = app.lesson_state();
     let question = lesson.beat().question.as_ref().map(|question| &question.ask);

@@ -72,7 +72,7 @@ pub fn animation(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &
 
 /// Everything that a run shows, grouped by the interval in which it is visible.
 struct Recording {
-    /// These are kept apart, so that a background which appears later does not cover an earlier text.
+    /// Backgrounds are kept apart from foregrounds, so that one which appears later does not cover an earlier text.
     backgrounds: BTreeMap<Interval, Vec<Shape>>,
     foregrounds: BTreeMap<Interval, Vec<Shape>>,
     captions: BTreeMap<Interval, Vec<(Rgb, String)>>,

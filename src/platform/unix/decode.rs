@@ -54,6 +54,7 @@ const PASTE_MAX: usize = 1024;
 #[derive(Debug, Default)]
 pub(super) struct Decoder {
     state: State,
+    /// Tracks the terminal's replies to our queries, and which one is due next.
     replies: Replies,
 }
 
@@ -171,6 +172,7 @@ impl Decoder {
                 Some(unmodified_key(KeyCode::Esc))
             }
             ..b' ' => control_key(byte),
+            // Anything else is ignored, such as Alt with an ASCII key.
             _ => None,
         }
     }
@@ -319,16 +321,20 @@ mod tests {
             (b"\x1b[[A\x1b[[E", &[F(1), F(5)]),
             (b"\x1b[Z\x1b[1;2Z", &[BackTab, BackTab]),
             (b"\x1b[1;5C\x1b[3;5~", &[Right, KeyCode::Delete]),
+            // The extended keys of kitty and xterm, and then a key release
             (b"\x1b[113u\x1b[27;5;99~\x1b[27u\x1b[57441u", &[Char('q'), Char('c'), Esc]),
             (b"\x1b[113;1:3u", &[]),
+            // Escape and Alt
             (b"\x1b", &[Esc]),
             (b"\x1b\x1b", &[Esc, Esc]),
             (b"\x1b\x1b[C", &[Esc, Right]),
             ("\u{1b}q\u{1b}йx".as_bytes(), &[Char('x')]),
+            // Control keys, also inside an unfinished sequence
             (b"\x03\x1a", &[Char('c'), Char('z')]),
             (b"\x1b[\x03", &[Char('c')]),
             (b"\x1b]0;\x03", &[Char('c')]),
             (b"\x1b]0;\x1b\x03", &[Char('c')]),
+            // A key after incomplete UTF-8
             (b"\x1b\xc3q", &[Char('q')]),
         ];
         for (bytes, expected) in table {
@@ -370,6 +376,7 @@ mod tests {
             b"\x1b[1;999C",
             b"\x1b[1;2;3;4;5;6;7u",
             b"\x80\xbf\xc0\xff\xfe\xed\xa0\x80",
+            // A valid paste, whose content must not count as keys
             b"\x1b[200~q\x1b[C\x03\x1b\x1b[201~",
         ];
         for bytes in sequences {

@@ -36,6 +36,7 @@ struct Candidate {
 struct Inconsistent;
 
 /// Resumes the newest workshop of this lesson, if any. Returns the lesson's state files, to be removed when it ends.
+/// If only another lesson's workshop is saved, the room adopts the key with which that one signed its cookies.
 ///
 /// `bind` is the current `--bind` option. The notice mentions the saved option if it differs.
 pub(super) fn resume_newest(

@@ -3,8 +3,8 @@
 //! The game pauses at *stops*, for example when a message is halfway. A move there changes the simulator's input, and
 //! the run is simulated again. So no move may change an event that the player has already seen.
 //!
-//! The player has two *hands*, and each can hold one message. For example, with a latency of 2 s, request 1 is sent at
-//! 00:00 and stops at 00:01:
+//! A *slot* names a message, and its *fate* is what the player did to it. The player has two *hands*, and each can hold
+//! one message. For example, with a latency of 2 s, request 1 is sent at 00:00 and stops at 00:01:
 //!
 //! | Move | Effect |
 //! |---|---|
@@ -27,6 +27,7 @@ impl Game {
         let mut moves = match self.stop {
             Stop::End => return Vec::new(),
             Stop::Opening => return [Move::Proceed].into_iter().chain(self.switches()).collect(),
+            // The model is about to write its retry.
             Stop::Call(_) => return vec![Move::Proceed, Move::Trick(Trick::Reword)],
             // Nothing else happens until a held message is released, so the player cannot just proceed.
             Stop::Idle => Vec::new(),
@@ -42,7 +43,7 @@ impl Game {
     pub fn after(&self, made: Move) -> Result<Self, TooManyEvents> {
         let mut game = Self { previous_stop_at: self.now, ..self.clone() };
         match made {
-            Move::Proceed => game.decline_tricks(),
+            Move::Proceed => game.let_through_unchanged(),
             Move::Trick(trick) => game.make_trick(trick),
             Move::Release(hand) => {
                 game.played.push(PlayedMove { at: game.now, made, slot: game.hands[hand] });
@@ -177,7 +178,7 @@ impl Game {
     }
 
     /// Delivers the message of this stop, or lets the model repeat its call unchanged. The clock does not move.
-    pub(super) fn decline_tricks(&mut self) {
+    pub(super) fn let_through_unchanged(&mut self) {
         self.has_decided_rewording |= matches!(self.stop, Stop::Call(_));
         if let Some(slot) = self.slot_at_stop() {
             self.fates.insert(slot, Fate::Delivered);
@@ -210,8 +211,8 @@ impl Game {
             Circumstance::Restart { crash, .. } => {
                 // The simulator handles a crash first within its instant. A crash at 00:30 would thus erase a timeout
                 // at 00:30 that is already on screen, so it comes a little later.
-                let has_step = steps::all(&self.trace).iter().any(|step| step.at == self.now);
-                let has_shown_something_now = has_step || !self.trace.events_at(self.now).is_empty();
+                let has_harness_step = steps::all(&self.trace).iter().any(|step| step.at == self.now);
+                let has_shown_something_now = has_harness_step || !self.trace.events_at(self.now).is_empty();
                 crash.at = if has_shown_something_now { half_latency_later } else { now };
             }
             // The new worker may make the operation's second call. Leave time for the stop at which the player can

@@ -10,7 +10,8 @@
 //! | Before the retry | `Call` | The player can let the model reword its call, if the challenge has that trick. |
 //! | After the last event | `Idle` | Nothing else happens until the player releases the request. |
 //!
-//! A held message waits halfway, so it arrives `time_from_halfway()` after its release, which is 1 s here.
+//! A held message waits halfway, so it arrives `time_from_halfway()` after its release, which is 1 s here. Any stop
+//! that is made only to offer a release is a `Timer` stop, even if no timer has fired.
 
 use super::{Game, Stop};
 use crate::challenge::Kind;
@@ -47,12 +48,11 @@ impl Game {
                 && !self.is_awaited(self.trace.message(id))
             {
                 // The agent no longer waits for this response, so deliver it without asking.
-                self.decline_tricks();
+                self.let_through_unchanged();
 
                 if !self.needs_stop_for_release() {
                     continue;
                 }
-                // No timer has fired, but this kind of stop offers the release without any trick on the response.
                 self.stop = Stop::Timer;
             }
 
@@ -61,7 +61,7 @@ impl Game {
             if has_choice {
                 return Ok(());
             }
-            self.decline_tricks();
+            self.let_through_unchanged();
         }
     }
 
@@ -122,7 +122,7 @@ impl Game {
         Some(TimedStop { at, stop: Stop::Timer })
     }
 
-    /// The stop half a latency before an operation's second call, if the player can still reword that call.
+    /// The stop shortly before an operation's second call, if the player can still reword that call.
     fn rewording_stop(&self) -> Option<TimedStop> {
         if !self.may_reword() {
             return None;

@@ -20,7 +20,7 @@ impl Resolver {
     pub(super) fn check_question(&mut self, question_path: &str, question: &Question) {
         self.check_text(format!("{question_path}.ask"), &question.ask, limits::ASK);
         match &question.reveal.say {
-            Some(say) => self.check_narration(&format!("{question_path}.reveal"), say, limits::SAY),
+            Some(say) => self.check_sentences(&format!("{question_path}.reveal"), say, limits::SAY),
             None if question.reveal.headline.is_some() => {}
             None => self
                 .error(format!("{question_path}.reveal.say"), "missing field; a page needs a headline or a sentence"),

@@ -15,12 +15,13 @@ const TEXT_PARAGRAPHS_MAX: usize = 20;
 const BARS_MAX: usize = 4;
 
 impl Resolver {
-    /// Checks and collects the staging of a beat's pages. The caller adds their runs and stops.
+    /// Checks and collects the staging of a beat's pages. The caller adds their runs, and the times at which their
+    /// clocks stop.
     pub(super) fn resolve_staging(&mut self, path: &str, chapter: &ChapterOutline, beat: &Beat) -> BeatStaging {
         self.check_page(path, beat);
         BeatStaging {
-            page: self.page_staging(path, beat),
-            answer: self.answer_staging(path, beat),
+            page: self.resolve_page_staging(path, beat),
+            answer: self.resolve_answer_staging(path, beat),
             run: None,
             answer_run: None,
             answer_note: beat.question.as_ref().and_then(|question| question.reveal.note.clone()),
@@ -63,7 +64,7 @@ impl Resolver {
         }
     }
 
-    fn page_staging(&mut self, path: &str, beat: &Beat) -> Staging {
+    fn resolve_page_staging(&mut self, path: &str, beat: &Beat) -> Staging {
         // On a run page, `link` cites a source. On a text page, it is content, and goes into `Slide::Text`.
         let source = if beat.screen == ScreenName::Run { beat.link.clone() } else { None };
         if let Some(source) = &source {
@@ -89,7 +90,7 @@ impl Resolver {
         }
     }
 
-    fn answer_staging(&mut self, path: &str, beat: &Beat) -> Staging {
+    fn resolve_answer_staging(&mut self, path: &str, beat: &Beat) -> Staging {
         let Some(question) = &beat.question else { return Staging::default() };
         let reveal = &question.reveal;
         let path = format!("{path}.question.reveal");
@@ -138,6 +139,7 @@ impl Resolver {
             ("fix", beat.fix.is_some(), is_run, "run"),
             ("setup", beat.setup.is_some(), is_run || is_summary, "run or summary"),
             ("stop", beat.stop.is_some(), is_run || is_summary, "run or summary"),
+            // Files call the progress bar `lanes`.
             ("lanes", beat.has_progress_bar, is_run, "run"),
             ("question.reveal.stop", reveal.is_some_and(|reveal| reveal.stop.is_some()), is_run, "run"),
             ("question.reveal.lanes", reveal.is_some_and(|reveal| reveal.has_progress_bar), is_run, "run"),

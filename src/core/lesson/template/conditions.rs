@@ -68,7 +68,7 @@ pub(super) fn pages_about(template: &str, subject: &Subject<'_>) -> String {
 }
 
 /// The template with all its pages, as the default task has them. Every line keeps its number.
-pub(super) fn all_pages(template: &str) -> String {
+pub(super) fn without_conditions(template: &str) -> String {
     let mut text = template.to_owned();
     for condition in Condition::ALL {
         text = text.replace(condition.field(), "");

@@ -176,6 +176,7 @@ fn service(subject: &Subject<'_>) -> Placeholders {
 /// The task in two wordings, for the pages on which the model retries.
 fn rewording(subject: &Subject<'_>) -> Placeholders {
     let Subject { task, rewording, operation, .. } = subject;
+    // `Args::new` checks the customer and the amount, and the model rewords neither.
     let reworded_args =
         Args::new(rewording.as_arguments(&rewording.retry)).expect("free text is neither customer nor amount");
     let name = fit(&rewording.name, NAME_COLUMNS, "…");
@@ -291,6 +292,7 @@ fn operations(subject: &Subject<'_>) -> Placeholders {
 /// The task with another value for an argument that matters, such as the amount.
 fn material_change(subject: &Subject<'_>) -> Placeholders {
     let Some((name, value)) = subject.material_change() else {
+        // "changed args" needs no value, because the page that uses it is left out for such a task.
         return vec![
             ("material field", words("rest of the call")),
             ("material fields", words("rest of the call")),
@@ -325,7 +327,7 @@ fn field_in_words(name: &str) -> String {
     }
 }
 
-/// The placeholders that only a copy of an earlier release's template has. A copy is always about the default task.
+/// The placeholders in a lesson file that a user copied from an earlier release. It is always about the default task.
 pub(super) fn of_earlier_releases() -> Placeholders {
     vec![
         ("step 1", words("Name the operation with an ID from your own data, such as invoice-7.")),

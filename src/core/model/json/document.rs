@@ -110,6 +110,7 @@ impl<'a> Document<'a> {
 /// Deserializes the value at `path`, or null if there is none. The error's path starts at `root`.
 fn deserialize<T: DeserializeOwned>(root: &Value, order: &Order, path: &str) -> Result<T, Error> {
     let value = path::find(root, path).unwrap_or(&Value::Null);
+    // Unlike `serde_json`, `Strict` gives each error a path, and does not accept an array for a struct.
     T::deserialize(Strict { value, order: order.at(path) }).map_err(|error| error.under(path))
 }
 
@@ -131,7 +132,7 @@ impl ErrorSearch {
     ///
     /// An array is removed as a whole, because removing one item would renumber the others.
     fn field_to_remove(&self, error: &Error) -> String {
-        let field = path::without_indices(&error.path);
+        let field = path::without_trailing_indices(&error.path);
         let removed = if self.is_missing(&error.path) { path::parent_field(field) } else { field };
         removed.to_owned()
     }

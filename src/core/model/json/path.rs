@@ -39,9 +39,9 @@ pub(super) fn is_inside(path: &str, outer: &str) -> bool {
 }
 
 /// Removes the indices at the end: `a.b` for `a.b[0][1]`.
-pub(super) fn without_indices(path: &str) -> &str {
+pub(super) fn without_trailing_indices(path: &str) -> &str {
     match path.strip_suffix(']').and_then(|unclosed| unclosed.rsplit_once('[')) {
-        Some((array, index)) if index.parse::<usize>().is_ok() => without_indices(array),
+        Some((array, index)) if index.parse::<usize>().is_ok() => without_trailing_indices(array),
         _ => path,
     }
 }
@@ -49,7 +49,7 @@ pub(super) fn without_indices(path: &str) -> &str {
 /// The field that encloses another: `a` for `a[0].b`. Empty for a field of the root.
 pub(super) fn parent_field(field: &str) -> &str {
     let parent = field.rfind(['.', '[']).map_or("", |end| &field[..end]);
-    without_indices(parent)
+    without_trailing_indices(parent)
 }
 
 /// The value at `path`.

@@ -17,11 +17,11 @@ pub(crate) struct RunRules<'a> {
     agents: Vec<AgentRules<'a>>,
     /// Every set of arguments that a call can have. An [`ArgsId`] is an index into this list.
     args: Vec<(TaskId, Args)>,
-    /// Whether some agent without a record sends the *intent key*, a hash of the operation ID and the call.
+    /// Whether a pinned key must differ from the *intent key*, a hash of the operation ID and the call.
     ///
-    /// The simulator normally borrows that hash as the value of a pinned key. Suppose that agent 1 pins its key, while
-    /// agent 2 sends the hash for the same invoice. Their keys are unrelated, so the customer pays twice. A borrowed
-    /// value would make the keys equal and hide that duplicate, so in such a run, the simulator pins an unused value.
+    /// The simulator normally uses that hash as the value of a pinned key. Suppose that agent 1 pins its key, while
+    /// agent 2 has no record and sends the hash for the same invoice. In reality their keys differ, so the customer
+    /// pays twice. Equal values would hide that duplicate, so in such a run, the simulator pins an unused value.
     pub(crate) is_intent_key_taken: bool,
     /// Every response is lost.
     pub(crate) loses_responses: bool,
@@ -45,7 +45,7 @@ pub(crate) struct AgentRules<'a> {
 
 impl<'a> RunRules<'a> {
     /// `parts` has the user's keys and circumstances, and `settings` is the scenario with the circumstances applied.
-    /// Adds the reworded arguments to `table`.
+    /// `table` numbers the run's tasks and arguments, and gains the reworded arguments.
     pub(super) fn new(parts: &'a Parts, settings: &Scenario, table: &mut IdTable<'_>) -> Self {
         let agent_specs = table.agents.clone();
         let agents: Vec<AgentRules<'a>> = agent_specs
@@ -124,7 +124,7 @@ impl<'a> AgentRules<'a> {
     }
 
     /// The arguments that the model writes for the agent's `nth` attempt, from 1. `is_repeat` says whether any agent
-    /// has called this operation before.
+    /// has called this operation before, because only such a repeat is reworded.
     pub(crate) fn args_for_attempt(self, nth: u32, is_repeat: bool) -> ArgsId {
         self.args.get(nth, is_repeat)
     }

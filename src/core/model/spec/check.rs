@@ -9,6 +9,9 @@ use crate::model::scenario::agent_path;
 use crate::model::text::capital;
 use crate::model::{Scenario, Text};
 
+/// The maximum number of argument names that an error suggests.
+const NAMES_LISTED: usize = 8;
+
 const NO_RECORD_TO_RESOLVE: &str =
     "The circumstance person-decides has no effect: only the key \"pinned\" has a record for a person to resolve.";
 
@@ -25,15 +28,16 @@ impl RunSpec {
             return Err(errors.into());
         }
 
-        // A file with one agent and `second-worker` may expect one outcome or two. `Scenario::check` would insist on
-        // two, so a list that omits only added agents is cleared from this copy.
+        // `expect.agents` need not list an agent that a circumstance such as `second-worker` adds. `Scenario::check`
+        // would reject that shorter list, so the list is cleared from this copy.
         let mut settings = Scenario::clone(self.settings());
         let agents_in_file = 1 + parts.base_scenario.others.len();
         let agents_in_run = 1 + settings.others.len();
-        if let Some(expect) = &mut settings.expect
-            && (agents_in_file..agents_in_run).contains(&expect.agents.len())
-        {
-            expect.agents.clear();
+        if let Some(expect) = &mut settings.expect {
+            let omits_only_added_agents = (agents_in_file..agents_in_run).contains(&expect.agents.len());
+            if omits_only_added_agents {
+                expect.agents.clear();
+            }
         }
         settings.check()
     }
@@ -77,6 +81,7 @@ impl Parts {
         let mut errors = Vec::new();
         for (index, circumstance) in self.circumstances.iter().enumerate() {
             let kind = circumstance.kind();
+            // For example: "found agent-restarts again, allowed: each circumstance once".
             let error =
                 |problem: &str| Error::at_path(format!("whatIf[{index}]"), format!("found {} {problem}", kind.name()));
 
@@ -138,6 +143,3 @@ impl Parts {
         errors
     }
 }
-
-/// The maximum number of argument names that an error suggests.
-const NAMES_LISTED: usize = 8;

@@ -31,8 +31,8 @@ pub fn circumstances_stated_in(scenario: &Scenario) -> Vec<Circumstance> {
     rewording.into_iter().chain(restart).collect()
 }
 
-/// The strategy's `drift`, if it changes only prose, and from the first retry on. Another amount or a timestamp is no
-/// rewording.
+/// The strategy's `drift`, if it starts with the first retry and changes only prose. Another amount or a timestamp is
+/// no rewording.
 pub fn rewording_in(scenario: &Scenario) -> Option<Rewording> {
     let drift = scenario.strategy.drift.as_ref()?;
     let is_rewording = drift.from_attempt.get() == FIRST_RETRY && changes_only_prose(drift);
@@ -44,7 +44,8 @@ pub fn changes_only_prose(drift: &Drift) -> bool {
     let is_prose = |(name, value): (&String, &Value)| {
         let Some(text) = value.as_str() else { return false };
         // Prose is normally known by its argument's name, such as `description`. As a heuristic, a drift that imitates
-        // a hashed key may reword any text of several words, except for a customer such as "Acme Ltd".
+        // a hashed key is assumed to show a rewording. So any text of several words counts, such as
+        // `"item": "two chairs"`, except for a customer such as "Acme Ltd".
         let is_hashed_phrase = drift.key_follows && name != "customer" && text.contains(' ');
         is_free_text(name, text) || is_hashed_phrase
     };
@@ -73,6 +74,7 @@ impl RunSpec {
         }
 
         // With a key lifetime of zero, the record blocks a resend after a timeout, and the agent reports unknown.
+        // Only the first agent's strategy imitates that.
         if self.key().pin().is_some_and(Pin::sends_once) {
             scenario.strategy.max_attempts = Attempts::new(1);
             scenario.strategy.on_exhausted = OnExhausted::Escalate;
@@ -98,6 +100,7 @@ impl RunSpec {
 /// | Per attempt | the new words | false |
 /// | Pinned, or per intent | no drift, because the new words are never sent | |
 fn imitate_hash_and_rewording(strategy: &mut Strategy, key: &KeySource, rewording: Option<&Rewording>) {
+    // With a drift, the file itself says that a per-intent key is sent with changed arguments.
     let resends_first_arguments = key.pin().is_some() || (*key == KeySource::PerIntent && strategy.drift.is_none());
     if *key == KeySource::Hashed {
         strategy.drift.get_or_insert_with(Drift::unchanged).key_follows = true;

@@ -64,12 +64,13 @@ impl Parts {
         self.agents_with_own_policy().into_iter().map(|agent| (self.strategy_of(agent), self.key_of(agent)))
     }
 
-    /// Edits each of [`Parts::policies`], in that order.
+    /// Edits each of [`Parts::policies`], in that order. If `change` edits both the key and `strategy.key`, the key
+    /// wins.
     pub(crate) fn change_policies(&mut self, mut change: impl FnMut(&mut Strategy, &mut KeySource)) {
         for agent in self.agents_with_own_policy() {
             let before = self.key_of(agent).clone();
             let mut key = before.clone();
-            change(self.own_strategy_mut(agent), &mut key);
+            change(self.own_strategy_or_insert(agent), &mut key);
             // `change` may have edited `strategy.key` instead. Writing the old key back would undo that.
             if key != before {
                 self.set_key_of(agent, key);
@@ -83,7 +84,7 @@ impl Parts {
             // Setting the key also copies the strategy.
             self.set_key_of(agent, self.key().clone());
         }
-        self.own_strategy_mut(agent)
+        self.own_strategy_or_insert(agent)
     }
 
     /// The indices of the agents that own a policy.
@@ -108,7 +109,7 @@ impl Parts {
 
     /// Replaces an agent's key. An agent that shared a policy owns a copy afterwards.
     pub(super) fn set_key_of(&mut self, agent: usize, key: KeySource) {
-        key.write_into(self.own_strategy_mut(agent));
+        key.write_into(self.own_strategy_or_insert(agent));
         if key.fits_in_strategy() {
             self.hashed_or_pinned_keys.remove(&agent);
         } else {
@@ -124,7 +125,7 @@ impl Parts {
 
     /// An agent without a strategy of its own first gets a copy of the first agent's. Unlike `unshare`, this does not
     /// copy a pinned or hashed key.
-    fn own_strategy_mut(&mut self, agent: usize) -> &mut Strategy {
+    fn own_strategy_or_insert(&mut self, agent: usize) -> &mut Strategy {
         let Scenario { strategy: first, others, .. } = &mut self.base_scenario;
         if agent == 0 { first } else { others[agent - 1].strategy.get_or_insert_with(|| first.clone()) }
     }

@@ -74,6 +74,7 @@ impl RunSpec {
     }
 }
 
+// `Parts` are the editable fields of a `RunSpec`: its scenario, its keys and its circumstances.
 impl Parts {
     /// Makes the first agent pin its key as the recipe says.
     pub fn pin_key(&mut self) {

@@ -43,6 +43,7 @@ impl FaultTarget {
     fn of_copy(trace: &Trace, copy: &Message, call: u32, original: MessageId) -> Option<Self> {
         let total = match trace.scenario().fault.plan.call(call)?.request {
             RequestDelivery::Copied { copies, .. } => copies,
+            // A message broker delivers the request again until it gets a response.
             RequestDelivery::Leased { deliveries, .. } => deliveries,
             RequestDelivery::Once(_) | RequestDelivery::Refused => return None,
         };
@@ -88,6 +89,7 @@ impl FaultTarget {
                 // A request's alternatives, such as `ResponseLost`, describe the whole round trip.
                 fault.response = kind.response_delivery();
             }
+            // The only alternative for a copy is to lose it, so `kind` does not matter.
             Self::Copy { call, sent_before, .. } => limit_deliveries(&mut plan.call_mut(call).request, sent_before),
             Self::Response(call) => {
                 let fault = plan.call_mut(call);

@@ -1,4 +1,4 @@
-//! Finds the smallest strategy change that makes one run correct.
+//! Deprecated in favour of `advise`: finds the smallest strategy change that makes one run correct.
 //!
 //! Tries every change of one field, then of two. Results are ranked by outcome, by the number of other faults they
 //! survive, by report time, and finally by field order.
@@ -126,6 +126,7 @@ impl Trial<'_> {
         candidate.check().ok()?;
 
         let prepared = Prepared::new(&candidate);
+        // This simulates the candidate, and keeps only its counts.
         let tally = self.simulator.count(&candidate).ok()?;
         let kind = tally.worst(&prepared);
         // Outcomes are ordered from best to worst. An honest unknown does no harm, so it still counts as a remedy.

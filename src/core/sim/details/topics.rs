@@ -62,9 +62,9 @@ impl Topic {
     }
 }
 
-/// Describes a run. `with_future` adds the paragraphs that give away its end: the outcome, the fault, and
+/// Describes a run. `reveals_ending` adds the paragraphs that give away its end: the outcome, the fault, and
 /// the warnings about the finished run.
-pub fn by_topic(trace: &Trace, with_future: bool) -> Vec<(Topic, String)> {
+pub fn by_topic(trace: &Trace, reveals_ending: bool) -> Vec<(Topic, String)> {
     let scenario = trace.scenario();
     let mut all = Vec::new();
     if !scenario.name.is_empty() {
@@ -75,10 +75,10 @@ pub fn by_topic(trace: &Trace, with_future: bool) -> Vec<(Topic, String)> {
         all.extend(about.sources.iter().map(|source| (Topic::Source, source.to_string())));
     }
 
-    if with_future {
+    if reveals_ending {
         all.push((Topic::Outcome, outcome(trace)));
     }
-    let mut warnings = if with_future { trace.all_warnings() } else { trace.warnings() };
+    let mut warnings = if reveals_ending { trace.all_warnings() } else { trace.warnings() };
     if let Some(observed) = trace.observed() {
         warnings.extend(observed.notes.iter().map(ToString::to_string));
     }
@@ -92,7 +92,7 @@ pub fn by_topic(trace: &Trace, with_future: bool) -> Vec<(Topic, String)> {
     if !circumstances.is_empty() {
         all.push((Topic::WhatIf, capital(&circumstances.join("; ")) + "."));
     }
-    if with_future {
+    if reveals_ending {
         all.push((
             Topic::Fault,
             format!("{}: {}.", truncated_name(&scenario.fault.name), scenario.fault.plan.describe()),

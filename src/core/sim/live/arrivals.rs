@@ -43,6 +43,6 @@ impl Live {
         } else {
             self.log_event(agent, EventKind::ArrivedToNobody(message));
         }
-        self.announce_if_call_over(call);
+        self.tell_proxy_if_call_over(call);
     }
 }

@@ -24,7 +24,7 @@ pub(super) struct Heuristics {
     /// Whether the caller counts the upstream's effects. Otherwise, they are inferred from its responses.
     has_effect_count: bool,
     /// Requests that may have an uncounted effect. If the count grows later, they are the first choice for its cause.
-    owed: Vec<Candidate>,
+    awaiting_count: Vec<Candidate>,
     /// Successes that may be replays. They are the second choice.
     possible_replays: VecDeque<Candidate>,
     /// The last choice: the latest request with a response or, until there is one, the first that was forwarded.

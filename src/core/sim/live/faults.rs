@@ -118,6 +118,7 @@ impl Faults {
 
     /// Gives a call the scenario's entry that the schedule selects, if any. Returns its index in the plan.
     fn inject_scheduled(&mut self, call: u32, seed: u32) -> Option<usize> {
+        // `Every` and `Chance` use only the plan's first entry, so they ignore `entry`.
         let index = self.plan.calls[..self.scenario_entries].iter().position(|entry| match self.schedule {
             FaultSchedule::AsPlanned => match self.plan_start {
                 PlanStart::Suspended => false,
@@ -130,8 +131,9 @@ impl Faults {
             }
         })?;
 
-        // If the plan runs as it is written, `new` has already copied its entries to `injected`. `suspend` clears
-        // them, so this assumes that at least one call comes between `suspend` and `restart`.
+        // If the plan runs as it is written, `new` has already copied its entries to `injected`. This assumes that a
+        // call comes between `suspend`, which clears them, and `restart`. Otherwise `AfterCalls(0)` would be mistaken
+        // for a plan that was never suspended.
         let runs_as_written = self.schedule == FaultSchedule::AsPlanned && self.plan_start == PlanStart::AfterCalls(0);
         if !runs_as_written {
             let entry = self.plan.calls[index];

@@ -1,7 +1,7 @@
 //! The inputs of a run with real clients: requests, disconnects, reports, warnings and the choice of faults.
 //!
 //! A call is *open* while its client waits for the response. An *armed* fault is one that was chosen during the run,
-//! for the next call only.
+//! for the next call only. The run's `journal` holds its trace and its ledger.
 
 use super::{Full, KEYS_MAX, Live, OpenCall, Outgoing, WARNINGS_MAX};
 use crate::model::fault::CallFault;
@@ -54,16 +54,7 @@ impl Live {
         self.attempts[agent.index()] += 1;
         let attempt = self.attempts[agent.index()];
 
-        let fault_index = self.faults.choose_for_call(call, self.scenario.seed);
-        // If that choice added a fault, update the trace's list of injected faults.
-        if let Some(injected_so_far) = self.faults.take_change() {
-            self.journal.trace.set_fault(injected_so_far);
-        }
-        // A plan can have an entry that injects nothing.
-        if self.faults.plan().call_at_index(fault_index).is_some_and(|entry| *entry != CallFault::none(entry.call)) {
-            self.faulted_calls.insert(call);
-        }
-
+        let fault_index = self.choose_fault(call);
         let sent = SentCall { attempt, call, key, args, fault_index };
         self.state.calls.push(sent);
         let request = MessageId::from_index(self.message_count);
@@ -73,6 +64,22 @@ impl Live {
         // On a network without latency, the request arrives at once.
         self.process_until(self.now);
         Ok(call)
+    }
+
+    /// Decides which entry of the fault plan applies to a call. Returns its index, which is out of range if none does.
+    fn choose_fault(&mut self, call: u32) -> u32 {
+        let index = self.faults.choose_for_call(call, self.scenario.seed);
+        // The trace lists the injected faults. An armed or a random fault joins that list only now.
+        if let Some(injected_so_far) = self.faults.take_change() {
+            self.journal.trace.set_fault(injected_so_far);
+        }
+        if let Some(entry) = self.faults.plan().call_at_index(index) {
+            let injects_something = *entry != CallFault::none(entry.call);
+            if injects_something {
+                self.faulted_calls.insert(call);
+            }
+        }
+        index
     }
 
     /// Records a cancellation, which undoes nothing. The disconnect is reported separately.
@@ -120,7 +127,7 @@ impl Live {
         if let Some(OpenCall { agent, attempt, .. }) = self.close(call, CONNECTION_BROKEN) {
             self.log_event(agent, EventKind::TimedOut { attempt });
         }
-        self.announce_if_call_over(call);
+        self.tell_proxy_if_call_over(call);
     }
 
     /// Resets a call's connection.

@@ -42,7 +42,7 @@ const RESERVED_EVENTS: usize = 100;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LookupSummary {
     pub(super) first_match: Option<ChargeId>,
-    pub(super) has_more: bool,
+    pub(super) has_several_matches: bool,
 }
 
 #[derive(Debug)]
@@ -118,7 +118,7 @@ impl Journal {
             && let Some(lookup) = self.latest_lookup
         {
             *found = lookup.first_match;
-            *more = lookup.has_more;
+            *more = lookup.has_several_matches;
         }
 
         match (message.payload, message.delivery) {

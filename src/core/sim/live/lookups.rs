@@ -26,14 +26,14 @@ impl Live {
     }
 
     /// Answers a lookup that has reached the service.
-    pub(super) fn on_lookup(&mut self, number: u32, due: ScheduledEvent) {
+    pub(super) fn on_lookup(&mut self, lookup_number: u32, due: ScheduledEvent) {
         // A lookup that lags by 5 s sees only the charges that are at least 5 s old.
         let visible_count =
-            self.run_step(NO_CALL, |run| run.state.store.visible_count(run.now, run.lookup_lag(number)));
+            self.run_step(NO_CALL, |run| run.state.store.visible_count(run.now, run.lookup_lag(lookup_number)));
         let summary = self.save_matches(due.message, visible_count);
 
-        // The simulator now sends the result, but it finds only the oldest match, whereas the client gets a list. The
-        // trace must show what the client gets, so the journal, which records the events, puts this summary into them.
+        // The simulator finds only the oldest match, whereas the client gets a list. The trace must show what the
+        // client gets, so the journal records `latest_lookup` in place of the simulator's result.
         self.journal.latest_lookup = summary;
         self.run_step(NO_CALL, |run| run.dispatch(due));
         self.announce_if_lookup_lost(due.message);
@@ -43,7 +43,7 @@ impl Live {
     fn save_matches(&mut self, lookup: MessageId, visible_count: u32) -> Option<LookupSummary> {
         let found = self.run_query(&self.open_lookups.get(&lookup)?.query, visible_count);
         let Found { count, first: first_page } = &found;
-        let summary = LookupSummary { first_match: first_page.first().copied(), has_more: *count > 1 };
+        let summary = LookupSummary { first_match: first_page.first().copied(), has_several_matches: *count > 1 };
         self.open_lookups.get_mut(&lookup)?.found = found;
         Some(summary)
     }
@@ -102,9 +102,9 @@ impl Live {
     }
 
     /// Resets a lookup's connection.
-    pub fn reset_lookup_connection(&mut self, to: MessageId) {
-        if let Some(OpenLookup { agent, .. }) = self.open_lookups.remove(&to) {
-            self.send_at_once(agent, Payload::LookupFailed { to });
+    pub fn reset_lookup_connection(&mut self, lookup: MessageId) {
+        if let Some(OpenLookup { agent, .. }) = self.open_lookups.remove(&lookup) {
+            self.send_at_once(agent, Payload::LookupFailed { to: lookup });
         }
     }
 }

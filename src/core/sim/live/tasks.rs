@@ -27,7 +27,7 @@ pub(super) enum TaskName {
 impl Live {
     /// The task that gets the charge, if this call causes one now.
     pub(super) fn task_of_next_charge(&self, call: u32) -> TaskId {
-        self.charged_task(call).unwrap_or_else(|| self.task_of_unrelated_charge())
+        self.task_if_charged(call).unwrap_or_else(|| self.task_of_unrelated_charge())
     }
 
     /// The task for a charge that repeats no earlier one. That is a new task, if [`Live::limit_tasks`] allows another.
@@ -54,7 +54,7 @@ impl Live {
     }
 
     /// The task of a call, if that task has a charge.
-    pub(super) fn charged_task(&self, call: u32) -> Option<TaskId> {
+    pub(super) fn task_if_charged(&self, call: u32) -> Option<TaskId> {
         self.task_names(call).find_map(|name| self.charged_tasks.get(&name).copied())
     }
 

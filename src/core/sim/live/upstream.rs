@@ -95,11 +95,11 @@ impl Live {
             self.heuristics.remember_first_request(request, call);
             self.outgoing.push_back(Outgoing::Work { call, request });
         }
-        self.announce_if_call_over(call);
+        self.tell_proxy_if_call_over(call);
     }
 
-    /// Records an effect of a forwarded request. `earlier` means that it happened unseen, before this request: for
-    /// example, the upstream replays its response to a key from before the run.
+    /// Records an effect that a forwarded request made or, with `earlier`, only revealed. For example, a replayed
+    /// response to a key from before the run reveals an earlier effect.
     pub fn commit_upstream(&mut self, request: MessageId, call: u32, earlier: bool) {
         self.commit_to_task(request, call, self.task_of_next_charge(call), earlier);
     }
@@ -112,7 +112,7 @@ impl Live {
 
     fn commit_to_task(&mut self, request: MessageId, call: u32, task: TaskId, earlier: bool) {
         let sent = self.sent_call(call);
-        // The journal records the `Committed` event with this value, which every upstream commit sets anew.
+        // The simulator's `commit` knows nothing of earlier effects, so the journal adds this to the `Committed` event.
         self.journal.is_earlier_charge = earlier;
         self.run_step_for_task(call, task, |run| run.commit(AgentId::default(), request, sent));
         if let Some(entry) = self.journal.ledger.last() {
@@ -126,14 +126,14 @@ impl Live {
 
         // A success with an effect, or its replay, names the task's latest charge under this key.
         let key = self.sent_call(call).key;
-        let charge = match (outcome, self.charged_task(call)) {
+        let charge = match (outcome, self.task_if_charged(call)) {
             (UpstreamOutcome::Done | UpstreamOutcome::Replayed, Some(task)) => {
                 self.upstream_charges.get(&(task, key)).copied()
             }
             _ => None,
         };
-        // In a trace, a replay without a charge means that the service stored a key but made no charge. Here the
-        // charge may only be unknown, so such a replay is recorded as a plain success.
+        // A replay may refer to a charge that this run has not seen. A trace would read a replay without a charge as
+        // "the service stored the key, but never charged". So such a replay is recorded as an ordinary success.
         let replayed = outcome == UpstreamOutcome::Replayed && charge.is_some();
         self.send_upstream_response(request, call, outcome.response(charge, replayed))
     }
@@ -158,7 +158,7 @@ impl Live {
         });
         // Without latency, the response arrives at once.
         self.process_until(self.now);
-        self.announce_if_call_over(call);
+        self.tell_proxy_if_call_over(call);
         is_sent
     }
 
@@ -181,8 +181,8 @@ impl Live {
         self.state.queue.holds_call(call) || self.forwarded_calls().any(|forwarded| forwarded == call)
     }
 
-    /// Tells the proxy when nothing of a call is left.
-    pub(super) fn announce_if_call_over(&mut self, call: u32) {
+    /// A call is over once its client has stopped waiting, and none of its messages is in flight.
+    pub(super) fn tell_proxy_if_call_over(&mut self, call: u32) {
         if self.upstream.is_none() {
             return;
         }

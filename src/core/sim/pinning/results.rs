@@ -2,6 +2,8 @@
 //!
 //! For example, attempt 1 times out, so the record becomes `Unknown`. Attempt 2 is rejected, and the agent wants to
 //! report "failed". But attempt 1 may have charged, so the report becomes "unknown".
+//!
+//! The methods are `#[cold]` to keep them out of the fast path of runs without a pinned key.
 
 use crate::model::spec::Pin;
 use crate::sim::Run;
@@ -71,6 +73,7 @@ const fn result_of(response: Option<Response>, pin: &Pin) -> AttemptResult {
         // A 429 is normally unclear, because it may answer an SDK's hidden retry of a request that has charged. But a
         // harness that sends only once cannot retry after an unclear result, so it trusts that the 429 had no effect.
         Some(Response::Refused(Refusal::RateLimited { .. })) if pin.sends_once() => AttemptResult::TryLater,
+        // `KeyNotTaken` means that the service does not accept keys.
         Some(Response::Refused(
             Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { .. },
         )) => AttemptResult::Rejected,

@@ -1,4 +1,5 @@
-//! Shows how a contract treats one key that is sent with two amounts. A run's details report the result.
+//! A client sends one key twice, with two different amounts. Does the service refuse the second request, replay the
+//! first response, or charge again? This file tries that on an empty store, and a run's details report the result.
 
 use super::{KeyEntry, KeyState, LedgerRow, Store, StoreDecision};
 use crate::model::{ArgsId, Contract, Time};

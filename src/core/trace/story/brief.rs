@@ -24,7 +24,7 @@ pub fn headline_in(trace: &Trace, at: Time, vocabulary: &impl Vocabulary) -> Str
     };
     let mut text = sentence_in(trace, main_event, vocabulary);
 
-    // A lost response belongs with the charge that it would have confirmed.
+    // A lost message is always mentioned, for example beside the charge that it would have confirmed.
     let lost =
         events.iter().find(|event| matches!(event.what, EventKind::Sent(Message { delivery: Delivery::Lost, .. })));
     if let Some(lost) = lost
@@ -46,12 +46,15 @@ const fn importance(event: &Event) -> u8 {
         EventKind::Sent(_) => 3,
         EventKind::AttemptStarted { .. } => 4,
         EventKind::ArrivedToNobody(_) => 5,
+        // `Began`: the service starts to process a request. `NothingToRead`: the agent cannot verify.
         EventKind::TimedOut { .. }
         | EventKind::LookupTimedOut { .. }
         | EventKind::Began { .. }
         | EventKind::Resending { .. }
         | EventKind::NothingToRead { .. } => 6,
+        // `Held`: a request waits behind another with its key. `Unheard`: the service is down.
         EventKind::Read { .. } | EventKind::ReadFailed { .. } | EventKind::Held { .. } | EventKind::Unheard { .. } => 7,
+        // `Remembered`: the agent uses a saved success.
         EventKind::Replayed { .. } | EventKind::Refused { .. } | EventKind::Failed { .. } | EventKind::Remembered => 8,
         EventKind::HarnessCrashed { .. }
         | EventKind::HarnessResumed { .. }
@@ -81,7 +84,8 @@ fn sentence_in(trace: &Trace, event: &Event, vocabulary: &impl Vocabulary) -> St
 /// refused connection is "no connection". `None` for any other event.
 fn reworded_refusal(trace: &Trace, event: &Event) -> Option<String> {
     let message = trace.message(event.what.message()?);
-    let label = trace.message_label(message.answers().unwrap_or(message.id));
+    let request_id = message.answers().unwrap_or(message.id);
+    let label = trace.message_label(request_id);
     // The transport may retry a failed request without telling the agent.
     let receiver =
         if trace.strategy_of(message.agent).transport.is_some() { "The transport layer" } else { "The agent" };
@@ -151,6 +155,7 @@ pub fn in_short(trace: &Trace, event: &Event) -> String {
         EventKind::Unheard { .. } => "finds the service down".to_owned(),
         EventKind::ReadFailed { .. } => "fails to read".to_owned(),
         EventKind::Resending { until, .. } => format!("schedules a resend for {until}"),
+        // An agent that starts its work over has no event of its own, and is logged as a crash.
         EventKind::HarnessCrashed { .. } if steps::repeats_turn(trace, event.agent, event.at) => {
             "repeats its turn".to_owned()
         }

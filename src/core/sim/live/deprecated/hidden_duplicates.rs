@@ -2,7 +2,7 @@
 //!
 //! There are two signs: the responses name more objects than were counted, or a retry has a changed payload.
 //!
-//! A *call* is a client's request with any copies of it. `charged_task(call)` is its task, once that task has a charge.
+//! A *call* is a client's request with any copies of it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,6 +33,7 @@ impl Live {
         }
 
         let mut is_repeated = false;
+        // A task is known by several names, such as its key and its customer.
         for task_name in self.task_names(call) {
             let is_new = self.heuristics.response_hashes.insert((task_name, said));
             is_repeated |= !is_new;
@@ -46,7 +47,7 @@ impl Live {
         // For example, one route has returned two order ids to a task that has only one counted effect.
         let mut ids_by_task_and_route: BTreeMap<_, BTreeSet<u64>> = BTreeMap::new();
         for (call, object_id) in &self.heuristics.object_ids {
-            if let Some(task) = self.charged_task(*call) {
+            if let Some(task) = self.task_if_charged(*call) {
                 ids_by_task_and_route.entry((task, self.route(*call))).or_default().insert(*object_id);
             }
         }
@@ -57,9 +58,9 @@ impl Live {
             }
         }
 
-        // A request has succeeded, and yet no effect was counted at all.
+        // A request that may have an effect yet to be counted has succeeded, but no effect was counted at all.
         self.charges().is_empty()
-            && self.heuristics.owed.iter().any(|candidate| candidate.reason == Reason::UncountedSuccess)
+            && self.heuristics.awaiting_count.iter().any(|candidate| candidate.reason == Reason::UncountedSuccess)
     }
 
     /// Marks the verdict unknown if a failed call may have been retried with another payload.
@@ -69,13 +70,14 @@ impl Live {
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn mind_new_words(&mut self) {
         let successes = self.heuristics.ended_calls.iter().filter(|ended| ended.has_succeeded);
-        let succeeded_tasks: BTreeSet<TaskId> = successes.filter_map(|ended| self.charged_task(ended.call)).collect();
+        let succeeded_tasks: BTreeSet<TaskId> =
+            successes.filter_map(|ended| self.task_if_charged(ended.call)).collect();
 
         // For each route, the last call that began a task.
         let mut last_task_start = BTreeMap::new();
         let mut seen_tasks = BTreeSet::new();
         for call in (1..).take(self.calls()) {
-            let Some(task) = self.charged_task(call) else { continue };
+            let Some(task) = self.task_if_charged(call) else { continue };
             if seen_tasks.insert(task) {
                 last_task_start.insert(self.route(call), call as usize);
             }
@@ -83,7 +85,7 @@ impl Live {
 
         // A call took effect, its task never saw a success, and a new task on the same route began after it ended.
         let may_be_retried = self.heuristics.ended_calls.iter().any(|ended| {
-            let Some(task) = self.charged_task(ended.call) else { return false };
+            let Some(task) = self.task_if_charged(ended.call) else { return false };
             !succeeded_tasks.contains(&task)
                 && last_task_start.get(&self.route(ended.call)).is_some_and(|start| *start > ended.calls_at_end)
         });

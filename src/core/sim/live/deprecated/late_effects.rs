@@ -38,7 +38,7 @@ pub(super) enum Reason {
 impl Heuristics {
     pub(super) fn add_candidate(&mut self, candidate: Candidate) {
         match candidate.reason {
-            Reason::UnknownEffects | Reason::UncountedSuccess => self.owed.push(candidate),
+            Reason::UnknownEffects | Reason::UncountedSuccess => self.awaiting_count.push(candidate),
             Reason::PossibleReplay => self.possible_replays.push_back(candidate),
             Reason::Fallback => self.fallback = Some(candidate),
         }
@@ -54,13 +54,13 @@ impl Live {
     /// The number of requests that may have an uncounted effect.
     #[deprecated(note = "use `evidence::Ledger`")]
     pub const fn owed(&self) -> usize {
-        self.heuristics.owed.len()
+        self.heuristics.awaiting_count.len()
     }
 
     /// Whether further effects may appear.
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn may_grow(&self) -> bool {
-        !(self.heuristics.owed.is_empty() && self.heuristics.possible_replays.is_empty())
+        !(self.heuristics.awaiting_count.is_empty() && self.heuristics.possible_replays.is_empty())
     }
 
     /// Attributes `made` effects that were counted late, giving each task one before any gets two.
@@ -76,7 +76,7 @@ impl Live {
             }
             may_hide_duplicate |= self.may_hide_duplicate(candidate);
             self.commit_new_effect(candidate.request, candidate.call);
-            credited_tasks.extend(self.charged_task(candidate.call));
+            credited_tasks.extend(self.task_if_charged(candidate.call));
         }
 
         if may_hide_duplicate || credited_tasks.iter().any(|task| self.has_rival(*task)) {
@@ -86,9 +86,9 @@ impl Live {
 
     fn take_likeliest_candidate(&mut self) -> Option<Candidate> {
         // Prefer a task without a charge (`false` sorts first), and then the likelier reason.
-        let owed = self.heuristics.owed.iter().enumerate();
-        match owed.min_by_key(|(_, candidate)| (self.is_task_charged(candidate.call), candidate.reason)) {
-            Some((index, _)) => Some(self.heuristics.owed.remove(index)),
+        let awaiting_count = self.heuristics.awaiting_count.iter().enumerate();
+        match awaiting_count.min_by_key(|(_, candidate)| (self.is_task_charged(candidate.call), candidate.reason)) {
+            Some((index, _)) => Some(self.heuristics.awaiting_count.remove(index)),
             None => self.heuristics.possible_replays.pop_front(),
         }
     }
@@ -100,14 +100,15 @@ impl Live {
         are_only_others_charged && matches!(candidate.reason, Reason::UncountedSuccess | Reason::Fallback)
     }
 
-    /// Whether another task has both a charge and a request whose effect is still owed. The effect that went to
+    /// Whether another task has both a charge and a request whose effect may yet be counted. The effect that went to
     /// `credited` could then be that task's second.
     fn has_rival(&self, credited: TaskId) -> bool {
-        let mut owed_tasks = self.heuristics.owed.iter().filter_map(|candidate| self.charged_task(candidate.call));
-        owed_tasks.any(|task| task != credited)
+        let mut awaiting_tasks =
+            self.heuristics.awaiting_count.iter().filter_map(|candidate| self.task_if_charged(candidate.call));
+        awaiting_tasks.any(|task| task != credited)
     }
 
     fn is_task_charged(&self, call: u32) -> bool {
-        self.charged_task(call).is_some()
+        self.task_if_charged(call).is_some()
     }
 }

@@ -34,6 +34,7 @@ impl Live {
         if has_effect_count && let Some(reason) = self.reason_for_late_effect(call, effects, outcome) {
             self.heuristics.add_candidate(Candidate { request, call, reason });
         }
+        // If no request has a better reason, a late effect goes to the one that was answered last.
         self.heuristics.add_candidate(Candidate { request, call, reason: Reason::Fallback });
 
         let charge = self.charge_for_response(call, effects, outcome);

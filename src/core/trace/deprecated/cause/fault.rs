@@ -1,4 +1,4 @@
-//! Finds the fault that led to a charge.
+//! Deprecated: finds the fault that led to a charge.
 //!
 //! A [`Chain`] explains one charge, and looks for no cause after its commit (`committed_at`). Each *link* is one
 //! cause, and the last link names the fault: "The network loses response 1. This is the lost-ack fault."
@@ -67,6 +67,7 @@ impl<'a> Chain<'a> {
         let sentence = format!(
             "The timeout is too short: the network takes {latency} each way{processing}, and the agent waits {wait}."
         );
+        // This link takes the place of the fault, although none was injected.
         self.add_link(request.sent_at, LinkKind::Fault, "No fault", sentence);
     }
 
@@ -136,7 +137,7 @@ impl<'a> Chain<'a> {
         let meanwhile = self.trace.sent_since(attempt.started_at).take_while(move |message| message.sent_at <= until);
         meanwhile.filter(move |message| {
             message.agent == agent
-                && matches!(message.payload, Payload::Request { attempt, copy_of: None, .. } if attempt == number)
+                && matches!(message.payload, Payload::Request { attempt: sent_in, copy_of: None, .. } if sent_in == number)
         })
     }
 
