@@ -42,7 +42,7 @@ warning, 2 if a file is invalid, in which case no verdict is printed.";
 
 pub(super) fn key() -> String {
     let steps: Vec<String> = recipe::STEPS.iter().zip(1..).map(|(step, number)| format!("  {number} {step}")).collect();
-    format!("{KEY}\n{}\n\n{}", steps.join("\n"), recipe::NEXT_STEP)
+    format!("{KEY}\n{}\n\n{}", steps.join("\n"), recipe::STARTER_HINT)
 }
 
 const KEY: &str = r#"Examples:

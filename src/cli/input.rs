@@ -66,7 +66,7 @@ fn possible_kinds_of_file(file: &Path) -> Vec<Kind> {
 /// `lab`, in which a real client replaces the simulated agent.
 pub fn scenario(file: &Path) -> Result<Scenario, String> {
     let spec = read_spec(file)?;
-    if spec.is_scenario_only() {
+    if spec.is_bare_scenario() {
         return Ok(spec.base_scenario().clone());
     }
 

@@ -92,7 +92,7 @@ fn columns(selected: &SetOptions, base: &RunSpec) -> Vec<RunSpec> {
 fn column(base: &RunSpec, strategy: &Strategy) -> RunSpec {
     if fits_earlier_releases(base) {
         // Add no record, so that the table stays as those releases printed it.
-        base.with_preset(strategy)
+        base.with_strategy_restoring_key(strategy)
     } else {
         // Add the record, as on screen. A circumstance may need it: after a rewording, it has the first arguments.
         base.with_summary_strategy(strategy)
@@ -101,7 +101,7 @@ fn column(base: &RunSpec, strategy: &Strategy) -> RunSpec {
 
 /// Earlier releases could only simulate a bare `Scenario`: a run with no circumstance, and no hashed or pinned key.
 const fn fits_earlier_releases(run: &RunSpec) -> bool {
-    run.is_scenario_only()
+    run.is_bare_scenario()
 }
 
 /// The base if the user gave no file. It is a cell of the first row, so it adds no extra column or row.
@@ -111,6 +111,7 @@ const fn fits_earlier_releases(run: &RunSpec) -> bool {
 /// the first cell whose key is neither hashed nor pinned.
 pub(super) fn default_base(selected: &SetOptions, contract: Option<Contract>) -> RunSpec {
     let first_cell = RunSpec::from_scenario_restoring_key(selected.first_scenario(contract));
-    let mut first_row = selected.strategies().into_iter().map(|strategy| first_cell.with_preset(&strategy));
+    let mut first_row =
+        selected.strategies().into_iter().map(|strategy| first_cell.with_strategy_restoring_key(&strategy));
     first_row.find(fits_earlier_releases).unwrap_or(first_cell)
 }

@@ -91,7 +91,7 @@ pub mod outcome {
 
 pub mod recipe {
     pub use crate::lesson::outline::outline;
-    pub use crate::recipe::{COMMAND, GUARD, NEXT_STEP, REPORT_UNKNOWN, STEPS, SUMMARY, fix};
+    pub use crate::recipe::{COMMAND, GUARD_HINT, REPORT_UNKNOWN, STARTER_HINT, STEPS, SUMMARY, fix};
 }
 
 pub mod spec {
@@ -102,7 +102,7 @@ pub mod spec {
 }
 
 pub mod steps {
-    pub use crate::sim::record::patience;
+    pub use crate::sim::record::wait_before_resend;
     pub use crate::trace::steps::*;
 }
 

@@ -21,8 +21,8 @@ pub const REPORT_UNKNOWN: &str = "If no response settles the outcome, report unk
 pub const COMMAND: &str = "retryscope starter";
 
 /// The sentence that ends a piece of advice.
-pub const NEXT_STEP: &str = "`retryscope starter` writes tested code for this recipe.";
+pub const STARTER_HINT: &str = "`retryscope starter` writes tested code for this recipe.";
 
-/// The alternative to [`NEXT_STEP`] for a reader who does not own the client's code.
-pub const GUARD: &str =
+/// The alternative to [`STARTER_HINT`] for a reader who does not own the client's code.
+pub const GUARD_HINT: &str =
     "If you cannot change an MCP client, a proxy can stop its repeats: see `retryscope guard --help`.";

@@ -100,7 +100,7 @@ impl RunSpec {
         let scenario = self.settings();
         let mut trace = Trace::of_spec(self.clone());
         simulator.run_under(&self.participants(), &scenario.fault.plan, scenario.seed, &mut trace)?;
-        if !self.is_scenario_only() {
+        if !self.is_bare_scenario() {
             trace.set_harness_steps(std::mem::take(&mut simulator.durable.harness_steps));
         }
         Ok(trace)

@@ -118,7 +118,7 @@ impl Trace {
     #[inline]
     pub(crate) fn of_spec(spec: RunSpec) -> Self {
         // A `Scenario` alone cannot ask for hashed keys.
-        let given_keys = if spec.is_scenario_only() { Vec::new() } else { hashed_keys(&spec) };
+        let given_keys = if spec.is_bare_scenario() { Vec::new() } else { hashed_keys(&spec) };
         let log = Log::with_capacity_for_attempts(spec.settings().strategy.max_attempts.get() as usize);
         Self {
             spec,

@@ -32,7 +32,7 @@ pub fn diagram(run: &Trace) -> String {
         "    participant L as Ledger".to_owned(),
     ];
     // Add a note if the run has circumstances, or a pinned or hashed key.
-    if !run.spec().is_scenario_only() {
+    if !run.spec().is_bare_scenario() {
         lines.push(statement("Note over A,L", &run.spec().setup().to_string()));
     }
     lines.extend(run.events().iter().filter_map(|event| event_statement(run, event)));

@@ -32,7 +32,7 @@ pub(super) struct RecipeCheck {
 pub(super) fn check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> RecipeCheck {
     // 1. Only the client changes.
     let client_fix = run_safety_check(&fixed_client(spec), stop, progress);
-    let changes = Changes::for_check(spec);
+    let changes = Changes::to_pass_safety_check(spec);
     if changes.service().is_empty() {
         let is_safe = client_fix.swept.is_right();
         return if is_safe {
@@ -43,7 +43,7 @@ pub(super) fn check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> 
     }
 
     // 2. The service changes too.
-    let spec_with_all_changes = changes.complete();
+    let spec_with_all_changes = changes.spec_with_all_changes();
     let full_fix = run_safety_check(&named_and_reworded(&spec_with_all_changes), stop, progress);
     let remedy = if rules_out_harm(&full_fix.swept) {
         service_remedy(spec, &spec_with_all_changes, changes.service(), full_fix)

@@ -93,7 +93,7 @@ impl SpecAdvice {
 
     /// What has to change. `None` if the policy is safe, or if [`Self::with_fix`] has not run.
     pub fn changes(&self) -> Option<Changes> {
-        self.needs_fix().then(|| Changes::for_check(&self.spec))
+        self.needs_fix().then(|| Changes::to_pass_safety_check(&self.spec))
     }
 
     pub(super) const fn needs_fix(&self) -> bool {

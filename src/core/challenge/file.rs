@@ -77,7 +77,7 @@ impl ChallengeFile {
 
         // Earlier releases had no rules, circumstances, or pinned or hashed keys. A file without them is wholly
         // described by `challenge`, from which `ChallengeSpec::of` derives the spec and the rules.
-        let fits_earlier_format = rules.is_none() && spec.is_scenario_only();
+        let fits_earlier_format = rules.is_none() && spec.is_bare_scenario();
         if fits_earlier_format {
             let circumstances_to_find = 0;
             challenge.check_solution_size(circumstances_to_find)?;

@@ -126,7 +126,7 @@ impl Game {
         Ok(game)
     }
 
-    pub fn challenge(&self) -> &ChallengeSpec {
+    pub fn level(&self) -> &ChallengeSpec {
         &self.challenge
     }
 

@@ -31,7 +31,7 @@ pub(super) fn upgrade_imitated_pins(beats: &mut [BeatStaging]) {
 /// The scenario of a run that an earlier release could state: one without circumstances, and without the key `pinned`
 /// or `hashed`.
 fn old_format_scenario(run: &RunSpec) -> Option<&Scenario> {
-    if run.is_scenario_only() { Some(run.base_scenario()) } else { None }
+    if run.is_bare_scenario() { Some(run.base_scenario()) } else { None }
 }
 
 /// Upgrades `run` if it imitates a pinned key. `captions` has the model's words for each attempt.

@@ -83,7 +83,7 @@ impl RunSpec {
         parts.reapply_keys();
         // The preset `pinned-intent-key` needs a record once the model rewords, to resend its first arguments.
         parts.upgrade_pinned_intent_key_if_reworded();
-        if parts.is_scenario_only() {
+        if parts.is_bare_scenario() {
             return Self::from_scenario(parts.base_scenario);
         }
         let settings = parts.apply_circumstances().scenario;
@@ -145,7 +145,7 @@ impl RunSpec {
 
     /// Whether the spec is only a scenario: it has no circumstance, and no `pinned` or `hashed` key.
     #[inline]
-    pub const fn is_scenario_only(&self) -> bool {
+    pub const fn is_bare_scenario(&self) -> bool {
         self.parts.is_none()
     }
 

@@ -51,7 +51,7 @@ pub struct RunFix {
 /// Prefers a fix that the client can make alone. `None` if no fix could be confirmed by simulation.
 pub fn find(run: &RunSpec) -> Option<RunFix> {
     let changes = Changes::of(run);
-    let changes_service = !changes.client_corrects(run);
+    let changes_service = !changes.fixed_client_survives(run);
     let (applied, later): (Vec<FixChange>, Vec<FixChange>) = if changes_service {
         (changes.all().collect(), Vec::new())
     } else {
@@ -155,7 +155,7 @@ fn longer_timeout_is_enough(run: &RunSpec, changes: &Changes) -> bool {
     // Try twice the timeout, and then a timeout as long as the whole original run.
     [timeout + timeout, run_duration].into_iter().any(|longer| {
         let longer = longer.min(SimDuration::MAX);
-        is_right_with_timeout(run, longer) || is_right_with_timeout(&changes.client_only(), longer)
+        is_right_with_timeout(run, longer) || is_right_with_timeout(&changes.spec_with_client_changes(), longer)
     })
 }
 

@@ -14,7 +14,7 @@ mod results;
 
 use super::Run;
 use super::agent::Phase;
-use super::record::{Invocation, PendingAttempt, Record, RecordDecision, patience};
+use super::record::{Invocation, PendingAttempt, Record, RecordDecision, wait_before_resend};
 use crate::model::ArgsId;
 use crate::model::spec::Pin;
 use crate::trace::steps::{RecordState, StepKind};
@@ -31,7 +31,7 @@ impl<'a, R: Recorder> Run<'a, R> {
     pub(super) fn consult_record(&mut self) {
         let (Some(rules), Some(pin)) = (self.rules, self.pin_options()) else { return };
         let now = self.now;
-        let wait_before_resend = patience(self.agent_spec.strategy.timeout);
+        let wait_before_resend = wait_before_resend(self.agent_spec.strategy.timeout);
         let new_args = rules.args(self.agent.args);
         // A write is the same if its material arguments, such as the amount, are unchanged.
         let is_same_write = |saved: ArgsId| pin.changed_argument(rules.args(saved), new_args).is_none();

@@ -91,7 +91,7 @@ pub(super) enum Resolution {
 }
 
 /// How long a call waits for an earlier attempt's result before it sends its own: 10 s if attempts time out after 30 s.
-pub const fn patience(timeout: SimDuration) -> SimDuration {
+pub const fn wait_before_resend(timeout: SimDuration) -> SimDuration {
     SimDuration::ms(timeout.as_ms() / 3)
 }
 

@@ -191,7 +191,7 @@ impl Trace {
     }
 
     fn unused_crash(&self, agent: AgentId, crash: &Crash) -> Option<String> {
-        let has_happened = if self.spec.is_scenario_only() {
+        let has_happened = if self.spec.is_bare_scenario() {
             // Without circumstances, an agent has at most one planned crash, so any crash of it counts. The times are
             // not compared, because a recording of a real client never crashes at exactly the planned time.
             let mut own_events = self.events().iter().filter(|event| event.agent == agent);

@@ -230,7 +230,7 @@ pub(super) fn next_steps(lesson: &LessonState) -> Vec<Element> {
     }
     vec![
         element("div").class("recipe").text(recipe::SUMMARY),
-        element("div").class("next-step").prose(recipe::NEXT_STEP),
+        element("div").class("next-step").prose(recipe::STARTER_HINT),
     ]
 }
 

@@ -82,7 +82,7 @@ pub(crate) struct Arguments {
     /// What is compared, if that differs from what is shown: a part of the payload, or its normalised Unicode spelling.
     compared_json: Option<StoredJson>,
     /// Hashes of the payload, from exact to tolerant of rewording. `None` if the arguments are only span attributes.
-    pub payload: Option<Fingerprints>,
+    pub fingerprints: Option<Fingerprints>,
     pub labels: Box<[Label]>,
     /// The payload without the IDs that the caller made up, such as `client_order_id`. `None` if it has no such ID.
     without_ids: Option<Arc<Self>>,
@@ -103,7 +103,7 @@ impl Arguments {
     fn from_value(value: &Value) -> Self {
         let normalized = spelling::normalized_json(value);
         Self {
-            payload: Some(payload::fingerprints(normalized.as_ref().unwrap_or(value))),
+            fingerprints: Some(payload::fingerprints(normalized.as_ref().unwrap_or(value))),
             shown_json: StoredJson::new(value),
             compared_json: normalized.as_ref().map(StoredJson::new),
             labels: Box::default(),
@@ -139,7 +139,7 @@ impl Arguments {
             labels: labels.collect(),
             shown_json: StoredJson::new(&Value::Object(attributes)),
             compared_json: None,
-            payload: None,
+            fingerprints: None,
             without_ids: None,
         }
     }
@@ -150,7 +150,7 @@ impl Arguments {
         let normalized = spelling::normalized_json(identity);
         let identity = normalized.as_ref().unwrap_or(identity);
         Self {
-            payload: Some(payload::fingerprints(identity)),
+            fingerprints: Some(payload::fingerprints(identity)),
             compared_json: Some(StoredJson::new(identity)),
             without_ids: Self::without_made_up_ids(identity, tool_or_route),
             ..self
@@ -162,7 +162,7 @@ impl Arguments {
         Self {
             shown_json: StoredJson::new(fields),
             compared_json: Some(self.compared().clone()),
-            payload: self.payload,
+            fingerprints: self.fingerprints,
             labels: self.labels.clone(),
             without_ids: self.without_ids.clone(),
         }
@@ -170,7 +170,7 @@ impl Arguments {
 
     /// Identifies the payload apart from its made-up IDs. `None` if it has none.
     pub(crate) fn payload_without_ids(&self) -> Option<Fingerprints> {
-        self.without_ids.as_ref()?.payload
+        self.without_ids.as_ref()?.fingerprints
     }
 
     pub(crate) fn to_map(&self) -> Map<String, Value> {
@@ -201,7 +201,7 @@ impl Arguments {
     pub(crate) fn may_be_reworded_as(&self, other: &Self) -> bool {
         // A retry may have new made-up IDs, so the payloads are first compared without them.
         if let (Some(own), Some(other)) = (&self.without_ids, &other.without_ids)
-            && (own.payload == other.payload || own.may_be_reworded_as(other))
+            && (own.fingerprints == other.fingerprints || own.may_be_reworded_as(other))
         {
             return true;
         }

@@ -15,7 +15,7 @@ mod union_find;
 
 use std::collections::HashMap;
 
-pub(crate) use self::across_scopes::ORDER_WINDOW_NS;
+pub(crate) use self::across_scopes::RETRY_WINDOW_NS;
 use self::order::Pass;
 use self::union_find::UnionFind;
 use super::arguments::{Arguments, LabelKind};
@@ -67,7 +67,7 @@ pub(crate) enum Origin {
     /// The log does not say.
     Unknown,
     /// Retries stay in the same scope.
-    Contained,
+    RetriesInSameScope,
 }
 
 /// Why a call belongs to the same task as an earlier one, from the strongest reason to the weakest.
@@ -169,7 +169,7 @@ struct History<'a> {
 
 impl LoggedCall<'_> {
     fn payload(&self) -> Option<Fingerprints> {
-        self.arguments?.payload
+        self.arguments?.fingerprints
     }
 
     /// The payload without volatile fields and free text, such as `timestamp` and `note`. If no payload was logged, the

@@ -44,12 +44,12 @@ pub(super) enum TaskName {
 impl Identity {
     /// `route` is a method and path, or a tool name. An idempotency key in the payload is found automatically.
     pub fn new(route: &str, payload: &Value) -> Self {
-        Self::sent_at(route, payload, None)
+        Self::new_at(route, payload, None)
     }
 
     /// Like [`Identity::new`]. A value in the payload that is close to `unix_s` is taken for a *clock reading*: the
     /// client's current time, which changes with each attempt.
-    pub(crate) fn sent_at(route: &str, payload: &Value, unix_s: Option<u64>) -> Self {
+    pub(crate) fn new_at(route: &str, payload: &Value, unix_s: Option<u64>) -> Self {
         Self {
             caller: None,
             route: Fingerprint::of(route),

@@ -117,7 +117,7 @@ impl Reading {
 
 impl From<Rule> for Reading {
     fn from(rule: Rule) -> Self {
-        let basis = if rule == Rule::HiddenCause { Basis::Guess } else { Basis::Report };
+        let basis = if rule == Rule::ErrorWithoutCause { Basis::Guess } else { Basis::Report };
         Self { kind: rule.kind(), basis, rule }
     }
 }
@@ -205,7 +205,7 @@ pub(crate) enum Rule {
 
     // `Kind::AmbiguousError`.
     /// A wrapper has replaced the real error, which may have been a timeout.
-    HiddenCause,
+    ErrorWithoutCause,
     /// The client may take it for a success, but it proves none: an undecodable body, or a 301 or 302, which may lead
     /// to the result or to a login page.
     Unreadable,
@@ -243,7 +243,7 @@ impl Rule {
             | Self::RelayedNotSent
             | Self::RelayedStatus(_)
             | Self::PartialFailure => Kind::OrdinaryError,
-            Self::HiddenCause
+            Self::ErrorWithoutCause
             | Self::Unreadable
             | Self::OverLimit
             | Self::InvalidOutput

@@ -43,7 +43,7 @@ pub(super) fn classify(response: &Message, call: Call<'_>, is_strict: bool) -> O
         Kind::Rejection | Kind::OrdinaryError | Kind::AmbiguousError if is_strict => Outcome::Unknown,
         Kind::Rejection => Outcome::Rejected,
         Kind::OrdinaryError => Outcome::Failed,
-        Kind::AmbiguousError if reading.rule == Rule::HiddenCause => Outcome::ErrorWithoutCause,
+        Kind::AmbiguousError if reading.rule == Rule::ErrorWithoutCause => Outcome::ErrorWithoutCause,
         Kind::AmbiguousError if reading.is_guess() => Outcome::ReadsLikeTimeout,
         Kind::AmbiguousError => Outcome::Unknown,
     }

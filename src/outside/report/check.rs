@@ -123,11 +123,11 @@ impl CheckResult {
         let facts = self.facts();
         let spec = self.run.spec();
         if self.passed() {
-            let setup = if spec.is_scenario_only() { String::new() } else { format!(" ({})", spec.setup()) };
+            let setup = if spec.is_bare_scenario() { String::new() } else { format!(" ({})", spec.setup()) };
             let expected = if self.run.scenario().expect.is_some() { ", as expected" } else { "" };
             format!("pass {file}: {facts}{setup}{expected}\n")
         } else {
-            let setup = if spec.is_scenario_only() { String::new() } else { format!("  Setup: {}.\n", spec.setup()) };
+            let setup = if spec.is_bare_scenario() { String::new() } else { format!("  Setup: {}.\n", spec.setup()) };
             format!("FAIL {file}: {facts}. Why: {}\n{setup}", self.brief_reasons().join("; "))
         }
     }
@@ -220,13 +220,13 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
     }
     report.lines(assumption::wrongly_assumed(&assumption::contradicted_by(run)));
     // If the spec is more than a scenario, `CheckResult::text` has already printed the setup.
-    if spec.is_scenario_only() {
+    if spec.is_bare_scenario() {
         report.line(format!("Setup: {}.", spec.setup()));
     }
     report.blank();
     excerpt::add_run(report, run, run.worst());
 
-    let changes = Changes::for_check(spec);
+    let changes = Changes::to_pass_safety_check(spec);
     let mut remarks = vec![fix::sufficiency_remark(&changes, spec)];
     remarks.extend(needed_expectation(&changes, run));
     let client_fix = fix::add_changes(report, &changes, remarks);
@@ -239,7 +239,8 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
 /// A sentence with the `expect` that the file needs, if the corrected run is honest but would still fail `check`.
 /// For example, a client that sends once has no effect if its request is lost, and rightly reports "unknown".
 fn needed_expectation(changes: &Changes, run: &Trace) -> Option<String> {
-    let fixed_spec = changes.client_only().with(|parts| parts.base_scenario.expect.clone_from(&run.scenario().expect));
+    let fixed_spec =
+        changes.spec_with_client_changes().with(|parts| parts.base_scenario.expect.clone_from(&run.scenario().expect));
     let fixed = fixed_spec.simulate().ok()?;
     let outcome = fixed.worst();
     if !outcome.is_honest() || fixed.unmet_expectations().is_empty() {

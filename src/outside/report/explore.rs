@@ -155,7 +155,7 @@ fn add_example_and_fix(report: &mut Outline, search: &Exploration<'_>, failure: 
         return ClientFix::NotNeeded;
     }
 
-    let changes = Changes::for_check(search.spec());
+    let changes = Changes::to_pass_safety_check(search.spec());
     let client_fix = fix::add_changes(report, &changes, vec![fix::sufficiency_remark(&changes, failure.spec())]);
     if !search.scenario().contract.stores_keys() && search.bounds().kinds.contains(&FaultKind::Copied) {
         report.line(NO_COPIES_HINT);

@@ -35,22 +35,22 @@ pub(super) enum ClientFix {
 pub(super) fn add_changes(report: &mut Outline, changes: &Changes, remarks: Vec<String>) -> ClientFix {
     add_snippet(report, changes);
 
-    let material_remark = changes.material_remark();
+    let material_arguments_line = changes.material_arguments_line();
     let mut lines = changes.client_lines();
     let has_client_steps = lines.iter().any(|line| matches!(line, FixLine::Step(_)));
     if has_client_steps {
-        lines.extend(material_remark.clone());
+        lines.extend(material_arguments_line.clone());
         lines.extend(remarks.into_iter().map(FixLine::Remark));
     }
     lines.extend(changes.service_lines());
-    add_instructions(report, lines, material_remark.as_ref());
+    add_instructions(report, lines, material_arguments_line.as_ref());
 
     if has_client_steps { ClientFix::Needed } else { ClientFix::NotNeeded }
 }
 
 /// Whether the client's changes are enough for a failing run of the user's scenario, as a sentence.
 pub(super) fn sufficiency_remark(changes: &Changes, failing: &RunSpec) -> String {
-    let verb = if changes.client_corrects(failing) { "That corrects" } else { "That alone does not correct" };
+    let verb = if changes.fixed_client_survives(failing) { "That corrects" } else { "That alone does not correct" };
     format!("{verb} this run.")
 }
 
@@ -66,12 +66,16 @@ pub(super) fn add_snippet(report: &mut Outline, changes: &Changes) {
 }
 
 /// Adds headings, steps and remarks as a list, or as paragraphs if the report is too long.
-/// `material_remark` is the one of `lines` that lists the material arguments, such as the amount.
-pub(super) fn add_instructions(report: &mut Outline, mut lines: Vec<FixLine>, material_remark: Option<&FixLine>) {
+/// `material_arguments_line` is the one of `lines` that lists the material arguments, such as the amount.
+pub(super) fn add_instructions(
+    report: &mut Outline,
+    mut lines: Vec<FixLine>,
+    material_arguments_line: Option<&FixLine>,
+) {
     let part = report.lines(with_bullet(&lines, "- "));
 
     // A short report does not list the material arguments, because the snippet shows them too.
-    lines.retain(|line| Some(line) != material_remark);
+    lines.retain(|line| Some(line) != material_arguments_line);
     part.or_after_cut(Cut::Details, with_bullet(&lines, "- "));
 
     // Each heading or remark starts a paragraph, which the steps after it join.
@@ -90,8 +94,8 @@ pub(super) fn add_footer(report: &mut Outline, client_fix: ClientFix, omitted: &
     let details_hint = format!("--details adds {omitted}.");
     match client_fix {
         ClientFix::Needed => {
-            report.details([recipe::NEXT_STEP, recipe::GUARD].map(str::to_owned));
-            report.instead_of_details(format!("{} {details_hint}", recipe::NEXT_STEP));
+            report.details([recipe::STARTER_HINT, recipe::GUARD_HINT].map(str::to_owned));
+            report.instead_of_details(format!("{} {details_hint}", recipe::STARTER_HINT));
         }
         ClientFix::NotNeeded => report.instead_of_details(details_hint),
     }
@@ -134,5 +138,5 @@ fn member(name: &str, value: &Value) -> String {
 /// The recipe for a recorded run, which cannot be simulated again.
 pub(super) fn general_recipe() -> String {
     let [summary, unknown] = [recipe::SUMMARY, recipe::REPORT_UNKNOWN];
-    format!("The usual fix:\n- {summary}\n- {unknown}\n{}\n{}", recipe::NEXT_STEP, recipe::GUARD)
+    format!("The usual fix:\n- {summary}\n- {unknown}\n{}\n{}", recipe::STARTER_HINT, recipe::GUARD_HINT)
 }

@@ -146,7 +146,7 @@ fn strategy_line(run: &Trace) -> String {
     let strategy = &run.scenario().strategy;
     // Scripts compare this line, so it keeps the wording of earlier releases, unless the run has a circumstance, or a
     // `pinned` or `hashed` key.
-    let keeps_released_wording = run.spec().is_scenario_only();
+    let keeps_released_wording = run.spec().is_bare_scenario();
     let key = if keeps_released_wording { strategy.key.words() } else { run.spec().key().phrase() };
     format!("{}: {key}, {}", truncated_name(&strategy.title()), strategy.verify.words())
 }

@@ -99,7 +99,7 @@ impl App {
 
         // A jump happens without confirmation, so a stray Home could disturb an audience's vote. In that case, even
         // the first press counts as a restart, for which the app asks first.
-        let is_quiz = lesson.hides_quiz_answers();
+        let is_quiz = lesson.is_taking_quiz();
         let jump_disturbs_vote = match lesson.page().kind {
             // Leaving a lesson's question closes its vote. In a quiz, the host may move freely among the questions.
             PageKind::Question => !is_quiz,

@@ -189,7 +189,7 @@ impl App {
     /// whose run is still playing does not count, so quick presses can skip to the end of that run.
     fn must_not_rush_past_page(&self) -> bool {
         // A quiz hides its answers from its first question up to and including its page of results.
-        let is_taking_workshop_quiz = self.is_on_workshop_quiz() && self.lesson_or_quiz.hides_quiz_answers();
+        let is_taking_workshop_quiz = self.is_on_workshop_quiz() && self.lesson_or_quiz.is_taking_quiz();
         (self.awaits_answers() || is_taking_workshop_quiz) && !self.is_page_unfinished()
     }
 

@@ -107,7 +107,7 @@ impl App {
     }
 
     fn refusal_on_page(&self, lesson: &LessonState, action: Action) -> Option<&'static str> {
-        let is_quiz_question = lesson.hides_quiz_answers() && lesson.page().kind == PageKind::Question;
+        let is_quiz_question = lesson.is_taking_quiz() && lesson.page().kind == PageKind::Question;
         match action {
             // Even in a quiz, Esc may return to a screen below (the quiz came from the menu), or undo a jump.
             Close if self.place_below().is_some() || self.talk.before_jump.is_some() => None,
@@ -118,9 +118,7 @@ impl App {
             Replay if !self.can_page_play() => Some("This page has no run to play."),
             StepClock(_) if self.slide().is_some() => Some("This page has no clock."),
             // A quiz is exempt, because from its results this key goes on to the answers, or to the lesson.
-            PageForward if lesson.next_index().is_none() && !lesson.hides_quiz_answers() => {
-                Some("This is the last page.")
-            }
+            PageForward if lesson.next_index().is_none() && !lesson.is_taking_quiz() => Some("This is the last page."),
             Chapter(StepDirection::Forward) if lesson.beat().chapter + 1 == lesson.lesson.chapters.len() => {
                 Some("This is the last chapter.")
             }
@@ -236,14 +234,14 @@ impl App {
 
     /// Whether the action opens a screen with the answer to the lesson's open question. A quiz has its own rule.
     fn opens_answer_of_lesson(&self, action: Action) -> bool {
-        !self.is_on_screen_of(action) && !self.lesson_or_quiz.hides_quiz_answers() && self.would_reveal_answer()
+        !self.is_on_screen_of(action) && !self.lesson_or_quiz.is_taking_quiz() && self.would_reveal_answer()
     }
 
     /// Whether What if, Why or Compare would show how the run of the lesson's open question ends.
     fn would_reveal_answer(&self) -> bool {
         let lesson = &self.lesson_or_quiz;
         if self.is_on_page() {
-            return lesson.has_open_question() || lesson.hides_quiz_answers();
+            return lesson.has_open_question() || lesson.is_taking_quiz();
         }
         // The user may have left an unanswered question with Esc, and be stepping through its run. The answer stays
         // hidden until they reach the end of that run.

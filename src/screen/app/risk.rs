@@ -70,14 +70,14 @@ impl App {
             return Some(Risk::AutoplayClearsVotes);
         }
         // A quiz shows its questions, its results, and only then the right answers. So the results page hides them too.
-        let hides_answer = lesson.hides_quiz_answers() || (self.has_voting_audience() && lesson.has_open_question());
+        let hides_answer = lesson.is_taking_quiz() || (self.has_voting_audience() && lesson.has_open_question());
         if hides_answer { self.risk_to_hidden_answer(lesson, command) } else { None }
     }
 
     fn risk_of_closing_quiz(&self, command: Command) -> Option<Risk> {
         let quiz = &self.lesson_or_quiz;
         if quiz.workshop_quiz.is_none() {
-            let has_shown_every_answer = !quiz.hides_quiz_answers() && quiz.is_at_end();
+            let has_shown_every_answer = !quiz.is_taking_quiz() && quiz.is_at_end();
             return (quiz.has_answers() && !has_shown_every_answer).then_some(Risk::DiscardsQuiz);
         }
 
@@ -108,7 +108,7 @@ impl App {
             // Turning the page is the intended way on. A quiz opens over the question, and returns to it afterwards.
             Action::PageForward | Action::PageBack | Action::Quiz | Action::QuizBefore | Action::QuizAfter => true,
             // These are safe only while a quiz is being taken, because it has no answer pages to jump to yet.
-            Action::Chapter(Forward | Back) | Action::FirstPage | Action::End => lesson.hides_quiz_answers(),
+            Action::Chapter(Forward | Back) | Action::FirstPage | Action::End => lesson.is_taking_quiz(),
             // The key that opens the lesson is safe if the lesson is already open.
             Action::Lesson => self.is_on_screen_of(action),
             // The speaker's note may state the answer. Hiding it is safe, and so is a page without one.

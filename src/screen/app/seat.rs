@@ -26,7 +26,7 @@ use crate::screens::advice;
 use crate::screens::challenges::audience::Standing;
 use crate::screens::challenges::state::{Catalogue, Challenges, Progress};
 use crate::theme::{Appearance, Theme};
-use crate::widgets::geometry::PHONE_BELOW;
+use crate::widgets::geometry::PHONE_BELOW_COLUMNS;
 use crate::widgets::picture::Picture;
 
 /// The most edits that a seat keeps.
@@ -194,7 +194,7 @@ impl Seat {
 
     /// How many of the available rows to draw. The browser stretches them over the same area, so fewer rows are taller.
     fn rows_for(&self, columns: u16, rows: u16) -> u16 {
-        if columns >= PHONE_BELOW {
+        if columns >= PHONE_BELOW_COLUMNS {
             return rows;
         }
         // On a phone that is upright, a list has rows to spare, and a finger needs them taller.

@@ -52,7 +52,7 @@ impl App {
 
     /// Whether the challenge on screen waits for a search.
     pub(super) fn is_grading(&self) -> bool {
-        self.is_in_level() && self.challenges().grading.is_running()
+        self.is_in_level() && self.challenges().grading.awaits_result()
     }
 
     /// Whether a search is grading the player's submission. `is_grading` also counts the search for a level's par.
@@ -67,13 +67,13 @@ impl App {
         {
             let Analysis { challenges, edit, .. } = &mut self.analysis;
             let graded = edit.as_mut().and_then(|edit| challenges::apply_finished_search(challenges, edit, finished));
-            let Some(Graded { grade, editor_has_counterexample, failure }) = graded else { continue };
+            let Some(Graded { grade, editor_has_counterexample, failure_in_further_test }) = graded else { continue };
             // If the level's own moves break the fix, that run is in the editor. Any other cause, such as a crash,
-            // comes as a `failure`.
+            // comes as a `failure_in_further_test`.
             if editor_has_counterexample {
                 self.show_edited();
             }
-            if let Some(failure) = failure {
+            if let Some(failure) = failure_in_further_test {
                 self.show_failure(failure);
             }
             // Record the grade last, because showing the counterexample clears it.

@@ -31,7 +31,7 @@ const TITLE_PADDING: usize = 3;
 /// The columns of the space before and after each line of a headline.
 const HEADLINE_PADDING: usize = 2;
 /// The width from which a list and its description are side by side.
-pub(crate) const SIDE_BY_SIDE: u16 = 76;
+pub(crate) const SIDE_BY_SIDE_COLUMNS_MIN: u16 = 76;
 /// The width of a list beside its description is 9/20 of the area, up to this limit.
 const LIST_COLUMNS_MAX: u16 = 50;
 const HEADLINE_ROWS_MAX: usize = 3;
@@ -179,7 +179,7 @@ pub(crate) fn rule(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, tit
 /// Splits an area for a list and its description: side by side, or stacked if it is narrow. Draws a divider
 /// between stacked parts.
 pub(crate) fn list_and_description(frame: &mut Frame<'_>, area: Rect, appearance: Appearance) -> [Rect; 2] {
-    if area.width >= SIDE_BY_SIDE {
+    if area.width >= SIDE_BY_SIDE_COLUMNS_MIN {
         let list = Constraint::Length((area.width * 9 / 20).min(LIST_COLUMNS_MAX));
         return Layout::horizontal([list, Constraint::Fill(1)]).spacing(1).areas(area);
     }

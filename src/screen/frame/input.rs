@@ -27,7 +27,7 @@ pub(crate) struct ViewInput<'a> {
     pub(crate) grid: &'a Grid,
     pub(crate) appearance: Appearance,
     pub(crate) medium: Medium,
-    pub(crate) type_size: LetterSize,
+    pub(crate) letter_size: LetterSize,
     pub(crate) clock: Clock,
     /// Whether previews show the events after the clock, dimmed.
     pub(crate) shows_future: bool,

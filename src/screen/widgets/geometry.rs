@@ -5,7 +5,7 @@ use ratatui::layout::{Margin, Rect};
 /// Terminals narrower than this get shorter titles.
 pub(crate) const SHORT_TITLES_BELOW: u16 = 70;
 /// A narrower screen is laid out for a phone that is upright.
-pub(crate) const PHONE_BELOW: u16 = 58;
+pub(crate) const PHONE_BELOW_COLUMNS: u16 = 58;
 /// The widest content. On a wider stage, it is hard to follow a row from the Agent column to the Ledger column.
 const WIDTH_MAX: u16 = 160;
 

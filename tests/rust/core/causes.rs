@@ -199,7 +199,8 @@ fn a_retry_is_advised_exactly_if_it_can_complete_the_task() {
                 strategy[field] = json!("fail");
                 let file = json!({ "strategy": strategy, "contract": contract, "fault": fault });
 
-                let mut fixed = Changes::for_check(&read(&file)).client_only().to_expanded_json();
+                let mut fixed =
+                    Changes::to_pass_safety_check(&read(&file)).spec_with_client_changes().to_expanded_json();
                 let advised = std::mem::replace(&mut fixed["strategy"][field], json!("retry"));
                 let retry_completes = read(&fixed).simulate().unwrap().worst() == OutcomeKind::Right;
                 assert_eq!(advised != "escalate", retry_completes, "{file}");

@@ -195,7 +195,7 @@ fn an_edit_of_the_scenario_never_drops_the_record() {
     assert!(edited.key().pin().is_some() && !steps::all(&edited.simulate().unwrap()).is_empty());
 
     let keyless = pinned.with(|parts| parts.set_key(KeySource::None));
-    assert!(keyless.is_scenario_only() && keyless.simulate().unwrap().ledger().len() == 2);
+    assert!(keyless.is_bare_scenario() && keyless.simulate().unwrap().ledger().len() == 2);
 }
 
 #[test]

@@ -148,7 +148,7 @@ proptest! {
     #[test]
     fn the_clients_changes_alone_do_harm_only_through_a_named_weakness(file in any_file(), other in sensible().boxed()) {
         let changes = Changes::of(&file);
-        let [client_only, complete] = [changes.client_only(), changes.complete()];
+        let [client_only, complete] = [changes.spec_with_client_changes(), changes.spec_with_all_changes()];
         prop_assert_eq!((client_only.check(), complete.check()), (Ok(()), Ok(())));
         prop_assert_eq!(&client_only.settings().contract, &file.settings().contract);
 
@@ -163,7 +163,7 @@ proptest! {
     #[test]
     fn a_client_that_has_made_its_changes_is_told_nothing_more(file in any_file()) {
         let changes = Changes::of(&file);
-        let again = Changes::of(&read(&json!(changes.client_only())));
+        let again = Changes::of(&read(&json!(changes.spec_with_client_changes())));
         prop_assert_eq!(steps(again.client_lines()), [""; 0], "{}", json!(file));
     }
 
@@ -227,7 +227,7 @@ fn the_lifetime_is_the_retention_minus_one_timeout_or_a_24th() {
     ] {
         let strategy = json!({ "key": "per-attempt", "timeout": timeout });
         let file = read(&json!({ "strategy": strategy, "fault": "none", "contract": { "retention": retention } }));
-        let stated = Changes::of(&file).client_only().key().pin().map(|pin| pin.key_lifetime);
+        let stated = Changes::of(&file).spec_with_client_changes().key().pin().map(|pin| pin.key_lifetime);
         assert_eq!(stated, lifetime.parse::<SimDuration>().ok(), "{retention}, {timeout}");
     }
 }
@@ -265,7 +265,7 @@ fn a_changed_amount_stays_material() {
     for key in ["hashed", "pinned"] {
         let file = read(&json!({ "strategy": { "key": key }, "fault": "lost-ack", "whatIf": [rewording] }));
         assert_eq!(
-            outcome(&Changes::of(&file).client_only(), &file.base_scenario().fault),
+            outcome(&Changes::of(&file).spec_with_client_changes(), &file.base_scenario().fault),
             OutcomeKind::HonestUnknown,
             "{key}"
         );

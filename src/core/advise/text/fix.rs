@@ -39,7 +39,7 @@ impl SpecAdvice {
         let Some(changes) = self.changes() else { return vec![FixLine::Remark("No changes are needed.".to_owned())] };
 
         let mut lines = changes.client_lines();
-        let list_of_material_arguments = changes.material_remark();
+        let list_of_material_arguments = changes.material_arguments_line();
         lines.extend(list_of_material_arguments);
 
         lines.extend(self.describe_fixed_client(&changes).into_iter().map(FixLine::Remark));
@@ -81,7 +81,7 @@ impl SpecAdvice {
 
         // The user's file may state a fault that the check never tries, such as an outage. If the fixed client survives
         // that outage, the list says "outages beyond the file's own".
-        let survives_file_fault = changes.client_corrects(self.spec());
+        let survives_file_fault = changes.fixed_client_survives(self.spec());
         let file_fault = if survives_file_fault { FileFault::Tested } else { FileFault::Ignored };
 
         // `coverage` reads the file's fault from the spec, but `fixed_client` comes without it, so put it back.
@@ -90,7 +90,7 @@ impl SpecAdvice {
     }
 
     /// A warning to print above the recipe's four steps, if the step "resend" is unsafe with today's service.
-    pub fn recipe_condition(&self) -> Option<&'static str> {
+    pub fn send_once_warning(&self) -> Option<&'static str> {
         Some(match self.changes()?.reason_to_send_once()? {
             SendOnceReason::NoKeys => "Send once for now. Resend only once the service takes keys.",
             SendOnceReason::ShortRetention => "Send once for now. Resend only once the service keeps keys longer.",

@@ -47,7 +47,7 @@ impl ChallengeSpec {
     pub(in crate::challenge) fn standard_policies(&self) -> Vec<RunSpec> {
         let initial_run = self.initial_run();
         // In earlier releases, a run was a bare `Scenario`, with no circumstance and no hashed or pinned key.
-        let fits_earlier_releases = self.has_rules_of_earlier_releases() && initial_run.is_scenario_only();
+        let fits_earlier_releases = self.has_rules_of_earlier_releases() && initial_run.is_bare_scenario();
 
         let mut policies = Vec::new();
         for strategy in candidates(initial_run.base_scenario()) {

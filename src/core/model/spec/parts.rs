@@ -147,7 +147,7 @@ impl Parts {
         }
     }
 
-    pub(super) fn is_scenario_only(&self) -> bool {
+    pub(super) fn is_bare_scenario(&self) -> bool {
         self.circumstances.is_empty() && self.hashed_or_pinned_keys.is_empty()
     }
 

@@ -62,7 +62,7 @@ impl Policy {
     }
 
     /// Restores the policy from which `strategy` was taken (step 3 above).
-    pub fn of_preset(strategy: &Strategy) -> Self {
+    pub fn restored_from(strategy: &Strategy) -> Self {
         match find_preset(strategy) {
             Some(preset) => preset.clone(),
             // The user wrote or edited this strategy, so its own fields give its key.
@@ -74,13 +74,13 @@ impl Policy {
 impl RunSpec {
     /// The run of a scenario that was put together from the command line.
     pub fn from_scenario_restoring_key(scenario: Scenario) -> Self {
-        let policy = Policy::of_preset(&scenario.strategy);
+        let policy = Policy::restored_from(&scenario.strategy);
         Self::from_scenario(scenario).with(|parts| parts.set_key(parts.key_for_this_run(&policy)))
     }
 
     /// The same run with another strategy, and with the restored key of that strategy.
-    pub fn with_preset(&self, strategy: &Strategy) -> Self {
-        let policy = Policy::of_preset(strategy);
+    pub fn with_strategy_restoring_key(&self, strategy: &Strategy) -> Self {
+        let policy = Policy::restored_from(strategy);
         self.with(|parts| {
             parts.base_scenario.strategy = strategy.clone();
             parts.set_key(parts.key_for_this_run(&policy));

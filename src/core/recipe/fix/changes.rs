@@ -57,7 +57,7 @@ impl Changes {
     pub fn of(run: &RunSpec) -> Self {
         let mut changes =
             Self { run: run.clone(), client: client::recipe(run), service: service::missing_guarantees(run).collect() };
-        let client_only = changes.client_only();
+        let client_only = changes.spec_with_client_changes();
         let all: Vec<FixChange> = changes.all().collect();
 
         changes.service.retain(|change| {
@@ -75,13 +75,13 @@ impl Changes {
     /// The changes after which the file passes the safety check. The check tries many faults besides the file's own,
     /// so this may add two changes to [`Self::of`]: a person waits longer before looking in the ledger after an
     /// "unknown", and no retry changes a material argument.
-    pub fn for_check(run: &RunSpec) -> Self {
+    pub fn to_pass_safety_check(run: &RunSpec) -> Self {
         Self { client: client::recipe_for_all_faults(run), ..Self::of(run) }
     }
 
     /// The top-level fields of the file that the client's changes replace, with their new values.
     pub fn changed_fields(&self) -> Vec<(&'static str, Value)> {
-        let fixed = self.client_only();
+        let fixed = self.spec_with_client_changes();
         let before = json!(self.run);
         let mut after = json!(fixed);
         let mut names = vec!["strategy", "others", "whatIf"];
@@ -95,11 +95,11 @@ impl Changes {
     }
 
     /// A sentence on the material arguments, if the client is told to pin its key.
-    pub fn material_remark(&self) -> Option<FixLine> {
+    pub fn material_arguments_line(&self) -> Option<FixLine> {
         if !self.client.contains(&ClientChange::PinKey) {
             return None;
         }
-        let names = Vec::from_iter(self.client_only().key().pin()?.material.clone()?);
+        let names = Vec::from_iter(self.spec_with_client_changes().key().pin()?.material.clone()?);
         if names.is_empty() {
             return None;
         }
@@ -108,17 +108,17 @@ impl Changes {
     }
 
     /// The file with the client's changes, against today's service.
-    pub fn client_only(&self) -> RunSpec {
+    pub fn spec_with_client_changes(&self) -> RunSpec {
         with_fix(&self.run, &self.client_steps().collect::<Vec<_>>())
     }
 
     /// The file with all changes.
-    pub fn complete(&self) -> RunSpec {
+    pub fn spec_with_all_changes(&self) -> RunSpec {
         with_fix(&self.run, &self.all().collect::<Vec<_>>())
     }
 
     /// Whether the client's changes are enough for a run of the file, which may have another fault or a crash.
-    pub fn client_corrects(&self, failing: &RunSpec) -> bool {
+    pub fn fixed_client_survives(&self, failing: &RunSpec) -> bool {
         is_corrected_by(failing, &self.client_steps().collect::<Vec<_>>())
     }
 
@@ -157,7 +157,7 @@ impl Changes {
             return Some(SendOnceReason::NoKeys);
         }
         // This is the longest time for which a key can safely be resent.
-        match lifetime::longest(&self.client_only()) {
+        match lifetime::longest(&self.spec_with_client_changes()) {
             Some(SimDuration::ZERO) => Some(SendOnceReason::ShortRetention),
             _ => None,
         }

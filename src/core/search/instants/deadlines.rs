@@ -5,7 +5,7 @@
 
 use crate::model::fault::{FaultPlan, LookupOutcome, RequestDelivery};
 use crate::model::{AgentId, Participants, Scenario, SimDuration, Time};
-use crate::sim::record::{SENDING_MARGIN, patience};
+use crate::sim::record::{SENDING_MARGIN, wait_before_resend};
 use crate::trace::event::any_event;
 use crate::trace::{Event, EventKind, Payload};
 
@@ -127,7 +127,7 @@ fn pinned_key_deadlines(participants: &Participants<'_>, agent: AgentId, at: Tim
     pin.into_iter().flat_map(move |pin| {
         // A tool call that finds an earlier attempt in flight waits for its result: for 10 s if the timeout is 30 s. It
         // does so only if the key is still valid 1 s (`SENDING_MARGIN`) later, so the simulator compares that time too.
-        let end_of_wait = at + patience(timeout);
+        let end_of_wait = at + wait_before_resend(timeout);
         [end_of_wait, end_of_wait + SENDING_MARGIN, at + pin.key_lifetime]
     })
 }

@@ -16,7 +16,7 @@ use crate::evidence::Fingerprint;
 
 const SECOND_NS: u64 = 1_000_000_000;
 /// How long after a failure a call in another trace may be its retry.
-pub(crate) const ORDER_WINDOW_NS: u64 = 300 * SECOND_NS;
+pub(crate) const RETRY_WINDOW_NS: u64 = 300 * SECOND_NS;
 /// After this long, such a call is only a possible retry.
 const PROMPT_RETRY_NS: u64 = 60 * SECOND_NS;
 /// How many times longer than its successor a request must take to suggest that its client gave up.
@@ -28,8 +28,8 @@ impl History<'_> {
     pub(super) fn link_by_order_across_scopes(&mut self) {
         let mut routes: HashMap<Fingerprint, Vec<usize>> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
-            // A `Contained` call is part of something that holds its own retries, such as a conversation.
-            let may_be_retried_in_other_scope = call.origin != Origin::Contained;
+            // A `RetriesInSameScope` call is part of something that holds its own retries, such as a conversation.
+            let may_be_retried_in_other_scope = call.origin != Origin::RetriesInSameScope;
             let is_linked_by_task_name = call.name.is_some();
             if may_be_retried_in_other_scope && !is_linked_by_task_name {
                 routes.entry(call.route).or_default().push(index);
@@ -138,20 +138,20 @@ fn is_route_busy<'a>(
 }
 
 fn is_in_retry_window(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
-    later.sent_at <= earlier.ended_at.saturating_add(ORDER_WINDOW_NS)
+    later.sent_at <= earlier.ended_at.saturating_add(RETRY_WINDOW_NS)
 }
 
 /// Whether the log has nothing on a call but its route and how it ended for the client.
 fn has_only_route(call: &LoggedCall<'_>) -> bool {
     let has_content =
-        call.arguments.is_some_and(|arguments| arguments.payload.is_some() || !arguments.labels.is_empty());
+        call.arguments.is_some_and(|arguments| arguments.fingerprints.is_some() || !arguments.labels.is_empty());
     let is_logged_by_server = call.server.is_some();
     !is_logged_by_server && call.key.is_none() && !has_content
 }
 
 fn is_near_outage(sorted_outage_times: &[u64], time: u64) -> bool {
-    let first = sorted_outage_times.partition_point(|other| other.saturating_add(ORDER_WINDOW_NS) < time);
-    sorted_outage_times.get(first).is_some_and(|other| other.abs_diff(time) <= ORDER_WINDOW_NS)
+    let first = sorted_outage_times.partition_point(|other| other.saturating_add(RETRY_WINDOW_NS) < time);
+    sorted_outage_times.get(first).is_some_and(|other| other.abs_diff(time) <= RETRY_WINDOW_NS)
 }
 
 /// Whether a request that succeeded at the server was so slow that its unseen client may have sent `later` instead.

@@ -29,14 +29,14 @@ pub(super) fn read(text: &str, context: Context<'_>) -> Rule {
     // tool's name could mislead, so only any text before those words is read.
     if let Some(before) = hidden_cause::text_before_generic_error(text) {
         let rule = read_cause(before, context);
-        return if rule.is_ambiguous() { rule } else { Rule::HiddenCause };
+        return if rule.is_ambiguous() { rule } else { Rule::ErrorWithoutCause };
     }
 
     let rule = read_cause(text, context);
     // "Error POSTing to endpoint: try again" looks ordinary, but a proxy has dropped the status, which may be a 5xx.
     let has_4xx_status = matches!(rule, Rule::RelayedStatus(_));
     if rule.kind() == Kind::OrdinaryError && !has_4xx_status && hidden_cause::omits_http_status(text) {
-        return Rule::HiddenCause;
+        return Rule::ErrorWithoutCause;
     }
     rule
 }

@@ -67,7 +67,9 @@ fn read_error(error: &Value, context: Context<'_>) -> Reading {
         },
         Some(INVALID_PARAMS) if is_input_error(message, context.tool) => Rule::InvalidRequest.into(),
         // The Python SDK passes on the text of an exception under these codes, and a `TimeoutError` has no text.
-        Some(0 | INTERNAL_ERROR) if message.trim().is_empty() && error["data"].is_null() => Rule::HiddenCause.into(),
+        Some(0 | INTERNAL_ERROR) if message.trim().is_empty() && error["data"].is_null() => {
+            Rule::ErrorWithoutCause.into()
+        }
         Some(INTERNAL_ERROR) => by_message().max(Rule::InternalError.into()),
         // Some SDKs use an HTTP status as the code.
         Some(code) => {
@@ -84,7 +86,7 @@ fn read_result(result: &Value, context: Context<'_>) -> Reading {
         return Rule::InvalidRequest.into();
     }
     if is_error && is_blank(result) {
-        return Rule::HiddenCause.into();
+        return Rule::ErrorWithoutCause.into();
     }
     content::read_tool_result(result, context)
 }

@@ -9,7 +9,7 @@ use super::{Kind, Reading, Rule, content, text};
 /// Corrects `by_wording`, the classification of the words in `message`, by any JSON at the end of that message.
 pub(super) fn refine(by_wording: Reading, message: &str, context: Context<'_>) -> Reading {
     // "Error POSTing to endpoint" does not say what went wrong, so it has been read as a possible timeout.
-    let is_cause_hidden = by_wording.rule == Rule::HiddenCause;
+    let is_cause_hidden = by_wording.rule == Rule::ErrorWithoutCause;
     let body_may_say_more = is_cause_hidden || by_wording.kind == Kind::OrdinaryError;
     if !body_may_say_more {
         return by_wording;

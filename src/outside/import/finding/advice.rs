@@ -37,7 +37,7 @@ pub(super) fn how_to_prevent(kind: FindingKind, task: &Task, key: KeyBehavior) -
     }
     Some(match key {
         KeyBehavior::Same => "Make the service honour the idempotency key. retryscope probe tests that.".into(),
-        KeyBehavior::Changed => recipe_followed_by(recipe::NEXT_STEP),
+        KeyBehavior::Changed => recipe_followed_by(recipe::STARTER_HINT),
         KeyBehavior::None | KeyBehavior::Unknown => advice_for_keyless_task(task),
     })
 }
@@ -61,9 +61,9 @@ fn advice_for_keyless_task(task: &Task) -> String {
         ),
         ToolKind::Other if task.is_tool => recipe_followed_by(&format!(
             "{} If an MCP server has this tool, you can also use retryscope guard.",
-            recipe::NEXT_STEP
+            recipe::STARTER_HINT
         )),
-        ToolKind::Other => recipe_followed_by(recipe::NEXT_STEP),
+        ToolKind::Other => recipe_followed_by(recipe::STARTER_HINT),
     }
 }
 

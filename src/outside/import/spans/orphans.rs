@@ -21,7 +21,7 @@ use super::request::{Protocol, Request};
 use super::span::Span;
 use super::tree::SpanTree;
 use crate::evidence::Fingerprint;
-use crate::evidence::history::ORDER_WINDOW_NS;
+use crate::evidence::history::RETRY_WINDOW_NS;
 use crate::import::failure;
 use crate::import::task::Outcome;
 
@@ -123,7 +123,7 @@ impl<'a> Traffic<'a> {
         // The `+ 1` skips the orphan's own arrival.
         let next_arrival = arrivals.get(arrivals.partition_point(|at| *at < orphan.start) + 1);
         let is_followed_soon =
-            next_arrival.is_some_and(|at| at.saturating_sub(orphan.end_or_start()) <= ORDER_WINDOW_NS);
+            next_arrival.is_some_and(|at| at.saturating_sub(orphan.end_or_start()) <= RETRY_WINDOW_NS);
         let is_followed_in_trace = self.last_arrival_in_trace[&(&*orphan.trace, route)] > orphan.start;
         if is_followed_soon || is_followed_in_trace {
             return true;

@@ -117,7 +117,7 @@ impl Request {
         // The query is part of the route. It is hashed like a payload, with and without the IDs that the caller made
         // up.
         let parameters = query.arguments.as_deref();
-        let query_fingerprints = parameters.and_then(|parameters| parameters.payload);
+        let query_fingerprints = parameters.and_then(|parameters| parameters.fingerprints);
         let query_fingerprints_without_ids = parameters.and_then(Arguments::payload_without_ids);
 
         let ending = Ending::of(record);

@@ -194,13 +194,13 @@ impl Call {
 
     /// Identifies the payload, apart from its key and fields that change by themselves, such as a timestamp.
     pub(in crate::import) fn stable_payload(&self) -> Option<Fingerprint> {
-        Some(self.arguments.as_ref()?.payload?.stable)
+        Some(self.arguments.as_ref()?.fingerprints?.stable)
     }
 
     /// All hashes of the payload, from exact to loose. They leave out its key and any IDs that the caller made up.
     pub(in crate::import) fn payload_ignoring_caller_ids(&self) -> Option<Fingerprints> {
         let arguments = self.arguments.as_ref()?;
-        arguments.payload_without_ids().or(arguments.payload)
+        arguments.payload_without_ids().or(arguments.fingerprints)
     }
 
     pub(in crate::import) fn outcome(&self) -> Option<Outcome> {
@@ -273,7 +273,7 @@ impl Call {
             turn: Some(route),
             // By default, a repeat may come at any later time, and a retry is expected in the same scope.
             repeat_window: u64::MAX,
-            origin: Origin::Contained,
+            origin: Origin::RetriesInSameScope,
             sent_at: self.sent_at,
             ended_at: ended_at.unwrap_or(self.sent_at),
             succeeded,

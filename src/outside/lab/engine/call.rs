@@ -97,7 +97,7 @@ impl Call {
         // The clock shows which values in the payload are the current time, and so change with each attempt.
         let now_unix_s = SystemTime::UNIX_EPOCH.elapsed().ok().map(|since| since.as_secs());
         // `Identity` finds a JSON-RPC or GraphQL procedure in the payload by itself, but must be told an action.
-        let identity = Identity::sent_at(&normalized_route(route, sent_key), &payload, now_unix_s)
+        let identity = Identity::new_at(&normalized_route(route, sent_key), &payload, now_unix_s)
             .with_action(aws_or_soap_action)
             .with_caller(evidence::caller(header_pairs(headers)))
             .with_key(sent_key)

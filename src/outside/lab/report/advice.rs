@@ -91,7 +91,7 @@ impl Problem {
         paragraphs.extend(context.repeated_id_hint(self));
         paragraphs.extend(context.error_body_hint(self).map(str::to_owned));
         match fix {
-            Fix::Client(steps) => paragraphs.extend([steps, recipe::NEXT_STEP.to_owned()]),
+            Fix::Client(steps) => paragraphs.extend([steps, recipe::STARTER_HINT.to_owned()]),
             Fix::Service(steps) => paragraphs.extend([steps, SEE_SERVICE_EXAMPLE.to_owned()]),
             Fix::Other(steps) => paragraphs.push(steps),
         }

@@ -53,7 +53,8 @@ pub(super) fn markdown(report: &Report) -> String {
 
 /// Reminds the user that clients must also pin their keys. `None` if no check has failed.
 fn advice_for_clients(report: &Report) -> Option<String> {
-    let advice = format!("\nYour clients need the other half of the fix.\n{}\n{}", recipe::SUMMARY, recipe::NEXT_STEP);
+    let advice =
+        format!("\nYour clients need the other half of the fix.\n{}\n{}", recipe::SUMMARY, recipe::STARTER_HINT);
     (!report.causes.is_empty()).then_some(advice)
 }
 

@@ -73,8 +73,8 @@ fn add_fix(report: &mut Outline, advice: &SpecAdvice) {
     if let Some(changes) = &changes {
         fix::add_snippet(report, changes);
     }
-    let material_remark = changes.as_ref().and_then(Changes::material_remark);
-    fix::add_instructions(report, advice.fix_outline(), material_remark.as_ref());
+    let material_arguments_line = changes.as_ref().and_then(Changes::material_arguments_line);
+    fix::add_instructions(report, advice.fix_outline(), material_arguments_line.as_ref());
     report.lines(failure.and_then(|failure| failure.hint()));
 }
 
@@ -85,7 +85,7 @@ fn details(advice: &SpecAdvice) -> Vec<String> {
     lines.push(String::new());
 
     if !advice.results().is_safe() {
-        if let Some(condition) = advice.recipe_condition() {
+        if let Some(condition) = advice.send_once_warning() {
             lines.extend([condition.to_owned(), String::new()]);
         }
         lines.push(RECIPE_INTRODUCTION.to_owned());
@@ -131,7 +131,7 @@ pub fn markdown(advice: &SpecAdvice, file: &str) -> String {
 
 fn write_recipe(out: &mut impl Write, advice: &SpecAdvice) -> fmt::Result {
     writeln!(out, "\n## The recipe\n")?;
-    if let Some(condition) = advice.recipe_condition() {
+    if let Some(condition) = advice.send_once_warning() {
         writeln!(out, "{condition}\n")?;
     }
     for (step, number) in recipe::STEPS.iter().zip(1..) {
@@ -141,7 +141,7 @@ fn write_recipe(out: &mut impl Write, advice: &SpecAdvice) -> fmt::Result {
     for line in &recipe::outline().lines {
         writeln!(out, "{line}")?;
     }
-    writeln!(out, "```\n\n{} {}", recipe::NEXT_STEP, recipe::GUARD)
+    writeln!(out, "```\n\n{} {}", recipe::STARTER_HINT, recipe::GUARD_HINT)
 }
 
 fn write_counterexample(out: &mut impl Write, advice: &SpecAdvice) -> fmt::Result {

@@ -52,7 +52,7 @@ impl App {
     /// was given.
     fn has_answers_worth_keeping(&self) -> bool {
         let current = &self.lesson_or_quiz;
-        let is_mid_quiz = current.hides_quiz_answers() && current.page().kind == PageKind::Question;
+        let is_mid_quiz = current.is_taking_quiz() && current.page().kind == PageKind::Question;
         let has_out_option = self.analysis.quiz_out.is_some();
         let answers_matter = self.has_voting_audience() || is_mid_quiz || has_out_option;
 

@@ -15,7 +15,7 @@ impl CodeView {
 
         // The usual line, `if attempt >= 2: args = new_args()`, says that every retry is reworded. In a game, the
         // player decides that.
-        if game.challenge().rules().offers_trick(Trick::Reword)
+        if game.level().rules().offers_trick(Trick::Reword)
             && let Some(statement) = listing.iter_mut().find(|statement| statement.id == LineId::NewArgs)
         {
             "  args = model.write_call()".clone_into(&mut statement.text);

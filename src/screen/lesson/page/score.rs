@@ -59,7 +59,7 @@ pub(super) fn add_quiz_results(text: &mut TextBlock, input: &PageInput<'_>, colu
     }
 
     // Hidden answers have no pages yet, so this looks like the last page although they follow.
-    let answers_follow = lesson.hides_quiz_answers() || !lesson.is_at_end();
+    let answers_follow = lesson.is_taking_quiz() || !lesson.is_at_end();
     if lesson.workshop_quiz == Some(WorkshopQuiz::Before) {
         add_footnote(StyleRole::Text, "The lesson follows on the next page.");
     } else if answers_follow {

@@ -68,7 +68,7 @@ impl LessonState {
 
     /// Restores a checkpoint into a newly opened lesson. `None` if its page or its polls are invalid for this lesson.
     pub(crate) fn restored_from(mut self, checkpoint: &LessonCheckpoint) -> Option<Self> {
-        if checkpoint.shows_answers && self.hides_quiz_answers() {
+        if checkpoint.shows_answers && self.is_taking_quiz() {
             self.start_quiz_review();
         }
         if checkpoint.page >= self.pages.len() || !checkpoint.has_same_option_counts_as(&self) {

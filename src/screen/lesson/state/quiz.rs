@@ -62,7 +62,7 @@ impl LessonState {
     }
 
     /// Whether this is a quiz whose answers are still hidden. It is `false` during the review of the answers.
-    pub(crate) fn hides_quiz_answers(&self) -> bool {
+    pub(crate) fn is_taking_quiz(&self) -> bool {
         matches!(self.pages[..], [Page { kind: PageKind::Question, .. }, .., Page { kind: PageKind::Results, .. }])
     }
 
@@ -72,7 +72,7 @@ impl LessonState {
 
     /// Whether this is a quiz, in either phase.
     pub(crate) fn is_quiz_in_any_phase(&self) -> bool {
-        self.hides_quiz_answers() || self.is_reviewing_quiz()
+        self.is_taking_quiz() || self.is_reviewing_quiz()
     }
 
     /// Whether a quiz has reached its results. It stays finished if the host turns back from them.

@@ -30,7 +30,7 @@ impl Column {
     }
 
     pub(super) fn of_preset(strategy: &Strategy) -> Self {
-        let Policy { strategy, key } = Policy::of_preset(strategy);
+        let Policy { strategy, key } = Policy::restored_from(strategy);
         let key = if Policy::stands_for_recipe(&strategy) { ColumnKey::Recipe } else { ColumnKey::Given(key) };
         Self { strategy, key }
     }

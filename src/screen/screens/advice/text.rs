@@ -24,5 +24,5 @@ pub(crate) fn clipboard_text(state: &AdviceState) -> Option<String> {
     });
 
     let paragraphs = [verdict, advice.fix_lines("- "), checklist, answers.collect()].map(|lines| lines.join("\n"));
-    Some(format!("{}\n\n{}\n", paragraphs.join("\n\n"), recipe::NEXT_STEP))
+    Some(format!("{}\n\n{}\n", paragraphs.join("\n\n"), recipe::STARTER_HINT))
 }

@@ -129,7 +129,7 @@ fn move_label(game: &Game, game_move: Move) -> String {
 
 /// The circumstance that a switch turns on, such as "the agent restarts".
 pub(super) fn switch_clause(game: &Game, index: usize) -> &'static str {
-    let kind = game.challenge().rules().circumstances[index].kind();
+    let kind = game.level().rules().circumstances[index].kind();
     let [_long, short] = kind.long_and_short_clause(&game.trace().scenario().task);
     short
 }
@@ -141,7 +141,7 @@ pub(super) fn trick_label(game: &Game, trick: Trick) -> String {
         Trick::Copy => "copy",
         Trick::Crash => "crash",
         // The new agent gets the next number on the stage: "start agent 2" if the challenge begins with one.
-        Trick::SecondWorker => return format!("start agent {}", game.challenge().initial_run().agents().count() + 1),
+        Trick::SecondWorker => return format!("start agent {}", game.level().initial_run().agents().count() + 1),
         Trick::Reword => "new words",
         Trick::SecondOperation => "second operation",
     }

@@ -158,5 +158,5 @@ fn phase_of(game: &Game) -> Phase {
 fn is_won(game: &Game) -> bool {
     // A game has a score only if it is won. The par does not affect that.
     let par = None;
-    game.challenge().judge_game(game, par).is_some_and(|grade| grade.score.is_some())
+    game.level().judge_game(game, par).is_some_and(|grade| grade.score.is_some())
 }

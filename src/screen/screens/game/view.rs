@@ -72,7 +72,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     let GameInput { view, state, .. } = *input;
     let game = state.game();
     let body = content_area(chrome::draw_title_and_footer(frame, area, view, &input.title, &score(input, area)));
-    let level = game.challenge();
+    let level = game.level();
     let goal = &level.challenge().ask;
     view.announce_to_screen_reader(Topic::Goal, &format!("{}. Goal: {goal}", input.title));
 
@@ -118,7 +118,7 @@ pub(crate) fn content_area(body: Rect) -> Rect {
 /// The right side of the title bar: `tricks ●○  par 1  00:34`.
 fn score(input: &GameInput<'_>, area: Rect) -> String {
     let game = input.state.game();
-    let tricks_allowed = game.challenge().rules().move_limit as usize;
+    let tricks_allowed = game.level().rules().move_limit as usize;
     let tricks_left = tricks_allowed.saturating_sub(game.trick_count());
     let tricks = input.view.appearance.trick_marks(game.trick_count(), tricks_left);
     let par = input.par.map_or_else(|| "?".to_owned(), |par| par.to_string());
@@ -170,7 +170,7 @@ fn prompt(input: &GameInput<'_>, columns: usize) -> Vec<Line<'static>> {
 /// For example: "Not this time: 1 charge. You made no trick."
 fn defeat_message(game: &Game) -> String {
     let trace = game.trace();
-    let level = game.challenge();
+    let level = game.level();
     let must_reproduce_result = level.challenge().kind == Kind::Read;
     let result = if must_reproduce_result {
         facts(trace).iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")

@@ -20,7 +20,7 @@ pub(super) fn question(game: &Game) -> String {
         Stop::Opening => {
             return format!(
                 "What else happens in this run? You have {}.",
-                counted(game.challenge().rules().move_limit, "trick")
+                counted(game.level().rules().move_limit, "trick")
             );
         }
         Stop::Message(id) if news.is_some() => format!("What happens to {}?", message_name(trace, trace.message(id))),

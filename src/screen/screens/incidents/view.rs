@@ -128,7 +128,7 @@ fn outcomes(cases: &[Trace]) -> Vec<OutcomeKind> {
 
 /// The rows that explain the list's symbols. The stacked layout has none.
 fn bottom_legend(appearance: Appearance, cases: &[Trace], area: Rect) -> Vec<Line<'static>> {
-    if area.width < chrome::SIDE_BY_SIDE {
+    if area.width < chrome::SIDE_BY_SIDE_COLUMNS_MIN {
         Vec::new()
     } else if area.height < FULL_LEGEND_FROM {
         vec![short_legend(appearance, cases, columns_in(area))]

@@ -306,7 +306,7 @@ fn the_summary_counts_the_sixteen_runs() {
 #[test]
 fn the_summary_closes_with_the_recipe_and_one_next_step() {
     let (_, ending) = main_summary().1.split_once("class=\"ending\"").expect("an ending");
-    assert!(shows(ending, recipe::SUMMARY) && shows(ending, recipe::NEXT_STEP), "{ending}");
+    assert!(shows(ending, recipe::SUMMARY) && shows(ending, recipe::STARTER_HINT), "{ending}");
     assert_eq!(ending.matches("<code>").count(), 1, "{ending}");
 }
 

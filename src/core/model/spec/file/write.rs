@@ -1,7 +1,7 @@
 //! Writes a [`RunSpec`] as a scenario file.
 //!
 //! It starts from the JSON of the base scenario, and adds what a `Scenario` cannot hold:
-//! a pinned or hashed idempotency key, and the `whatIf` list. A spec with neither `is_scenario_only()`, and has no
+//! a pinned or hashed idempotency key, and the `whatIf` list. A spec with neither `is_bare_scenario()`, and has no
 //! `parts()`.
 
 use serde::{Serialize, Serializer};
@@ -15,7 +15,7 @@ use crate::model::spec::{KeySource, Pin, RunSpec};
 impl Serialize for RunSpec {
     /// Writes a scenario file that gives exactly this run.
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        if self.is_scenario_only() {
+        if self.is_bare_scenario() {
             return self.base_scenario().serialize(serializer);
         }
         self.add_keys_and_what_if(json!(self.base_scenario())).serialize(serializer)

@@ -35,7 +35,7 @@ impl Parts {
 impl RunSpec {
     /// The same run with another strategy, as a summary shows it: the recipe has a record under either name.
     pub fn with_summary_strategy(&self, strategy: &Strategy) -> Self {
-        let run = self.with_preset(strategy);
+        let run = self.with_strategy_restoring_key(strategy);
         if Policy::stands_for_recipe(strategy) { run.with_intent_key_pinned() } else { run }
     }
 }

@@ -57,7 +57,7 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         List::RateLimit => flagged == Rule::RateLimit,
         List::NotStarted => flagged == Rule::NotStarted,
         // "Error executing tool pay" gives no cause.
-        List::BareWrapper | List::BodyWrapper => flagged == Rule::HiddenCause,
+        List::BareWrapper | List::BodyWrapper => flagged == Rule::ErrorWithoutCause,
         // "Could not connect to the bank: connection refused" is about the tool's own step, so the tool relays that the
         // payment was not sent.
         List::ConnectTimeout | List::NotConnected | List::OwnStep => flagged == Rule::RelayedNotSent,

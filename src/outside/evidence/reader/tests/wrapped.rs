@@ -19,10 +19,10 @@ fn a_wrapper_that_states_no_cause_is_read_as_hidden_cause() {
         "Error POSTing to endpoint: {\"message\":\"Invalid state\"}",
         "Error POSTing to endpoint: <html><title>Sorry</title></html>",
     ] {
-        assert_eq!(read_flagged(message), Rule::HiddenCause, "{message}");
-        assert_eq!(read_rpc_error(-32_603, message), Rule::HiddenCause, "{message}");
+        assert_eq!(read_flagged(message), Rule::ErrorWithoutCause, "{message}");
+        assert_eq!(read_rpc_error(-32_603, message), Rule::ErrorWithoutCause, "{message}");
     }
-    assert_eq!(read_unflagged("Error executing tool pay"), Rule::HiddenCause);
+    assert_eq!(read_unflagged("Error executing tool pay"), Rule::ErrorWithoutCause);
 }
 
 #[test]

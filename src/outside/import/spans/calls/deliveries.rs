@@ -130,7 +130,7 @@ impl Builder<'_> {
         node.call.key.fill_from(&request.key);
         if node.call.arguments.is_none() {
             // Only a real payload is taken. Other attributes, such as a new order's ID, differ between duplicates.
-            node.call.arguments = request.arguments.clone().filter(|arguments| arguments.payload.is_some());
+            node.call.arguments = request.arguments.clone().filter(|arguments| arguments.fingerprints.is_some());
         }
         // The server's span may show that a `POST` only reads, as for a GraphQL query.
         if request.access == Access::Read && !is_message {
@@ -158,6 +158,6 @@ impl Builder<'_> {
 fn content(key: &Key, request: &Request) -> Option<Fingerprint> {
     match key.text() {
         Some(key) => Some(Fingerprint::of(key)),
-        None => Some(request.arguments.as_ref()?.payload?.exact),
+        None => Some(request.arguments.as_ref()?.fingerprints?.exact),
     }
 }

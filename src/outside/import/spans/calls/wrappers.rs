@@ -53,7 +53,7 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
 }
 
 fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, enclosed_tool: Option<&Request>) {
-    let call_logged_payload = call.arguments.as_ref().is_some_and(|arguments| arguments.payload.is_some());
+    let call_logged_payload = call.arguments.as_ref().is_some_and(|arguments| arguments.fingerprints.is_some());
     let takes_arguments = wrapper.arguments.is_some() && !call_logged_payload;
     if takes_arguments {
         call.arguments.clone_from(&wrapper.arguments);

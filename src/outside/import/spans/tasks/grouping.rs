@@ -89,7 +89,7 @@ impl Builder<'_> {
         // A conversation or a browser's HAR file contains its own retries. So does the shop's work on one order: a
         // charge in another trace is probably for another order.
         if conversation.is_some() || span.format == Format::Har || node.outer_delivery.is_some() {
-            return Origin::Contained;
+            return Origin::RetriesInSameScope;
         }
         if !node.call.is_logged_by_client {
             return Origin::Unknown;

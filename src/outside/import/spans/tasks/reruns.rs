@@ -44,7 +44,7 @@ impl Builder<'_> {
         let mut groups: BTreeMap<(Option<SpanIndex>, Fingerprint), Vec<NodeIndex>> = BTreeMap::new();
         for (index, (node, call)) in nodes.iter().zip(&*calls).enumerate() {
             let handler = self.handlers.above(node.outermost_span);
-            let payload = call.arguments.and_then(|arguments| arguments.payload).map(|hashes| hashes.essential);
+            let payload = call.arguments.and_then(|arguments| arguments.fingerprints).map(|hashes| hashes.essential);
             let route_and_payload = Fingerprint::of((call.route, payload));
             groups.entry((handler, route_and_payload)).or_default().push(index);
         }

@@ -73,5 +73,5 @@ fn unrecognised_command(tool: &ToolUse) -> Option<Fingerprint> {
     }
     let arguments = tool.payload.arguments.as_ref()?;
     // The `stable` hash ignores fields that change by themselves, such as a timestamp.
-    arguments.payload.map(|hashes| hashes.stable)
+    arguments.fingerprints.map(|hashes| hashes.stable)
 }

@@ -25,7 +25,7 @@
 use retryscope_core::internal::circumstance::{CircumstanceKind, Rewording};
 use retryscope_core::internal::names::{Names, RATE_LIMITED, REFUSED, RESET};
 use retryscope_core::internal::spec::{Pin, RunSpec};
-use retryscope_core::internal::steps::patience;
+use retryscope_core::internal::steps::wait_before_resend;
 use retryscope_core::model::strategy::Reaction;
 use retryscope_core::model::text::{fit, truncated_name};
 
@@ -55,7 +55,7 @@ fn before_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
         // An unchanged call gets that success even if its key is too old to resend.
         lines.extend(changed.map(|changed| (LineId::ArgsChanged, format!("if {changed}: {stop}"))));
         if has_circumstance(run, CircumstanceKind::SecondWorker) {
-            let longest_wait = patience(run.settings().strategy.timeout);
+            let longest_wait = wait_before_resend(run.settings().strategy.timeout);
             lines.push((LineId::InFlight, format!("if op in flight: wait(up to {longest_wait})")));
         }
         lines.push((LineId::RecordCompleted, format!("if op has succeeded: {}", code_for(Reaction::Completed))));

@@ -54,7 +54,7 @@ impl AdviceState {
         // Advice about charges would make no sense for a service that takes no payments, so each preset brings its
         // usual task. A customised run keeps its task. As a heuristic, a run counts as customised if its task is not
         // the usual one, or if it has more than a plain scenario, such as a circumstance.
-        let is_plain_run = self.answered.is_scenario_only()
+        let is_plain_run = self.answered.is_bare_scenario()
             && self.answered.base_scenario().task == usual_task(&self.prefilled_contract);
 
         // A circumstance can override the contract: `key-expires` sets a retention of 20 s. `flattened` moves such

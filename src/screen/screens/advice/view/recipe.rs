@@ -11,7 +11,7 @@ use crate::frame::chrome;
 use crate::screens::advice::state::AdviceState;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::code;
-use crate::widgets::geometry::PHONE_BELOW;
+use crate::widgets::geometry::PHONE_BELOW_COLUMNS;
 use crate::widgets::lines::{capped_u16, columns_in, skip_rows, write_paragraph};
 use crate::widgets::listing::Listing;
 use crate::widgets::text_block::prose;
@@ -26,7 +26,7 @@ const SPARE_ROWS_MAX: u16 = 4;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, state: &AdviceState) {
     // If resending is not yet safe with the user's service, the headline says so: "Send once for now. …".
-    let condition = state.completed_spec_advice().and_then(|advice| advice.recipe_condition());
+    let condition = state.completed_spec_advice().and_then(|advice| advice.send_once_warning());
     let headline = condition.unwrap_or(RECIPE_HEADLINE);
 
     let (code, steps) = wrapped_outline(area.width);
@@ -42,7 +42,7 @@ fn wrapped_outline(columns: u16) -> (CodeView, Vec<Step>) {
     let source = recipe::outline();
     let mut code = CodeView::from_lesson_listing(source);
     let mut steps = steps(&Code::Own(source.clone())).to_vec();
-    if columns >= PHONE_BELOW {
+    if columns >= PHONE_BELOW_COLUMNS {
         return (code, steps);
     }
 
@@ -60,7 +60,7 @@ fn wrapped_outline(columns: u16) -> (CodeView, Vec<Step>) {
 
 /// Draws the outline with its steps, and the command that writes the real code.
 fn draw_listing(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, listing: &Listing<'_>) {
-    let next_step = prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns_in(area));
+    let next_step = prose(appearance, StyleRole::Text, recipe::STARTER_HINT, columns_in(area));
     let free_rows = area.height.saturating_sub(capped_u16(next_step.len()));
     let height = free_rows.min(listing.boxed_rows() + SPARE_ROWS_MAX);
     // The first spare row stays blank, to separate the listing from the sentence below it.

@@ -25,7 +25,7 @@ use crate::screens::advice::state::AdviceState;
 use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::theme::Appearance;
-use crate::widgets::geometry::PHONE_BELOW;
+use crate::widgets::geometry::PHONE_BELOW_COLUMNS;
 use crate::widgets::lines::{capped_u16, columns_in, write_paragraph};
 
 const STEPS_MAX: usize = 3;
@@ -42,7 +42,7 @@ const SPARE_ROWS_FOR_GAPS: usize = 5;
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state: &AdviceState, advice: &SpecAdvice) {
     let appearance = input.appearance;
     let columns = columns_in(area);
-    let is_phone = area.width < PHONE_BELOW;
+    let is_phone = area.width < PHONE_BELOW_COLUMNS;
     let (headline, reasons) = verdict(advice, is_phone);
     let reasons = wrap_all(appearance, &reasons, columns);
     let fix: Vec<FixLine> =

@@ -28,7 +28,7 @@ pub(crate) struct Graded {
     pub(crate) editor_has_counterexample: bool,
     /// A fix without a counterexample may be tested further, with events that this challenge does not offer as moves,
     /// such as a 503. This is a run in which such a test fails. The app shows it without copying it to the editor.
-    pub(crate) failure: Option<Failure>,
+    pub(crate) failure_in_further_test: Option<Failure>,
 }
 
 /// Applies the result of a background search, for the par or for the grade of a submission. `None` if the search was
@@ -42,7 +42,7 @@ pub(crate) fn apply_finished_search(
         // The player may have won before the par was known, so grade that game again.
         Finished::Par => {
             let winning_grade = challenges.current_game_grade().filter(is_solved)?;
-            Some(Graded { grade: winning_grade, editor_has_counterexample: false, failure: None })
+            Some(Graded { grade: winning_grade, editor_has_counterexample: false, failure_in_further_test: None })
         }
         Finished::Submission(submission) => Some(apply_submission(challenges, edit, *submission)),
     }
@@ -58,7 +58,7 @@ fn apply_submission(challenges: &mut Challenges, edit: &mut Edit, submission: Gr
     if is_solved(&grade) {
         show_win(challenges, edit);
     }
-    Graded { grade, editor_has_counterexample: counterexample.is_some(), failure }
+    Graded { grade, editor_has_counterexample: counterexample.is_some(), failure_in_further_test: failure }
 }
 
 fn show_win(challenges: &mut Challenges, edit: &mut Edit) {

@@ -76,7 +76,7 @@ impl Grading {
     }
 
     /// Whether [`Self::poll`] has yet to collect either search, even one that has ended.
-    pub(crate) const fn is_running(&self) -> bool {
+    pub(crate) const fn awaits_result(&self) -> bool {
         self.par_search.is_some() || self.submission_search.is_some()
     }
 

@@ -30,7 +30,7 @@ use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::widgets::code;
-use crate::widgets::geometry::PHONE_BELOW;
+use crate::widgets::geometry::PHONE_BELOW_COLUMNS;
 use crate::widgets::lines::{capped_u16, columns_in, indented, skip_rows, styled, wrap_to_rows, write_paragraph};
 
 /// The width from which the code is beside the settings.
@@ -51,7 +51,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
     let Some((challenge, open)) = input.challenges.opened() else { return };
     let view = input.view;
     let title = messages::title(input.challenges);
-    let status = if area.width < PHONE_BELOW { String::new() } else { titles::status(view, area.width) };
+    let status = if area.width < PHONE_BELOW_COLUMNS { String::new() } else { titles::status(view, area.width) };
     let body = content_area(chrome::draw_title_and_footer(frame, area, view, &title, &status));
     view.announce_to_screen_reader(Topic::Goal, &format!("{title}. {}", challenge.ask));
 
@@ -69,7 +69,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
     // The heading names the run. It is optional if a rejection above describes that run already, or if a phone would
     // cut it anyway. It then gives its row to a stage that is too short to show the outcome.
     let shows_rejection = open.judged.is_some();
-    let is_heading_optional = shows_rejection || area.width < PHONE_BELOW;
+    let is_heading_optional = shows_rejection || area.width < PHONE_BELOW_COLUMNS;
     if is_heading_optional && run_area.height <= rows_to_show_outcome(&scene) {
         return preview::draw_current(frame, run_area, &scene);
     }

@@ -71,7 +71,7 @@ pub(super) fn rename_edited_parts(document: &mut Value, original: &Value, run: &
 fn preset_json(part: &str, name: &str, run: &RunSpec) -> Value {
     match part {
         "strategy" => match Policy::named(name) {
-            Some(preset) => run.with_preset(&preset.strategy).to_expanded_json()["strategy"].take(),
+            Some(preset) => run.with_strategy_restoring_key(&preset.strategy).to_expanded_json()["strategy"].take(),
             None => Value::Null,
         },
         "fault" => json!(Fault::named(name)),

@@ -21,7 +21,7 @@ use retryscope_core::model::text::width;
 
 use super::GameInput;
 use crate::explain::code::CodeView;
-use crate::frame::chrome::{self, SIDE_BY_SIDE};
+use crate::frame::chrome::{self, SIDE_BY_SIDE_COLUMNS_MIN};
 use crate::screens::game::words;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{
@@ -43,7 +43,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>, gap
 
     let below_goal = skip_rows(draw_goal(frame, area, input), gap.into());
     let game = input.state.game();
-    let is_narrow = area.width < SIDE_BY_SIDE;
+    let is_narrow = area.width < SIDE_BY_SIDE_COLUMNS_MIN;
     let is_low = gap == 0;
     let code = CodeView::of_game(game, input.now());
     let code = if is_narrow || is_low { without_details(code) } else { code };
@@ -61,7 +61,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>, gap
 /// Draws the goal and any result that the player has to reproduce. Returns the remaining area.
 fn draw_goal(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) -> Rect {
     let appearance = input.view.appearance;
-    let level = input.state.game().challenge();
+    let level = input.state.game().level();
     let goal = format!("Goal: {}", level.challenge().ask);
     // `headline` turns any spare rows into margins. Claim every row, so that it adds none.
     let rows_needed_below = usize::from(area.height);
@@ -98,7 +98,7 @@ impl Briefing<'_> {
         // The notes get the rows that the deadlines leave.
         let deadlines = self.deadlines();
         let mut lines = Vec::new();
-        for note in self.game.challenge().notes() {
+        for note in self.game.level().notes() {
             let note = wrapped(appearance, StyleRole::Text, note, usize::from(side.width) - 1);
             if lines.len() + note.len() + deadlines.len() <= usize::from(side.height) {
                 lines.extend(note);
@@ -166,7 +166,7 @@ impl Briefing<'_> {
 
     /// All notes as one paragraph, if there are any.
     fn notes(&self, columns: usize) -> Option<Vec<Line<'static>>> {
-        let notes: Vec<&str> = self.game.challenge().notes().iter().map(Text::as_str).collect();
+        let notes: Vec<&str> = self.game.level().notes().iter().map(Text::as_str).collect();
         (!notes.is_empty()).then(|| wrapped(self.appearance, StyleRole::Text, &notes.join(" "), columns))
     }
 

@@ -12,7 +12,7 @@ use crate::screens::game::state::Phase;
 use crate::screens::game::{buttons, words};
 
 pub(super) fn win_screen<'a>(input: &GameInput<'a>) -> Win<'a> {
-    let moral = input.state.game().challenge().moral();
+    let moral = input.state.game().level().moral();
     Win {
         is_flawed: false,
         verdict: verdict(input),
@@ -49,7 +49,7 @@ fn notes(input: &GameInput<'_>) -> Vec<Note> {
 
     // The *moral* is the level's one-sentence lesson, in the banner. It sums up the cause, so with a moral, the full
     // cause gets a lower priority, and is dropped sooner on a small screen.
-    let priority = if game.challenge().moral().is_some() { NotePriority::Explanation } else { NotePriority::Main };
+    let priority = if game.level().moral().is_some() { NotePriority::Explanation } else { NotePriority::Main };
     notes.push(note("Cause", priority, words::result::cause(game.trace())));
 
     if let Some(fix) = input.state.fix() {

@@ -25,7 +25,7 @@ use crate::screens::what_if::state::QuestionList;
 use crate::stage::scene::Scene;
 use crate::stage::{circumstances, comparison};
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::geometry::PHONE_BELOW;
+use crate::widgets::geometry::PHONE_BELOW_COLUMNS;
 use crate::widgets::lines::{
     LineBuilder, best_fit, capped_u16, columns_in, fitting_sentences, skip_rows, wrap, wrap_to_rows, write,
     write_paragraph,
@@ -86,7 +86,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, que
 /// Both texts are padded to a fixed height, so that the list stays in place when the selection moves.
 fn draw_answer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, questions: &QuestionList) -> Rect {
     let columns = columns_in(area);
-    let is_phone = area.width < PHONE_BELOW;
+    let is_phone = area.width < PHONE_BELOW_COLUMNS;
 
     // The headline repeats the question, for which a phone needs a second row.
     let headline_rows = if is_phone { 2 } else { 1 };

@@ -41,7 +41,7 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, s
     } else {
         // Without that comparison, as in a table whose runs have a circumstance, state the recipe itself.
         let mut lines = wrapped(appearance, StyleRole::Good, recipe::SUMMARY, columns);
-        lines.extend(prose(appearance, StyleRole::Text, recipe::NEXT_STEP, columns));
+        lines.extend(prose(appearance, StyleRole::Text, recipe::STARTER_HINT, columns));
         let priority = if input.lesson_on_screen().is_some() { Priority::Required } else { Priority::High };
         text.add(priority, lines);
     }
@@ -57,7 +57,7 @@ fn add_next_step(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, sc
         // A short window has no such rows to protect, and a lesson without a recipe page names the command here.
         _ => Priority::Required,
     };
-    text.add(priority, prose(input.view.appearance, StyleRole::Text, recipe::NEXT_STEP, columns));
+    text.add(priority, prose(input.view.appearance, StyleRole::Text, recipe::STARTER_HINT, columns));
 }
 
 /// Whether an idempotency key prevents duplicates with this service, as far as the table shows.
