@@ -33,7 +33,9 @@ impl fmt::Display for RecordError {
 pub(in crate::cli) fn read_record(mut lines: impl BufRead) -> Result<Trace, RecordError> {
     let mut reader = Reader::default();
     let mut line = Vec::new();
+    let mut line_number = 0;
     loop {
+        line_number += 1;
         line.clear();
         let byte_count =
             lines.by_ref().take(BYTES_MAX as u64 + 1).read_until(b'\n', &mut line).map_err(RecordError::Io)?;
@@ -44,8 +46,12 @@ pub(in crate::cli) fn read_record(mut lines: impl BufRead) -> Result<Trace, Reco
         if line.ends_with(b"\n") {
             let text = str::from_utf8(&line).map_err(|_| RecordError::NotUtf8)?;
             reader.line(text.trim_end_matches('\n')).map_err(RecordError::Invalid)?;
+        } else if byte_count > BYTES_MAX {
+            let error =
+                json::Error::at_path("", format!("found a line that is too long, allowed: at most {BYTES_MAX} bytes"));
+            return Err(RecordError::Invalid(json::Errors::from(error).on_line(line_number)));
         } else {
-            // The line was cut at the size limit, or the file ends here, perhaps in the middle of a character.
+            // The file ends here, perhaps in the middle of a character.
             // `last_line` skips an invalid line with a note, unless that line is the header.
             reader.last_line(&String::from_utf8_lossy(&line)).map_err(RecordError::Invalid)?;
         }

@@ -269,3 +269,18 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn an_oversized_line_is_an_error_with_its_number() {
+    let limit = retryscope::model::json::BYTES_MAX;
+    let (header, events) = TEXTS[0].split_once('\n').unwrap();
+    let read = |padding: String| {
+        let record = format!("{header}\n{padding}\n{events}");
+        retryscope::cli::input::record_from("run.jsonl".as_ref(), record.as_bytes())
+    };
+    assert!(read(" ".repeat(limit)).is_ok());
+    for filler in ["x", "é", " "] {
+        let error = read(filler.repeat(limit + 1)).map(drop).unwrap_err();
+        assert!(error.contains("(line 2,") && error.contains(&format!("at most {limit} bytes")), "{error}");
+    }
+}
