@@ -86,14 +86,14 @@ impl Advice {
         }
     }
 
-    /// Whether the recommended policy is safe. This needs the result of [`advise`](super::advise()), not of `judge`.
+    /// Whether the recommended policy is safe. `judge` recommends no change, so there it is the current policy.
     pub fn is_recommendation_safe(&self) -> bool {
         match &self.mend {
-            Remedy::Unneeded | Remedy::Policy(_) => true,
-            // These two are false for every result of `advise`. The conditions are kept for compatibility with callers
-            // that fill in the public fields themselves.
+            Remedy::Policy(_) => true,
+            // This is false for every result of `advise`. The condition is kept for compatibility with callers that
+            // fill in the public fields themselves.
             Remedy::Answers { answers, .. } => !answers.iter().any(Answer::is_of_service),
-            Remedy::None => self.is_safe(),
+            Remedy::Unneeded | Remedy::None => self.is_safe(),
         }
     }
 

@@ -841,3 +841,9 @@ fn the_printed_advice_says_to_pin_the_key_once_and_repeats_no_line() {
         }
     }
 }
+
+#[test]
+fn judging_an_unsafe_policy_gives_no_safe_recommendation() {
+    let naive = Scenario::from_json(r#"{"strategy": "naive-retry", "fault": "none"}"#).unwrap();
+    assert!(!advise::judge(&naive, &NEVER).is_recommendation_safe());
+}
