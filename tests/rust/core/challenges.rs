@@ -342,3 +342,12 @@ fn a_fix_that_fails_an_ordinary_event_solves_its_level_but_not_at_par() {
     assert!(hopeful.grade.score.is_some() && !hopeful.grade.at_par, "{}", hopeful.grade.told);
     assert!(hopeful.failure.unwrap().spec().simulate().unwrap().ledger().is_empty());
 }
+
+#[test]
+fn a_false_report_after_the_last_attempt_does_not_hide_a_crash() {
+    let mut level = file("04-fix-a-rewording");
+    level["scenario"] = json!({ "strategy": { "key": "per-run", "onExhausted": "failed" }, "fault": "none" });
+    let level = read(&level);
+    let grade = level.judge_fix_or_claim(&level.initial_run()).grade;
+    assert!(grade.score.is_none() && grade.told.contains("crashes"), "{}", grade.told);
+}

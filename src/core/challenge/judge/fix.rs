@@ -131,8 +131,8 @@ impl ChallengeSpec {
         offers_safe_lifetime && lifetime::lacks_margin(policy)
     }
 
-    /// The first wrong run in which an agent crashes, or in which every attempt fails (*exhaustion*). A crash normally
-    /// comes first. But if the client can prevent only the exhaustion, that is returned, and the crash goes unreported.
+    /// The first wrong run in which an agent crashes, or in which every attempt fails (*exhaustion*). A crash always
+    /// comes first: if its run needs a change to the service, the cause is a setting that the other runs share.
     fn crash_or_exhaustion_failure(&self, spec: &RunSpec) -> Option<Failure> {
         ExtraRuns::for_challenge(spec, &self.search_bounds()).failure(&any_wrong_outcome())
     }
