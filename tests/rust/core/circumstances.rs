@@ -233,3 +233,14 @@ fn a_circumstance_without_options_is_not_called_unknown() {
         assert!(error.contains(&format!(r#"which has none; allowed: the word "{word}""#)), "{error}");
     }
 }
+
+#[test]
+fn a_restart_of_all_agents_hits_a_worker_with_a_copied_strategy() {
+    let restart = json!({ "at": "10s", "resumeAfter": "5s", "allAgents": true });
+    let trace = run(&json!({
+        "strategy": { "key": "per-intent", "crash": crash(1, 1, "kept", "lost") }, "fault": "none",
+        "whatIf": ["no-responses", { "agent-restarts": restart }, { "second-worker": { "startsAt": "5s" } }],
+    }));
+    assert_eq!(downtimes(&trace, 0), [(1, 2), (10, 15)]);
+    assert_eq!(downtimes(&trace, 1), [(10, 15)]);
+}

@@ -54,7 +54,7 @@ impl Circumstance {
     pub(crate) fn second_crash_of(&self, agent: usize, settings: &Scenario) -> Option<&Crash> {
         let Self::Restart { crash, all_agents } = self else { return None };
         // A restart always hits the first agent. With `all_agents`, it also hits those that inherit its strategy. An
-        // agent with a copy of that strategy gets no second crash.
+        // added agent with a copy of that strategy needs no second crash: the copy had none, so it holds the restart.
         let is_hit = agent == 0 || (*all_agents && settings.others[agent - 1].strategy.is_none());
 
         let (_task, strategy, _starts_at) = settings.agent_settings(agent);
