@@ -243,15 +243,20 @@ impl Map {
         let end = (first + cells).min(columns * self.y.values.len());
         let mut simulator = Simulator::default();
         let mut varied = spec.clone();
+        let mut row_backoff = spec.base_scenario().strategy.backoff;
         for index in first..end {
             let row = index / columns;
             let column = index % columns;
             if index == first || column == 0 {
-                // Start each row from `spec`, because setting a large backoff also raises the backoff's cap for good.
                 varied = spec.with(|parts| self.y.parameter.set(&mut parts.base_scenario, self.y.values[row]));
+                row_backoff = varied.base_scenario().strategy.backoff;
             }
             // Unlike `with`, this edits the run in place.
-            varied.change_scenario(|scenario| self.x.parameter.set(scenario, self.x.values[column]));
+            varied.change_scenario(|scenario| {
+                // A large backoff in the previous cell has also raised the cap.
+                scenario.strategy.backoff = row_backoff;
+                self.x.parameter.set(scenario, self.x.values[column]);
+            });
 
             let cell =
                 varied.outcome_with(&mut simulator).ok().map(|(tally, kind)| Cell { kind, charges: tally.charges });

@@ -248,3 +248,16 @@ fn setting_a_parameter_to_its_value_changes_nothing() {
         assert_eq!(simulate(&turned).unwrap().events(), simulate(&scenario).unwrap().events(), "{}", parameter.name);
     }
 }
+
+#[test]
+fn a_map_cell_does_not_inherit_the_backoff_cap_of_its_neighbour() {
+    let file = r#"{
+        "strategy": {"key": "per-intent", "timeout": "10s", "backoff": {"first": "1s", "factor": 2, "cap": "1s"}},
+        "fault": [{"call": 1, "response": "lose"}, {"call": 2, "response": "lose"}]
+    }"#;
+    let axis = |name, values| Axis { parameter: Parameter::named(name).unwrap(), values };
+    let backoffs = axis("backoff", vec![60_000, 1_000]);
+    let map = Map::new(Scenario::from_json(file).unwrap(), backoffs, axis("retention", vec![22_500])).finish();
+    assert_eq!(simulate(&map.scenario(1, 0)).unwrap().ledger().len(), 1);
+    assert_eq!(map.cell(1, 0).unwrap().charges, 1);
+}
