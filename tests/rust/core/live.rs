@@ -656,3 +656,27 @@ fn requests_are_forwarded_and_responses_returned() {
     let answer = Response::Refused(Refusal::KeyReused);
     assert_eq!(told(&mut live, 44), [Outgoing::Answer { at: secs(44), call: 2, answer }, Outgoing::Over { call: 2 }]);
 }
+
+#[test]
+fn suspended_faults_wait_for_the_restart_under_every_schedule() {
+    let scenario = Scenario::from_json(r#"{"strategy": "naive-retry", "fault": "lost-ack"}"#).unwrap();
+    for (schedule, suspended_calls, expected) in [
+        (FaultSchedule::Every(2), 3, vec![5]),
+        (FaultSchedule::Chance(1.0), 3, vec![4, 5]),
+        (FaultSchedule::AsPlanned, 3, vec![4]),
+        (FaultSchedule::AsPlanned, 0, vec![1]),
+    ] {
+        let mut live = Live::new(scenario.clone(), schedule, 1_000);
+        live.suspend_faults();
+        for sent in 0..suspended_calls + 2 {
+            if sent == suspended_calls {
+                live.restart_faults();
+            }
+            live.request(AgentId::default(), None, args_of(&scenario), false).unwrap();
+            live.advance(Time::from_ms((sent + 1) * 60_000));
+        }
+        let injected: Vec<u32> =
+            live.trace().scenario().fault.plan.calls.iter().map(|fault| fault.call.get()).collect();
+        assert_eq!(injected, expected, "{schedule:?}");
+    }
+}

@@ -25,9 +25,11 @@ pub enum FaultSchedule {
     Chance(f64),
 }
 
-/// Which real call is the plan's call 1, under [`FaultSchedule::AsPlanned`].
+/// Which real call is call 1 for the schedule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum PlanStart {
+    /// The first call. The plan was never suspended or restarted.
+    FirstCall,
     /// No call is, until [`Faults::restart`].
     Suspended,
     /// The call that follows this many others. After one login, the plan's call 1 is the real call 2.
@@ -64,14 +66,14 @@ impl Faults {
             scenario_entries: plan.calls.len(),
             plan,
             schedule,
-            plan_start: PlanStart::AfterCalls(0),
+            plan_start: PlanStart::FirstCall,
             armed: None,
             injected,
             is_trace_stale: repeats_first_entry,
         }
     }
 
-    /// Stops the plan's outages, and its faults for numbered calls, until `restart`. The lab does this if a client
+    /// Stops the plan's outages, and its scheduled call faults, until `restart`. The lab does this if a client
     /// starts with a call that writes nothing, such as a login, so that "call 1" can be the first write.
     pub(super) fn suspend(&mut self) {
         self.plan_start = PlanStart::Suspended;
@@ -118,23 +120,25 @@ impl Faults {
 
     /// Gives a call the scenario's entry that the schedule selects, if any. Returns its index in the plan.
     fn inject_scheduled(&mut self, call: u32, seed: u32) -> Option<usize> {
+        let call_in_plan = match self.plan_start {
+            PlanStart::FirstCall => call,
+            PlanStart::Suspended => return None,
+            PlanStart::AfterCalls(skipped) => call - skipped,
+        };
+
         // `Every` and `Chance` use only the plan's first entry, so they ignore `entry`.
         let index = self.plan.calls[..self.scenario_entries].iter().position(|entry| match self.schedule {
-            FaultSchedule::AsPlanned => match self.plan_start {
-                PlanStart::Suspended => false,
-                PlanStart::AfterCalls(skipped) => skipped + entry.call.get() == call,
-            },
-            FaultSchedule::Every(n) => call.is_multiple_of(n.max(1)),
+            FaultSchedule::AsPlanned => entry.call.get() == call_in_plan,
+            FaultSchedule::Every(n) => call_in_plan.is_multiple_of(n.max(1)),
             FaultSchedule::Chance(probability) => {
-                let random_fraction = draw::share(draw::bits(u64::from(seed), Stream::CallFault, u64::from(call)));
+                let random_fraction =
+                    draw::share(draw::bits(u64::from(seed), Stream::CallFault, u64::from(call_in_plan)));
                 random_fraction < probability
             }
         })?;
 
-        // If the plan runs as it is written, `new` has already copied its entries to `injected`. This assumes that a
-        // call comes between `suspend`, which clears them, and `restart`. Otherwise `AfterCalls(0)` would be mistaken
-        // for a plan that was never suspended.
-        let runs_as_written = self.schedule == FaultSchedule::AsPlanned && self.plan_start == PlanStart::AfterCalls(0);
+        // If the plan runs as it is written, `new` has already copied its entries to `injected`.
+        let runs_as_written = self.schedule == FaultSchedule::AsPlanned && self.plan_start == PlanStart::FirstCall;
         if !runs_as_written {
             let entry = self.plan.calls[index];
             self.set_injected(call, Some(&entry));
