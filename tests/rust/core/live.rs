@@ -680,3 +680,11 @@ fn suspended_faults_wait_for_the_restart_under_every_schedule() {
         assert_eq!(injected, expected, "{schedule:?}");
     }
 }
+
+#[test]
+fn a_live_run_can_keep_every_event() {
+    let scenario = Scenario::from_json(r#"{"strategy": "naive-retry", "fault": "none"}"#).unwrap();
+    let mut live = Live::new(scenario, FaultSchedule::AsPlanned, usize::MAX);
+    live.report(AgentId::default(), Report::Failed);
+    assert!(live.trace().events().iter().any(|event| matches!(event.what, EventKind::Reported(_))));
+}

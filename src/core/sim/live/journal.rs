@@ -166,7 +166,7 @@ impl Recorder for Journal {
         self.tally.record(event);
 
         let limit = match event.what {
-            EventKind::Reported(_) | EventKind::Ended { .. } => self.events_max + RESERVED_EVENTS,
+            EventKind::Reported(_) | EventKind::Ended { .. } => self.events_max.saturating_add(RESERVED_EVENTS),
             _ => self.events_max,
         };
         // A full trace drops new events rather than old ones, so that no event refers to a missing one.
