@@ -7,7 +7,7 @@
 //! - One follows the other's success in the same run of a tool. If `pay` gets the responses 500, 201 and 201, its
 //!   second request is a retry, but its third is another charge.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use super::Builder;
 use crate::evidence::Fingerprint;
@@ -21,6 +21,7 @@ impl Builder<'_> {
         let mut success_counts: HashMap<(SpanIndex, Fingerprint), usize> = HashMap::new();
         // The adjusted route of the first request inside each tool, by the tool's `trace_and_route`.
         let mut first_inner_routes: HashMap<Fingerprint, Fingerprint> = HashMap::new();
+        let mut spans_after_success: HashSet<SpanIndex> = HashSet::new();
 
         for node_index in 0..self.calls.nodes.len() {
             let call_span = self.calls.nodes[node_index].span;
@@ -34,6 +35,9 @@ impl Builder<'_> {
             let wrapper_route = spans[wrapper].request().map(|request| request.route);
             let earlier_successes = success_counts.entry((wrapper, node.route)).or_default();
             node.route = Fingerprint::of((wrapper_route, node.route, *earlier_successes));
+            if *earlier_successes > 0 {
+                spans_after_success.insert(call_span);
+            }
             if node.call.succeeded() {
                 *earlier_successes += 1;
             }
@@ -42,9 +46,10 @@ impl Builder<'_> {
 
         // If `pay` times out, its request may have no span, so `pay` itself is the call. In the retry, the call is the
         // `POST /charges` inside `pay`. The two routes would differ, so a call that is a wrapper elsewhere in its trace
-        // takes the route of the request that it wraps there.
+        // takes the route of the request that it wraps there. A request that follows a success stays another task.
         for node in &mut self.calls.nodes {
             if node.is_from_tool
+                && !spans_after_success.contains(&node.span)
                 && let Some(&route) = first_inner_routes.get(&trace_and_route(&spans[node.span]))
             {
                 node.route = route;
