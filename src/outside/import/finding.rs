@@ -85,6 +85,9 @@ pub struct Finding {
     /// How to prevent it. `None` for a missing effect.
     #[serde(skip)]
     pub(super) prevention: Option<String>,
+    /// The number of calls, including transport retries and the calls that `calls` leaves out.
+    #[serde(skip)]
+    pub(super) call_count: usize,
     /// The first 20 calls.
     pub calls: Vec<FindingCall>,
     pub changed_arguments: Vec<ChangedArgument>,
@@ -204,6 +207,7 @@ impl Finding {
             remedy: advice::how_to_settle(kind, task, weakest_link).as_deref().map(Text::new),
             prevention: advice::how_to_prevent(kind, task, key),
             changed_arguments: changes::between_consecutive(&calls),
+            call_count: task.calls.len(),
             calls,
             checks: distinct_lookups(task),
             reported,

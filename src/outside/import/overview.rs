@@ -64,9 +64,8 @@ impl Finding {
         for (index, call) in self.calls.iter().enumerate().take(CALLS_MAX) {
             add(&format!("Call {}", index + 1), call.to_string());
         }
-        // `self.calls` may itself be truncated, so the total is taken from `attempts`.
-        if self.attempts > CALLS_MAX {
-            add("", format!("and {} more", self.attempts - CALLS_MAX));
+        if self.call_count > CALLS_MAX {
+            add("", format!("and {} more", self.call_count - CALLS_MAX));
         }
 
         if self.calls.len() > 1 {

@@ -311,3 +311,13 @@ fn successive_requests_inside_an_sdk_span_of_a_tool_are_separate_tasks() {
     let requests = [success("a3", 100).under("a2"), success("a4", 2_000).under("a2")];
     assert_eq!(verdicts(&log(&requests, &[run, sdk])), "2 once");
 }
+
+#[test]
+fn the_calls_left_out_of_a_finding_include_transport_retries() {
+    for (count, remainder) in [(8, "and 2 more"), (24, "and 18 more")] {
+        let calls: Vec<Attempt> = (0..count)
+            .map(|n| lost_ack(&format!("a{}", n + 10), n * 2_000).with("http.request.resend_count", n % (count / 2)))
+            .collect();
+        assert_contains(&text(log(&calls, &[])), &["2 attempts", remainder]);
+    }
+}
