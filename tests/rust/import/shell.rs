@@ -62,6 +62,7 @@ fn a_write_is_found_wherever_the_line_puts_it() {
         "gcloud compute ssh vm --command './send.sh'",
         "tracker issue create --title a",
         "python cli.py send 17",
+        "bin/cli send 17",
         "grpcurl -d '{}' shop:443 shop.Orders/PlaceOrder",
         "gcloud pubsub topics publish orders --message hi",
         "python3 - <<'PY'\nimport requests  # it's late\nrequests.post(url, json={})\nPY",

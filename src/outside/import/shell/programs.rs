@@ -131,9 +131,8 @@ fn is_dry_run_option(word: &str) -> bool {
 fn script_write(path: &str, arguments: &[String]) -> Option<ProgramWrite> {
     let has_outward_verb =
         arguments.first().is_some_and(|word| words::list_contains(OUTWARD_VERBS, word.trim_start_matches("--")));
-    // `cli.py` and `./cli` are files, but in `npm run cli`, `path` is only the name of a task. The dot is a heuristic,
-    // and misses `bin/cli`.
-    let looks_like_file = path.contains('.');
+    // `cli.py` and `bin/cli` are files, but in `npm run cli`, `path` is only the name of a task.
+    let looks_like_file = path.contains(['.', '/']);
     let access = match access::of_script(base_name(path)) {
         Some(access) => access,
         None if looks_like_file && has_outward_verb => Access::MayWrite,
