@@ -34,7 +34,7 @@ impl Currency {
 
     /// An amount in the smallest unit as money: `$49.00`, `¥4,900` or `CHF 49.00`.
     pub fn format(&self, amount: u64) -> String {
-        let code = self.0.as_str();
+        let code = SIGNS.into_iter().find(|(_, sign)| self.0 == *sign).map_or(self.0.as_str(), |(code, _)| code);
         let number = if WITHOUT_DECIMALS.contains(&code) {
             thousands(amount)
         } else if WITH_THREE_DECIMALS.contains(&code) {

@@ -133,6 +133,7 @@ fn amounts_follow_the_currency_of_the_task() {
     for (currency, each, total) in [
         ("eur", "€49.00", "€98.00"),
         ("JPY", "¥4,900", "¥9,800"),
+        ("¥", "¥4,900", "¥9,800"),
         ("CHF", "CHF 49.00", "CHF 98.00"),
         ("kwd", "KWD 4.900", "KWD 9.800"),
     ] {
