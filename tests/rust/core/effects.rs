@@ -163,6 +163,12 @@ fn ids_articles_and_verbs_follow_the_vocabulary() {
         ("notifies", "notify"),
         ("signs up", "sign up"),
         ("caches", "cache"),
+        ("searches", "search"),
+        ("detaches", "detach"),
+        ("reaches", "reach"),
+        ("enriches", "enrich"),
+        ("buzzes", "buzz"),
+        ("precaches", "precache"),
     ] {
         assert_eq!(vocabulary("thing", verb).infinitive(), base);
     }

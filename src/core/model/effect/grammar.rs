@@ -24,9 +24,9 @@ pub(super) fn infinitive(phrase: &str) -> String {
         ("ies", "y"),
         ("sses", "ss"),
         ("shes", "sh"),
-        ("tches", "tch"),
-        ("nches", "nch"),
-        ("ttaches", "ttach"), // "attaches", but not "caches"
+        ("caches", "cache"),
+        ("ches", "ch"),
+        ("zzes", "zz"),
         ("xes", "x"),
         ("oes", "o"),
         ("s", ""),
