@@ -214,6 +214,8 @@ fn with_other_opening(text: &str) -> Option<String> {
     let word = opening.trim_end_matches([',', '!']);
     let (_, other) = OPENINGS.iter().find(|(known, _)| known.eq_ignore_ascii_case(word))?;
     let punctuation = &opening[word.len()..];
+    // The text's own punctuation replaces that of the new opening.
+    let other = if punctuation.is_empty() { other } else { other.trim_end_matches([',', ':']) };
     Some(format!("{other}{punctuation} {rest}"))
 }
 

@@ -386,6 +386,7 @@ fn the_reworded_retry_suits_the_argument() {
         ("e-mail", json!({ "subject": "Invoice for March" }), ["subject", "March invoice"]),
         ("e-mail", json!({ "subject": "Dr. Lee's visit" }), ["subject", "Regarding: Dr. Lee's visit"]),
         ("SMS", json!({ "messageBody": "Code 4821" }), ["messageBody", "Hello! Code 4821"]),
+        ("SMS", json!({ "text": "Dear, customer" }), ["text", "Greetings, customer"]),
         ("SMS", json!({ "text": "We are late. Sorry." }), ["text", "Sorry. We are late."]),
         ("row", json!({ "name": "Dana Lee", "sql": "insert into t values (1)" }), ["description", "Row for Dana Lee"]),
         ("ping", json!({}), ["description", "Requested ping"]),
