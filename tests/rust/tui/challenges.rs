@@ -672,3 +672,15 @@ fn the_fixes_of_the_last_release_are_solved_by_the_same_keys() {
         assert_eq!(mark(&app, 1), Some(true), "{}", screen(&app));
     }
 }
+
+#[test]
+fn the_level_editor_gives_an_original_value_in_the_words_of_the_lesson() {
+    let levels = ChallengeSpec::built_in(&retryscope::model::Task::default());
+    let first_fix = levels.iter().position(|level| level.challenge().kind == Kind::Mend).unwrap();
+    let mut app = level(first_fix + 1, "Tab");
+    let edit = app.analysis.edit.as_mut().unwrap();
+    edit.move_to(edit.rows().iter().position(|row| row.pointer == "/strategy/onExhausted").unwrap());
+    play(&mut app, "→");
+    let shown = text(&paint(&app, (160, 50)));
+    assert!(shown.contains("was ask a"), "{shown}");
+}

@@ -32,6 +32,7 @@ enum EditError {
 pub struct Edit {
     /// A JSON pointer to the editable part, such as `/strategy` in a challenge. Empty for the whole scenario.
     editable_part: &'static str,
+    original_spec: RunSpec,
     original_document: Value,
     /// The undo history. Entries after `current` can be redone.
     history: Vec<RunSpec>,
@@ -56,6 +57,7 @@ impl Edit {
         let history = vec![spec.clone()];
         Self {
             editable_part: part,
+            original_spec: spec.clone(),
             original_document,
             history,
             current: 0,
@@ -70,6 +72,10 @@ impl Edit {
 
     pub(crate) fn spec(&self) -> &RunSpec {
         &self.history[self.current]
+    }
+
+    pub(super) const fn original_spec(&self) -> &RunSpec {
+        &self.original_spec
     }
 
     pub fn rows(&self) -> &[Row] {

@@ -13,6 +13,7 @@ pub(crate) mod labels;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::number::counted;
 use retryscope_core::model::text::Text;
 
@@ -58,7 +59,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, edit: &Edit, input: &ViewI
     let [list, stage] = list_and_stage(body);
     let list_rows = capped_u16(edit.rows().len()).min(list.height.saturating_sub(PANEL_ROWS));
     let [fields, panel] = Layout::vertical([Constraint::Length(list_rows), Constraint::Fill(1)]).areas(list);
-    let keep_wording = |value, _: &Edit| value;
+    let keep_wording = |value, _: &RunSpec| value;
     draw_fields(frame, fields, appearance, edit, keep_wording);
     let (role, text) = match &edit.refused {
         Some(refused) => (StyleRole::Bad, labels::replace_field_names(refused)),
@@ -92,7 +93,7 @@ pub(crate) fn draw_fields(
     area: Rect,
     appearance: Appearance,
     edit: &Edit,
-    reword: fn(String, &Edit) -> String,
+    reword: fn(String, &RunSpec) -> String,
 ) {
     list::draw(frame, area, appearance, (edit.cursor, edit.rows().len()), |index, columns| {
         field_line(appearance, edit, index, columns, reword)
@@ -121,7 +122,7 @@ fn field_line(
     edit: &Edit,
     index: usize,
     columns: usize,
-    reword: fn(String, &Edit) -> String,
+    reword: fn(String, &RunSpec) -> String,
 ) -> LineBuilder {
     let row = &edit.rows()[index];
     let line = padded_label(appearance, row, columns);
@@ -140,12 +141,12 @@ fn field_line(
 
     let (role, value) = value_text(row);
     // Values from a file may contain control characters, and `Text` makes them safe to print.
-    let value = Text::new(&labels::replace_field_names(&reword(value, edit)));
+    let value = Text::new(&labels::replace_field_names(&reword(value, edit.spec())));
     let line = line.truncated_text(role, &value, columns.saturating_sub(1));
 
     let Some(original) = edit.original_value(row) else { return line };
     let original = if original.is_null() { "none".to_owned() } else { shown(&original) };
-    let remark = format!("  was {}", Text::new(&labels::replace_field_names(&original)));
+    let remark = format!("  was {}", Text::new(&labels::replace_field_names(&reword(original, edit.original_spec()))));
     line.truncated_text(StyleRole::WARNING, &remark, columns.saturating_sub(2))
 }
 

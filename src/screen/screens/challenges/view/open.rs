@@ -12,6 +12,7 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 use retryscope_core::challenge::{Challenge, Kind, facts};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::strategy::KeyPolicy;
 
 use super::{fix_it, messages};
@@ -84,11 +85,11 @@ fn change_count(input: &ChallengeInput<'_>) -> String {
 
 /// Translates a value of a scenario file into the words that the player knows from the lesson, such as `escalate` into
 /// "ask a person".
-fn in_lesson_words(value: String, edit: &Edit) -> String {
-    let strategy = &edit.spec().base_scenario().strategy;
+fn in_lesson_words(value: String, spec: &RunSpec) -> String {
+    let strategy = &spec.base_scenario().strategy;
     match value.as_str() {
         "pinned" | "hashed" => format!("{value} key"),
-        "per-intent" if edit.spec().key().is_hashed() => "hashed key".to_owned(),
+        "per-intent" if spec.key().is_hashed() => "hashed key".to_owned(),
         // A strategy has a `drift` if its retry changes the arguments.
         "per-intent" if strategy.drift.is_some() => "same key, new words".to_owned(),
         "per-intent" => wording::key(KeyPolicy::PerIntent).to_owned(),
