@@ -123,6 +123,7 @@ impl std::error::Error for Error {}
 const QUERY_TIMEOUT: Duration = Duration::from_millis(300);
 
 const CANNOT_START: &str = "The TUI cannot start";
+const CANNOT_SUSPEND: &str = "Cannot suspend the TUI";
 const CANNOT_SET_UP: &str = "Cannot set up the terminal";
 const CANNOT_WRITE: &str = "Cannot write to the terminal";
 

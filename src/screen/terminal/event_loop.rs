@@ -16,7 +16,8 @@ use retryscope_platform::{Signal, signals};
 use super::input::{Inbox, Message};
 use super::output::{self, Screen};
 use super::{
-    CANNOT_SET_UP, CANNOT_START, CANNOT_WRITE, Error, Extensions, Program, ThemeChoice, context, exit_status_for_signal,
+    CANNOT_SET_UP, CANNOT_SUSPEND, CANNOT_WRITE, Error, Extensions, Program, ThemeChoice, context,
+    exit_status_for_signal,
 };
 use crate::keys::ControlFlow;
 use crate::theme::Theme;
@@ -115,7 +116,7 @@ fn handle<P: Program>(
         Message::Input(InputEvent::Resized) | Message::Signal(Signal::Resize) => screen.erase_on_next_frame(),
         Message::Signal(Signal::Suspend) if signals::has_job_control() => {
             output::restore();
-            signals::suspend().map_err(context(CANNOT_START))?;
+            signals::suspend().map_err(context(CANNOT_SUSPEND))?;
         }
         Message::Signal(Signal::Resume) => screen.activate().map_err(context(CANNOT_SET_UP))?,
         Message::Signal(Signal::Terminate(signal)) => return Ok(Some(exit_status_for_signal(signal))),
@@ -133,7 +134,7 @@ fn apply_control_flow(flow: ControlFlow) -> Result<Option<u8>, Error> {
             // Restore first: the shell takes over the terminal as soon as its child stops.
             output::restore();
             // This signals the whole process group, and comes back to this loop as `Signal::Suspend`.
-            signals::request_suspend().map_err(context(CANNOT_START))?;
+            signals::request_suspend().map_err(context(CANNOT_SUSPEND))?;
         }
         ControlFlow::Continue | ControlFlow::Suspend => {}
     }
