@@ -1,7 +1,7 @@
 //! Formats results for people and programs, with one module per output.
 //!
 //! Every report is a pure function from finished runs to text. User text is sanitised on input. Task arguments are
-//! not, because they must stay exact. Only the [`json`] output, which escapes them, has them in full.
+//! not, because they must stay exact. They are written in full only as JSON, which [`json`] escapes.
 
 pub mod advise;
 mod assumptions;

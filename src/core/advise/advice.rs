@@ -69,7 +69,7 @@ impl Advice {
     }
 
     /// The user's scenario with the recommended policy. It has a `per-intent` key in place of a pinned one, because a
-    /// [`Scenario`] cannot hold a record.
+    /// [`Scenario`] cannot hold a record. A client that sends once has no key if the service stores none.
     pub fn recommended(&self) -> Scenario {
         Scenario { fault: self.scenario.fault.clone(), ..SpecAdvice::from(self).recommended_scenario() }
     }

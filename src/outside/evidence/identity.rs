@@ -9,6 +9,8 @@
 //! | `payload.essential` | Payload | Free text |
 //! | `outline.content` | Route and payload | The current time, in any field |
 //! | `outline.without_run_ids` | Route and payload | The current time, and UUIDs in fields such as `run_id` |
+//!
+//! The `outline` fingerprints keep `card_token`, although it is volatile, because another token means another payer.
 
 use serde_json::Value;
 

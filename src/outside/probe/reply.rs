@@ -170,7 +170,7 @@ impl Reply {
     }
 
     /// Whether this is the same kind of response, possibly about another object, like "409, order 1 exists" and
-    /// "409, order 2 exists". Other words, as in "409, in progress", make another kind.
+    /// "409, order 2 exists". Other words make another kind, unless the responses have different ids or locations.
     pub(super) fn resembles(&self, other: &Self) -> bool {
         self.status == other.status
             && self.failure == other.failure

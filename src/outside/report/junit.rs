@@ -9,7 +9,7 @@ use super::build_string;
 /// One test case.
 #[derive(Clone, Debug)]
 pub struct Case {
-    /// Its name, without control characters.
+    /// Its name, without control characters other than line breaks.
     pub name: String,
     pub found: Found,
     /// The `system-out` text, without control characters.

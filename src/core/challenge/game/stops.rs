@@ -10,8 +10,8 @@
 //! | Before the retry | `Call` | The player can let the model reword its call, if the challenge has that trick. |
 //! | After the last event | `Idle` | Nothing else happens until the player releases the request. |
 //!
-//! A held message waits halfway, so it arrives `time_from_halfway()` after its release, which is 1 s here. Any stop
-//! that is made only to offer a release is a `Timer` stop, even if no timer has fired.
+//! A held message waits halfway, so it arrives `time_from_halfway()` after its release, which is 1 s here. Except for
+//! `Idle`, a stop that only offers a release is a `Timer` stop, even if no timer has fired.
 
 use super::{Game, Stop};
 use crate::challenge::Kind;

@@ -18,7 +18,7 @@ pub enum KeySource {
     PerAttempt,
     /// The intent key of the first call. Nothing is saved in a record.
     PerIntent,
-    /// A new key each time that the agent starts.
+    /// A new key when the agent first starts, and after each restart that loses the key.
     PerRun,
     /// No key on the first attempt, and the intent key from the second on.
     AfterFirst,

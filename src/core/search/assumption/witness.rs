@@ -223,8 +223,8 @@ impl JudgedRun {
         let affected_task = wrong_effect.and_then(|effect| trace.ledger()[effect.index()].task);
 
         let mut outcomes = trace.kinds();
-        for (profile, kind) in trace.agents().zip(&mut outcomes) {
-            if *kind == OutcomeKind::Right && affected_task == Some(trace.task_id_of(profile)) {
+        for (agent, kind) in trace.agents().zip(&mut outcomes) {
+            if *kind == OutcomeKind::Right && affected_task == Some(trace.task_id_of(agent)) {
                 *kind = OutcomeKind::FalseSuccess;
             }
         }

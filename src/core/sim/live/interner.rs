@@ -2,7 +2,7 @@
 //!
 //! The simulator compares numbers, so each distinct value gets one. A set of arguments has three numbers:
 //!
-//! - Its `ArgsId` says where the trace stores it. Equal arguments have two ids if two tasks have them.
+//! - Its `ArgsId` says where the trace stores it. Equal arguments have two ids if two tasks of the scenario have them.
 //! - Its *fingerprint* is the same for all equal arguments: it is the first of their ids.
 //! - Its *look-alike class* is the same for all arguments that agree in the fields that a lookup compares.
 //!

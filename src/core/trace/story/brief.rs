@@ -24,7 +24,7 @@ pub fn headline_in(trace: &Trace, at: Time, vocabulary: &impl Vocabulary) -> Str
     };
     let mut text = sentence_in(trace, main_event, vocabulary);
 
-    // A lost message is always mentioned, for example beside the charge that it would have confirmed.
+    // Also mention the first lost message, for example beside the charge that it would have confirmed.
     let lost =
         events.iter().find(|event| matches!(event.what, EventKind::Sent(Message { delivery: Delivery::Lost, .. })));
     if let Some(lost) = lost

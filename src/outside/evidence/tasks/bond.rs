@@ -63,7 +63,7 @@ impl Bond {
 /// Whether two requests differ only in what changes with every attempt.
 fn has_only_incidental_changes(one: &Identity, other: &Identity) -> bool {
     // `stable` omits fields with names such as `timestamp`. `outline.content` covers the route and the payload, and
-    // also omits any value that is the time of sending.
+    // omits those fields, except for `card_token`, and any value that is the time of sending.
     let has_same_stable_payload = one.route == other.route && one.payload.stable == other.payload.stable;
     has_same_stable_payload || one.outline.content == other.outline.content
 }

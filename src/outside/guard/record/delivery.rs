@@ -8,7 +8,8 @@
 //! |---|---|---|
 //! | A success, in time | Yes | No |
 //! | A success after the client's presumed timeout, which it may have missed | Yes | Yes |
-//! | An error, or a success on which an SDK may throw | Yes | Yes |
+//! | An ordinary error, or a success on which an SDK may throw | Yes | Yes |
+//! | A rejection, or an error that leaves the outcome unknown, such as "timed out" | No | No |
 //! | "Still running" | Yes | Yes |
 //! | A reply that may hide a timeout, such as "Error executing tool send" | No | Yes |
 

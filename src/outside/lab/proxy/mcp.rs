@@ -175,8 +175,8 @@ impl Interceptor {
         }
     }
 
-    /// Inspects a client message that is not intercepted. If it cancels a tool call, this waits until the call has
-    /// been sent. It also warns if the message hides a tool call.
+    /// Inspects a client message that is not intercepted. If it cancels a tool call, this records that, and waits for
+    /// any delivery that the meter is holding back. It also warns if the message hides a tool call.
     async fn watch_for_cancellation(&self, scope: Fingerprint, message: &Message) {
         if message.hides_tool_call() {
             self.engine.warn_unknown(NOT_INTERCEPTED);

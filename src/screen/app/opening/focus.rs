@@ -44,7 +44,7 @@ impl App {
 
         let mut place = Place::new(view, self.grid().clone(), self.clock_time().min(self.end_of_run()));
         if let Some(cell) = self.cell_under_cursor().filter(|cell| self.grid().run(*cell).is_some()) {
-            // Selecting a run returns the nearest time at which its clock can stop.
+            // Selecting a run returns its last clock stop at or before the requested time.
             place.at = place.grid.select_cell(cell, self.clock_time());
         }
         // The code pane goes on showing the same side: the harness or the service.

@@ -33,7 +33,7 @@ impl App {
 
     /// Whether the user has stepped the run's clock to the stop or beyond.
     fn has_clock_reached_stop(&self) -> bool {
-        // Only a page with a single run can be stepped without a playback, so a summary's stop is not needed.
+        // Only a summary needs its runs to find its stop, and a summary has no clock without a playback.
         let runs_of_summary = [];
         self.lesson_or_quiz.stop(&runs_of_summary).is_some_and(|stop| stop.at <= self.clock_time())
     }

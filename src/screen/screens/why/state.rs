@@ -36,8 +36,8 @@ pub struct Why {
     pub wrong: Option<&'static str>,
     #[deprecated(note = "always `None`, because the fix needs no search; see `said`")]
     pub advice: Option<Task<Option<Prevention>>>,
-    /// The fix in three lines: the changes that this run needs, the rest of the recipe (if any), and what the fix needs
-    /// from the service, such as "The service already honours keys." `None` if nothing is wrong, or if no fix is known.
+    /// The fix in three lines: the changes that this run needs, the rest of the recipe (if any), and a closing remark,
+    /// such as "The service already honours keys." `None` if nothing is wrong, or if no fix is known.
     pub said: Option<String>,
 }
 

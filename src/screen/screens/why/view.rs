@@ -135,7 +135,7 @@ fn add_causes(
 }
 
 /// `fix` is one string only because its field is released. It always has three lines: the changes that this run needs,
-/// the rest of the recipe, and what the fix needs from the service, such as "The service already honours keys."
+/// the rest of the recipe, and a closing remark, such as "The service already honours keys."
 fn add_fix(text: &mut TextBlock, appearance: Appearance, fix: &str, columns: usize) {
     let parts: Vec<&str> = fix.split('\n').collect();
     let [changes, rest_of_recipe, condition] = parts[..] else { return };

@@ -33,7 +33,7 @@ impl Live {
         }
 
         let mut is_repeated = false;
-        // A task is known by several names, such as its key and its customer.
+        // A task can have two names: its key and its arguments.
         for task_name in self.task_names(call) {
             let is_new = self.heuristics.response_hashes.insert((task_name, said));
             is_repeated |= !is_new;

@@ -7,7 +7,7 @@
 //! |---|---|
 //! | is still running | *joins* it, and waits for its end |
 //! | has ended | gets a *replay* of the stored result |
-//! | has no result, and the user passed `--trust-keys` | *resends* it under its first idempotency key |
+//! | has a key but no result, and the user passed `--trust-keys` | *resends* it under its first idempotency key |
 //!
 //! If `set_light(off)` came in between, call 7's success is *outdated*: the light may be off. A retry that joins or
 //! resends then has [`Sharing::Denied`]. It does not receive that success, and the guard decides on it anew once call 7
