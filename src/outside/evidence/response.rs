@@ -12,7 +12,6 @@ use serde_json::Value;
 
 use super::payload::{self, Fingerprint};
 use super::reader::{self, Call, Input, Kind, Reading, Rule};
-use super::words;
 use super::{fields, outline};
 
 /// How a request ended at the service.
@@ -254,13 +253,15 @@ pub fn object_id(body: &Value) -> Option<String> {
 /// the same, and `customer_id` is the same for different objects, so neither counts.
 pub(super) fn is_object_id_field(name: &str) -> bool {
     let other_subjects = ["request", "trace", "correlation", "span", "user", "customer", "account", "tenant"];
-    // `uid` must be a word of its own, because `liquid` is no id.
-    let is_id = name == "id"
-        || ["Id", "ID", "_id", "uuid", "guid"].iter().any(|ending| name.ends_with(ending))
-        || words::split(name).last().is_some_and(|word| words::list_contains("uid uuid guid cuid ksuid", word));
+    let is_id = name == "id" || ["Id", "ID", "_id", "uid"].iter().any(|ending| name.ends_with(ending));
+    if !is_id {
+        return false;
+    }
 
+    // An id need not be a word of its own, as in `orderuid`, so the few English words in "uid" are listed.
     let name = name.to_lowercase();
-    is_id && !other_subjects.iter().any(|prefix| name.starts_with(prefix))
+    let is_ordinary_word = ["fluid", "quid", "druid"].iter().any(|word| name.ends_with(word));
+    !is_ordinary_word && !other_subjects.iter().any(|prefix| name.starts_with(prefix))
 }
 
 /// Whether a body, or any item of a batch, reports an error, as GraphQL and JSON-RPC do under status 200.

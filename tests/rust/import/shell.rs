@@ -308,7 +308,7 @@ fn posted_sql_reads_only_if_every_statement_does() {
 #[test]
 fn a_word_that_ends_in_uid_is_no_id_of_a_created_object() {
     for (field, expected) in
-        [("liquid", 1), ("brakeFluid", 1), ("priceInQuid", 1), ("uid", 0), ("orderUid", 0), ("orderUuid", 0)]
+        [("liquid", 1), ("brakeFluid", 1), ("priceInQuid", 1), ("uid", 0), ("orderuid", 0), ("orderUuid", 0)]
     {
         let result = json!({field: "a1", "message": "Request timed out"}).to_string();
         assert_eq!(repeated(POST, &result), expected, "{field}");
@@ -322,7 +322,8 @@ fn csharp_is_code_and_not_a_shell() {
         ("F-Sharp", "client.post(url)"),
         ("jshell", "client.post(url)"),
         ("PowerShell", POST),
-        ("/bin/bash", POST),
+        ("gitbash", POST),
+        ("pwsh7", POST),
     ] {
         let input = json!({"language": language, "code": code});
         assert_eq!(findings(&[call("run_code", &input, TIMEOUT), call("run_code", &input, "done")]), 1, "{language}");

@@ -23,8 +23,6 @@ const RUNNER_SUFFIX_WORDS: &str = "code script cell file snippet commands in on 
 const SHELL_WORDS: &str = "bash shell sh terminal powershell cmd exec";
 /// The words of `RUNNER_WORDS` that name an interpreter of another language.
 const INTERPRETER_WORDS: &str = "python ipython js repl";
-/// The values of a `language` argument that name a shell.
-const SHELL_LANGUAGES: &str = "sh ash bash csh dash fish ksh tcsh zsh nushell pwsh powershell shell shellscript";
 /// The arguments in which runners take their source.
 const COMMAND_FIELDS: [&str; 4] = ["command", "cmd", "commands", "input"];
 const CODE_FIELDS: [&str; 6] = ["code", "script", "expression", "function", "source", "cell_source"];
@@ -77,7 +75,9 @@ fn source_in_code_field(name_words: &[String], input: &Map<String, Value>) -> Op
     }
 
     let is_shell = if let Some(language) = first_text(input, &["language", "lang"]) {
-        words::list_contains_any(SHELL_LANGUAGES, &words::split(language))
+        // Shells have too many names to list, such as `gitbash` and `pwsh7`. C#, F# and Java's `jshell` are no shells.
+        let language = language.to_lowercase();
+        language.contains("sh") && !language.contains("sharp") && language != "jshell"
     } else {
         // `exec` alone names no language, as in `exec_code`.
         let names_shell = words::list_contains_any(SHELL_WORDS, name_words) && !name_has("exec");
