@@ -43,15 +43,19 @@ fn sql_access(body: &Value) -> Option<Access> {
     // `sql::classify` assumes that its input is a database statement, so it takes the sentence "Select a plan" for a
     // read. A body may hold any text, so the result counts only if the text also looks like SQL.
     match sql::classify(text)? {
-        Statement::Read if looks_like_sql_query(text) => {
-            // An unknown statement may write, as in `SELECT 1; COPY orders FROM 'file'`.
-            Some(if sql::is_understood(text) { Access::Read } else { Access::MayWrite })
-        }
+        // An unknown statement may write, as in `SELECT 1; COPY orders FROM 'file'`.
+        Statement::Read if may_be_sql_query(text) && !sql::is_understood(text) => Some(Access::MayWrite),
+        Statement::Read if looks_like_sql_query(text) => Some(Access::Read),
         Statement::Write(_) if looks_like_sql_change(text) => Some(Access::MayWrite),
         // A query can write by calling a function, as `SELECT create_order(1)` does.
-        Statement::Write(_) if looks_like_sql_query(text) => Some(Access::MayWrite),
+        Statement::Write(_) if may_be_sql_query(text) => Some(Access::MayWrite),
         _ => None,
     }
+}
+
+/// A weak sign of SQL. It is enough to suspect a write, but not to rule one out.
+fn may_be_sql_query(text: &str) -> bool {
+    text.to_lowercase().contains("select ") || looks_like_sql_query(text)
 }
 
 /// True for `SELECT 1`, `SHOW TABLES` and `select id from orders`, but not for "Select a plan from the list".
@@ -64,20 +68,21 @@ fn looks_like_sql_query(text: &str) -> bool {
     let lowercase = text.to_lowercase();
     let Some((_, after_select)) = lowercase.split_once("select ") else { return false };
     let Some((_, after_from)) = after_select.split_once("from") else { return false };
-    starts_with_sql_term(after_select) && starts_with_sql_term(after_from)
+    // A condition or a star settles it, whatever the aliases are.
+    text.contains(['=', '*']) || (starts_with_sql_term(after_select) && starts_with_sql_term(after_from))
 }
 
 /// False if a text starts with two ordinary words, such as "a plan". In SQL, one of the two is nearly always a keyword
-/// (`id from`), has a symbol (`count(*) total`), or is a short alias (`orders o`).
+/// (`id from`), has a symbol (`count(*) total`), or is a one-letter alias (`orders o`).
 fn starts_with_sql_term(text: &str) -> bool {
     const KEYWORDS: &str =
-        "distinct top case from where order group limit join inner left right cross union final format";
+        "distinct top case as from where order group limit offset fetch join inner left right cross union final format";
 
     let mut terms = text.split_whitespace();
     let (Some(first), Some(second)) = (terms.next(), terms.next()) else { return true };
     let has_keyword = words::list_contains(KEYWORDS, first) || words::list_contains(KEYWORDS, second);
     let has_symbol = !first.chars().all(char::is_alphabetic);
-    has_keyword || has_symbol || second.len() <= 3
+    has_keyword || has_symbol || second.len() == 1
 }
 
 /// True for `DELETE FROM orders` and `UPDATE orders SET paid = 1`, but not for "Delete my order".

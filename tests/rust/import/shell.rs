@@ -299,7 +299,12 @@ fn only_standard_input_and_output_make_a_script() {
 
 #[test]
 fn posted_sql_reads_only_if_every_statement_does() {
-    for (sql, expected) in [("SELECT 1; COPY orders FROM stdin", 1), ("SELECT 1; SELECT 2;", 0)] {
+    for (sql, expected) in [
+        ("SELECT 1; COPY orders FROM stdin", 1),
+        ("select id from carts pending; copy orders from stdin", 1),
+        ("select create_order(id) from carts pending", 1),
+        ("SELECT 1; SELECT 2;", 0),
+    ] {
         let line = format!("curl https://db.test/query -d '{}'", json!({"sql": sql}));
         assert_eq!(repeated(&line, TIMEOUT), expected, "{line}");
     }
@@ -366,7 +371,10 @@ fn a_posted_sentence_is_no_query() {
         ("Select a plan from the list", 1),
         ("select one from the list.", 1),
         ("Get Ann to select two gifts from these", 1),
+        ("Select a day from Monday to Friday", 1),
         ("select id from orders", 0),
+        ("select id from orders offset 5", 0),
+        ("select id from orders ord where id = 1", 0),
         ("Select distinct name from orders where paid", 0),
         ("select o.id, count(*) from orders o join items i using (id)", 0),
         ("with paid as (select * from orders) select id from paid", 0),
