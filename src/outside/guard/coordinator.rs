@@ -67,6 +67,10 @@ impl<M> PendingRequest<M> {
         self.binding.is_some_and(|binding| binding.role == role)
     }
 
+    fn is_sender_of(&self, send_id: SendId) -> bool {
+        self.binding.is_some_and(|binding| binding.send_id == send_id && binding.role != Role::Follower)
+    }
+
     fn into_reply(self, answer: Answer, client_learns: ClientLearns) -> Action<M> {
         let receipt = Receipt { request_id: self.id, deadline: self.deadline, client_learns };
         Action::Reply { message: self.message, answer, receipt }
@@ -173,13 +177,13 @@ impl<M: Clone> Coordinator<M> {
         now: Timestamp,
     ) -> Vec<Action<M>> {
         let state = outcome.state();
-        let answered = self.take_answered_requests(send_id, state, response);
+        let answered = self.take_requests_to_answer(send_id, state, response);
         self.release_unanswered_senders(send_id, state);
 
         // If no client waits, the journal has the only copy of the result, so it must survive a power loss.
         let is_awaited = answered.iter().any(|pending| now < pending.deadline);
         let durability = if is_awaited { Durability::SurvivesProcessCrash } else { Durability::SurvivesPowerLoss };
-        let update = Update::of_call(send_id.call, Change::Finish { send: Some(send_id.send), outcome });
+        let update = Update::of_call(send_id.call, Change::SendEnded { send: Some(send_id.send), outcome });
         self.commit_or_queue(store, durability, [Update { response: response.map(str::to_owned), ..update }]);
 
         let mut replies = Vec::new();
@@ -190,7 +194,7 @@ impl<M: Clone> Coordinator<M> {
                 Some(response) => Answer::Joined(binding.call_label(), response.to_owned()),
                 None => Answer::NoResponse(binding.call_label()),
             };
-            replies.push(pending.into_reply(answer, binding.client_learns(state)));
+            replies.push(pending.into_reply(answer, binding.result_learned(state)));
         }
         replies
     }
@@ -201,7 +205,7 @@ impl<M: Clone> Coordinator<M> {
     /// requests `set_light(off)` and `set_light(on)` again. The third request waits for the first call, but is not
     /// allowed to receive its success, because the light may be off. That request stays pending, and the next
     /// [`Self::poll`] answers it with a warning.
-    fn take_answered_requests(
+    fn take_requests_to_answer(
         &mut self,
         send_id: SendId,
         state: State,

@@ -32,10 +32,10 @@ pub(super) enum Decision {
     /// Send the call as a new write. Usually both fields are `None`.
     Forward {
         /// An earlier call of the same operation that had no effect. The new call inherits its key.
-        key_from: Option<CallId>,
+        continued_call: Option<CallId>,
         /// An earlier call of the same operation that returned a result such as "Still running". The model is polling,
         /// so the new call inherits the record of its warnings, and further polls need none.
-        warnings_from: Option<CallId>,
+        previous_poll: Option<CallId>,
     },
     /// Send the earlier call's arguments again, under its key.
     Resend(CallId, Sharing),
@@ -190,14 +190,14 @@ pub(super) struct EarlierCall {
 
 impl EarlierCall {
     /// Whether the server is working on the call, either before its response or in a background task.
-    fn is_running_or_has_live_task(&self, now: Timestamp) -> bool {
+    fn is_server_still_working(&self, now: Timestamp) -> bool {
         match self.state {
             State::Running => true,
             // The guard learns only from the client's polls that a task has ended. So a task counts as running only
             // while the client polls it, or while it is recent.
             State::BackgroundTask => {
                 let is_polled_or_recent = self.is_awaited || now < self.record.started_at + REPLAY_PERIOD;
-                is_polled_or_recent && !self.record.has_dead_task(now)
+                is_polled_or_recent && !self.record.has_dead_background_task(now)
             }
             _ => false,
         }

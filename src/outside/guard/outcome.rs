@@ -30,7 +30,7 @@ use crate::mcp::message::Message;
 pub(super) fn classify(response: &Message, call: Call<'_>, is_strict: bool) -> Outcome {
     let result = &response.json["result"];
     if let Some(id) = reader::task_id(result) {
-        return Outcome::BackgroundTask { id, lifetime: task_lifetime(result.get("task").unwrap_or(result)) };
+        return Outcome::BackgroundTask { id, lifetime_micros: task_lifetime(result.get("task").unwrap_or(result)) };
     }
     let reading = reader::read(Input::Rpc(&response.json), call);
     if reading.rule == Rule::InputRequired {
@@ -157,7 +157,7 @@ mod tests {
     #[test]
     fn strict_mode_doubts_every_error_but_no_interim_result() {
         let text = |text: &str, is_error| json!({ "content": [{ "type": "text", "text": text }], "isError": is_error });
-        let task = || Outcome::BackgroundTask { id: "t".into(), lifetime: None };
+        let task = || Outcome::BackgroundTask { id: "t".into(), lifetime_micros: None };
         for (result, normal, strict) in [
             (text("sent", false), Outcome::Success, Outcome::Success),
             (text("Still running", false), Outcome::RepliedStillRunning, Outcome::RepliedStillRunning),

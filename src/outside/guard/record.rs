@@ -8,9 +8,9 @@
 //!
 //! | Event | Change to the [`Record`] | A repeat would now |
 //! |---|---|---|
-//! | Process A sends the call | A is the `sender` and the `waiter` | Wait for this call's result |
-//! | The client times out | `was_abandoned` | Wait for this call's result |
-//! | It retries through process B | B is the `waiter`, for attempt 2 | Wait for this call's result |
+//! | Process A sends the call | A is the `sender`, and has attempt 1 | Wait for this call's result |
+//! | The client times out | `client_may_have_given_up` | Wait for this call's result |
+//! | It retries through process B | B has the `latest_attempt`, number 2 | Wait for this call's result |
 //! | The server responds | The state is `Succeeded` | Get the stored result |
 //! | B replies to the client | `seen_at` | Be sent, as a new email |
 
@@ -86,7 +86,7 @@ pub(super) struct Record {
     pub(super) key: Option<String>,
     /// Whether the key has failed before: a person found that an earlier call with it had no effect. After a second
     /// failure the key is replaced, because the service may have stored an error under it.
-    pub(super) has_failed_key: bool,
+    pub(super) has_key_failed_before: bool,
     /// `None` in a call from format version 1, which counts in every directory.
     pub(super) directory: Option<DirectoryId>,
     /// `None` in a call from format versions 1 to 3, which matches no environment.
@@ -111,14 +111,14 @@ pub(super) struct Record {
     pub(super) overdue_at: Timestamp,
 
     /// The process that has the client's latest request.
-    pub(super) waiter: ProcessId,
+    pub(super) latest_attempt_process: ProcessId,
     /// The number of that request. Only its delivery counts, because it supersedes the earlier ones.
     pub(super) latest_attempt: u32,
     /// When the client is presumed to give up on that request. [`NO_OPEN_REQUEST`] once it is answered or cancelled.
     pub(super) request_deadline: Timestamp,
-    /// Whether the client gave up on any request for this call. If so, its next call to the tool may be a retry,
-    /// unless it has seen the result by then.
-    pub(super) was_abandoned: bool,
+    /// Set once any request for this call may have ended without a result. If so, the next call to the tool may be a
+    /// retry, unless the client has seen the result by then.
+    pub(super) client_may_have_given_up: bool,
     /// When the result reached the client.
     pub(super) seen_at: Option<Timestamp>,
 
@@ -138,7 +138,7 @@ pub(super) struct Record {
 impl Record {
     /// The stored state, or `Unknown` if nobody can expect a result any more.
     pub(super) fn state_at(&self, now: Timestamp, is_alive: impl Fn(ProcessId) -> bool) -> State {
-        let can_still_reply = || self.has_open_request() && is_alive(self.waiter);
+        let can_still_reply = || self.has_open_request() && is_alive(self.latest_attempt_process);
         match self.state {
             State::Running | State::BackgroundTask if !is_alive(self.sender) => State::Unknown,
             State::Running | State::BackgroundTask if now >= self.overdue_at && !can_still_reply() => State::Unknown,
@@ -166,7 +166,7 @@ impl Record {
 
     /// Whether the client is still waiting for the result, and has not reached its timeout.
     pub(super) fn is_awaited(&self, now: Timestamp, is_alive: impl Fn(ProcessId) -> bool) -> bool {
-        now < self.request_deadline && is_alive(self.waiter)
+        now < self.request_deadline && is_alive(self.latest_attempt_process)
     }
 
     /// Whether another write may have undone this call, so that its result must not answer a retry.
@@ -192,7 +192,7 @@ impl Record {
     }
 
     /// Whether the call returned a task handle that was cancelled, is unknown to the server or has expired.
-    pub(super) fn has_dead_task(&self, now: Timestamp) -> bool {
+    pub(super) fn has_dead_background_task(&self, now: Timestamp) -> bool {
         match self.state {
             State::BackgroundTask => self.task_expires_at.is_some_and(|at| at <= now),
             state => self.task_id.is_some() && matches!(state, State::Stopped | State::Unknown),
@@ -201,7 +201,7 @@ impl Record {
 
     /// Makes a new request the one that waits for the result.
     pub(super) const fn begin_attempt(&mut self, process: ProcessId, deadline: Timestamp) {
-        self.waiter = process;
+        self.latest_attempt_process = process;
         self.latest_attempt += 1;
         self.request_deadline = deadline;
         self.mark_result_unseen();

@@ -122,7 +122,7 @@ pub fn resolve_all(journal: &Path, ids: &[i64], resolution: Resolution) -> Resul
         }
 
         for &id in ids {
-            calls.update(&Update::of_call(id, Change::Resolve(resolution)))?;
+            calls.update(&Update::of_call(id, Change::Resolved(resolution)))?;
         }
         Ok(ResolveOutcome::Resolved { still_running })
     })?;

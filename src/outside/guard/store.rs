@@ -40,7 +40,7 @@ pub(super) struct Payload {
 pub(super) enum Target {
     Call(CallId),
     /// The call that returned the id of this *task*, MCP's background job, to this client.
-    Task(String, Client),
+    BackgroundTask(String, Client),
     /// All calls with a [`Record::warn_until`]. Until that time, as for 10 minutes after an error, the guard answers a
     /// repeat of the call with a warning before it lets one through.
     AllWithWarningPeriod,
@@ -50,7 +50,7 @@ pub(super) enum Target {
 pub(super) struct Update {
     pub(super) target: Target,
     pub(super) change: Change,
-    /// The response to store with [`Change::Finish`] or [`Change::LoseTask`].
+    /// The response to store with [`Change::SendEnded`] or [`Change::TaskLost`].
     pub(super) response: Option<String>,
 }
 
@@ -73,7 +73,7 @@ impl Update {
 pub(super) trait Table {
     /// The records that can affect `call`, oldest first. It may include others of the same tool.
     fn records_affecting(&self, call: &NewCall) -> Result<Vec<Record>>;
-    /// For [`Target::Task`], this ignores the client, and returns every call with that task id.
+    /// For [`Target::BackgroundTask`], this ignores the client, and returns every call with that task id.
     fn select(&self, target: &Target) -> Result<Vec<Record>>;
     fn payload(&self, id: CallId) -> Result<Payload>;
     /// Returns the new id, which was never used before.
@@ -103,7 +103,7 @@ pub(super) trait Table {
         // Guard A sends call 7, an identical request through guard B waits for it too, and A dies. B's client still
         // waits, but A's client has lost its request, and may retry in other words. A could not record that, so the
         // call is marked as abandoned here, which makes such a retry get a warning.
-        record.was_abandoned |= !is_alive(record.sender);
+        record.client_may_have_given_up |= !is_alive(record.sender);
         EarlierCall { state: record.state_at(now, is_alive), is_awaited: record.is_awaited(now, is_alive), record }
     }
 

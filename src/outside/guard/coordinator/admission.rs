@@ -53,7 +53,7 @@ pub(super) fn next_step<M>(
         && matches!(step, Step::Reply(Answer::Refused(_) | Answer::Withheld(_), _))
     {
         // The journal still shows this request as waiting for the result, which it will not get.
-        journal.update(&binding.stop_waiting())?;
+        journal.update(&binding.give_up_without_time_limit())?;
     }
     Ok(step)
 }
@@ -77,12 +77,12 @@ fn check_awaited_call(journal: &dyn Table, binding: Binding, now: Timestamp) -> 
         return Ok(None);
     }
     // The response is the handle of a background job that was cancelled or has expired, so it is of no use.
-    if record.has_dead_task(now) {
+    if record.has_dead_background_task(now) {
         return Ok(None);
     }
 
     let Some(response) = journal.payload(record.id)?.response else { return Ok(None) };
-    Ok(Some(Step::Reply(Answer::Joined(binding.call_label(), response), binding.client_learns(record.state))))
+    Ok(Some(Step::Reply(Answer::Joined(binding.call_label(), response), binding.result_learned(record.state))))
 }
 
 /// A request that needs a decision. There is one method to carry out each kind of [`Decision`].
@@ -103,8 +103,8 @@ impl<M> Admission<'_, M> {
             Decision::Wait => Ok(Step::Wait),
             // Send a new write. It inherits from an identical earlier call in two rare cases: the key if that call had
             // no effect, and the warnings if the model is polling a tool that replied "Still running".
-            Decision::Forward { key_from, warnings_from } => {
-                self.forward(key_from.map(find).transpose()?, warnings_from.map(find).transpose()?)
+            Decision::Forward { continued_call, previous_poll } => {
+                self.forward(continued_call.map(find).transpose()?, previous_poll.map(find).transpose()?)
             }
             // The request is a retry of call `id`. Send that call again, wait for it, or return its stored result.
             Decision::Resend(id, sharing) => self.resend(find(id)?, sharing),

@@ -70,18 +70,18 @@ impl Binding {
     }
 
     /// What the client learns if it receives the response that ended the call in `state`.
-    pub(super) const fn client_learns(self, state: State) -> ClientLearns {
+    pub(super) const fn result_learned(self, state: State) -> ClientLearns {
         ClientLearns::Result { target: Target::Call(self.send_id.call), attempt: Some(self.attempt), state }
     }
 
     /// The journal update for a request that no longer waits. The server has until `overdue_at` to respond, after which
     /// the call's outcome is unknown.
     pub(super) const fn give_up(self, overdue_at: Timestamp) -> Update {
-        Update::of_call(self.send_id.call, Change::GiveUp { attempt: Some(self.attempt), overdue_at })
+        Update::of_call(self.send_id.call, Change::ClientGaveUp { attempt: Some(self.attempt), overdue_at })
     }
 
     /// Like [`Self::give_up`], but sets no new time limit for the server.
-    pub(super) const fn stop_waiting(self) -> Update {
+    pub(super) const fn give_up_without_time_limit(self) -> Update {
         self.give_up(NEVER)
     }
 }

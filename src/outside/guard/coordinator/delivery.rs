@@ -11,9 +11,9 @@
 //!
 //! | Event before the reply | Change | Meaning |
 //! |---|---|---|
-//! | The deadline passes | `PassDeadline` | The client may have given up, but still gets its reply. |
-//! | The client reports a timeout, or leaves | `GiveUp` | The call runs on, so that a retry can get its result. |
-//! | A person cancels the last waiting request | `Stop`, `GiveUp` | The server should cancel the call too. |
+//! | The deadline passes | `DeadlinePassed` | The client may have given up, but still gets its reply. |
+//! | The client reports a timeout, or leaves | `ClientGaveUp` | The call runs on, so that a retry can get its result. |
+//! | A person cancels the last waiting request | `StopPressed`, `ClientGaveUp` | The server should cancel the call too. |
 //!
 //! "Not seen" must survive a power loss, or a retry could pass for a new write. Losing "seen" only makes the guard more
 //! cautious, so that needs only to survive a process crash. An update that cannot be committed is queued in `backlog`.
@@ -108,7 +108,7 @@ impl<M: Clone> Coordinator<M> {
         let call = binding.send_id.call;
         if self.is_awaited(call, now) {
             // Another request still waits for the call, so the call is not stopped, and the server may take its time.
-            return vec![binding.stop_waiting()];
+            return vec![binding.give_up_without_time_limit()];
         }
 
         // Nobody waits any more. Unless the server responds by `overdue_at`, the call's outcome becomes unknown.
@@ -119,7 +119,7 @@ impl<M: Clone> Coordinator<M> {
 
         // Any other cancellation before the reply, even one without a reason, counts as a person's Stop. The Stop names
         // the message to the server by its number, so it does not apply to a later resend.
-        let stop = Change::Stop { process: self.settings.client.process, send: binding.send_id.send };
+        let stop = Change::StopPressed { process: self.settings.client.process, send: binding.send_id.send };
         vec![Update::of_call(call, stop), give_up]
     }
 
@@ -140,7 +140,7 @@ impl<M: Clone> Coordinator<M> {
             Err(_) => self
                 .backlog
                 .iter()
-                .any(|update| update.target == target && matches!(update.change, Change::Stop { .. })),
+                .any(|update| update.target == target && matches!(update.change, Change::StopPressed { .. })),
         }
     }
 
@@ -172,7 +172,7 @@ impl<M: Clone> Coordinator<M> {
                 continue;
             }
             pending.deadline = DISCONNECTED_DEADLINE;
-            // `GiveUp` includes the effect of `PassDeadline`, so `note_passed_deadlines` can skip this request.
+            // `ClientGaveUp` includes the effect of `DeadlinePassed`, so `note_passed_deadlines` can skip this request.
             pending.is_past_deadline = true;
             updates.extend(pending.binding.map(|binding| binding.give_up(self.settings.overdue_at(now))));
         }
@@ -184,7 +184,8 @@ impl<M: Clone> Coordinator<M> {
         let mut updates = Vec::new();
         for pending in self.pending.iter_mut().filter(|pending| !pending.is_past_deadline && pending.deadline <= now) {
             pending.is_past_deadline = true;
-            updates.extend(pending.binding.map(|binding| Update::of_call(binding.send_id.call, Change::PassDeadline)));
+            updates
+                .extend(pending.binding.map(|binding| Update::of_call(binding.send_id.call, Change::DeadlinePassed)));
         }
         self.commit_or_queue(store, Durability::SurvivesPowerLoss, updates);
     }

@@ -175,7 +175,7 @@ impl Receipt {
         match self.client_learns {
             ClientLearns::NothingToRecord => Vec::new(),
             ClientLearns::Result { ref target, attempt, state } => {
-                vec![Update::new(target.clone(), Change::Deliver { attempt, state, is_late, at })]
+                vec![Update::new(target.clone(), Change::ReplyDelivered { attempt, state, is_late, at })]
             }
             // A recorded warning lets the client's next request through. A late warning is not recorded, because the
             // client may have stopped reading.
@@ -187,7 +187,7 @@ impl Receipt {
                 .filter(|reason| reason.withheld_until != WithheldUntil::CallEnds)
                 .map(|reason| {
                     let is_repeat = reason.relation.is_repeat();
-                    Update::of_call(reason.call, Change::Warn { client, is_repeat, at })
+                    Update::of_call(reason.call, Change::ClientWarned { client, is_repeat, at })
                 })
                 .collect(),
         }
@@ -198,6 +198,6 @@ impl Receipt {
     pub(super) fn update_if_lost(&self) -> Option<Update> {
         let ClientLearns::Result { target, attempt, .. } = &self.client_learns else { return None };
         // `NEVER` leaves the overdue time unchanged.
-        Some(Update::new(target.clone(), Change::GiveUp { attempt: *attempt, overdue_at: NEVER }))
+        Some(Update::new(target.clone(), Change::ClientGaveUp { attempt: *attempt, overdue_at: NEVER }))
     }
 }

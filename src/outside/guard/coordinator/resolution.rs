@@ -47,7 +47,7 @@ impl<M: Clone> Coordinator<M> {
         let status = self.transaction(store, Durability::SurvivesPowerLoss, |table| {
             let status = subject_status(table, subject, now)?;
             if status == QuestionStatus::Open {
-                table.update(&Update::of_call(subject.call, Change::Resolve(resolution)))?;
+                table.update(&Update::of_call(subject.call, Change::Resolved(resolution)))?;
             }
             Ok(status)
         });

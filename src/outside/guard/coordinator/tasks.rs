@@ -11,34 +11,34 @@ use crate::guard::record::{Change, Timestamp};
 use crate::guard::store::{Durability, Store, Target, Update};
 
 impl<M: Clone> Coordinator<M> {
-    /// Records that the client asked about a task, which is still running. `lifetime` is how long the server says that
-    /// it keeps the task, in microseconds.
+    /// Records that the client asked about a task, which is still running. `lifetime_micros` is how long the server
+    /// says that it keeps the task.
     pub(in crate::guard) fn note_task_polled(
         &mut self,
         store: &mut impl Store,
         task_id: String,
-        lifetime: Option<i64>,
+        lifetime_micros: Option<i64>,
         now: Timestamp,
     ) {
         let process = self.settings.client.process;
-        let change = Change::PollTask { process, deadline: now + self.settings.client_timeout, lifetime };
+        let change = Change::TaskPolled { process, deadline: now + self.settings.client_timeout, lifetime_micros };
         self.commit_unless_backlogged(store, Update::new(self.task_target(task_id), change));
     }
 
     /// Records that the client no longer waits for a task.
     pub(in crate::guard) fn note_task_abandoned(&mut self, store: &mut impl Store, task_id: String, now: Timestamp) {
-        let change = Change::GiveUp { attempt: None, overdue_at: self.settings.overdue_at(now) };
+        let change = Change::ClientGaveUp { attempt: None, overdue_at: self.settings.overdue_at(now) };
         self.commit_or_queue_once(store, Update::new(self.task_target(task_id), change));
     }
 
     /// Records that the client has cancelled a task. The call ends at once, because the client may never poll again.
     pub(in crate::guard) fn note_task_stopped(&mut self, store: &mut impl Store, task_id: String) {
-        self.commit_or_queue_once(store, Update::new(self.task_target(task_id), Change::StopTask));
+        self.commit_or_queue_once(store, Update::new(self.task_target(task_id), Change::TaskCancelled));
     }
 
     /// Records the server's `response` that it does not know a task.
     pub(in crate::guard) fn note_task_lost(&mut self, store: &mut impl Store, task_id: String, response: String) {
-        let update = Update { target: self.task_target(task_id), change: Change::LoseTask, response: Some(response) };
+        let update = Update { target: self.task_target(task_id), change: Change::TaskLost, response: Some(response) };
         self.commit_or_queue_once(store, update);
     }
 
@@ -55,7 +55,7 @@ impl<M: Clone> Coordinator<M> {
         let target = self.task_target(task_id);
         // `None` means the call's latest request from the client (`attempt`), or message to the server (`send`).
         let client_learns = ClientLearns::Result { target: target.clone(), attempt: None, state: end.outcome.state() };
-        let change = Change::Finish { send: None, outcome: end.outcome };
+        let change = Change::SendEnded { send: None, outcome: end.outcome };
         let update = Update { target, change, response: Some(end.response) };
         // The client is about to get this result. If a power loss undoes the update, the call is unknown, which is
         // safe.
@@ -64,7 +64,7 @@ impl<M: Clone> Coordinator<M> {
     }
 
     const fn task_target(&self, id: String) -> Target {
-        Target::Task(id, self.settings.client)
+        Target::BackgroundTask(id, self.settings.client)
     }
 
     /// Skips the update if the backlog has one of the same kind for the same task. Otherwise a client that repeats a

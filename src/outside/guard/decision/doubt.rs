@@ -63,7 +63,7 @@ impl Case<'_> {
         }
 
         let is_repeat_in_same_directory = relation == Relation::SameOperation;
-        if is_repeat_in_same_directory && earlier.is_running_or_has_live_task(self.call.arrived_at) {
+        if is_repeat_in_same_directory && earlier.is_server_still_working(self.call.arrived_at) {
             return Some(WithheldUntil::CallEnds);
         }
 
@@ -91,9 +91,9 @@ impl Case<'_> {
 
         match record.seen_at {
             // Without a result, the call is in doubt if the client ever gave up, or if no other request still waits.
-            None => record.was_abandoned || !self.is_awaited_by_other_request(earlier),
+            None => record.client_may_have_given_up || !self.is_awaited_by_other_request(earlier),
             // The client has the result now, but may have given up and made the new call before that.
-            Some(seen_at) => record.was_abandoned && self.call.arrived_at < seen_at,
+            Some(seen_at) => record.client_may_have_given_up && self.call.arrived_at < seen_at,
         }
     }
 

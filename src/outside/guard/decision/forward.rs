@@ -12,14 +12,14 @@ use crate::guard::record::State;
 impl Case<'_> {
     /// `same_operation` holds the earlier calls that the new one repeats, in order of preference.
     pub(super) fn forward(&self, same_operation: &[&EarlierCall]) -> Decision {
-        let key_from = same_operation.iter().find(|earlier| self.continues(earlier));
+        let continued_call = same_operation.iter().find(|earlier| self.continues(earlier));
         let latest = same_operation.iter().max_by_key(|earlier| earlier.record.id);
-        let warnings_from = latest.filter(|earlier| {
+        let previous_poll = latest.filter(|earlier| {
             earlier.state == State::RepliedStillRunning && self.is_in_warning_period(&earlier.record)
         });
         Decision::Forward {
-            key_from: key_from.map(|earlier| earlier.record.id),
-            warnings_from: warnings_from.map(|earlier| earlier.record.id),
+            continued_call: continued_call.map(|earlier| earlier.record.id),
+            previous_poll: previous_poll.map(|earlier| earlier.record.id),
         }
     }
 

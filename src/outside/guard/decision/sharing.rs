@@ -16,7 +16,7 @@ pub(super) fn may_share(call: &NewCall, client: &Client, earlier: &EarlierCall) 
         return false;
     }
     // The handle of a cancelled or expired task (MCP's background job) is of no use to the client.
-    if record.has_dead_task(call.arrived_at) {
+    if record.has_dead_background_task(call.arrived_at) {
         return false;
     }
     // With `--identity`, the user has said that a repeat never means a new write.
@@ -33,7 +33,7 @@ pub(super) fn may_share(call: &NewCall, client: &Client, earlier: &EarlierCall) 
         // Another write, such as "set off", has cleared the field when it was sent or ended.
         None => false,
         // The result must be recent. Yesterday's backup must not answer today's request.
-        Some(until) => earlier.is_running_or_has_live_task(call.arrived_at) || call.arrived_at < until,
+        Some(until) => earlier.is_server_still_working(call.arrived_at) || call.arrived_at < until,
     }
 }
 

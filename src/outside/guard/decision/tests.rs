@@ -23,7 +23,7 @@ use crate::guard::environment::Environment;
 use crate::guard::record::{NEVER, ProcessId, Warning};
 
 /// The new write inherits nothing from call 7.
-const FORWARD: Decision = Decision::Forward { key_from: None, warnings_from: None };
+const FORWARD: Decision = Decision::Forward { continued_call: None, previous_poll: None };
 const DEFAULT: Policy = Policy { trust_keys: false, is_strict: false };
 /// `--trust-keys`: the server honours keys, so a call without a result can be resent.
 const TRUSTING: Policy = Policy { trust_keys: true, ..DEFAULT };
@@ -58,7 +58,7 @@ fn unseen(state: State) -> EarlierCall {
         directory: Some(client().directory),
         environment: Some(client().environment.fingerprint()),
         state,
-        waiter: client().process,
+        latest_attempt_process: client().process,
         overdue_at: NEVER,
         replay_until: Some(NOW + 1),
         ..Record::default()

@@ -91,7 +91,7 @@ impl Table for CallsTable<'_> {
         let server = &self.server.digest;
         match target {
             Target::Call(id) => self.query("id = ?", [id]),
-            Target::Task(task, _) => self.query("server = ? AND task = ?", [server, task]),
+            Target::BackgroundTask(task, _) => self.query("server = ? AND task = ?", [server, task]),
             Target::AllWithWarningPeriod => self.query("server = ? AND held_until IS NOT NULL", [server]),
         }
     }

@@ -105,8 +105,8 @@ impl Proxy<'_> {
 
         // The task has no outcome yet. A poll shows that the client is still waiting for it.
         if request.method == Method::Get {
-            let lifetime = task_lifetime(&response.json["result"]);
-            self.coordinator.note_task_polled(&mut self.journal, request.task, lifetime, now());
+            let lifetime_micros = task_lifetime(&response.json["result"]);
+            self.coordinator.note_task_polled(&mut self.journal, request.task, lifetime_micros, now());
         }
         self.send_to_client(response.text);
     }

@@ -1,40 +1,52 @@
-//! The events that change a call's [`Record`] after it has been sent.
+//! The guard has sent a tool call, and keeps a [`Record`] of it in the journal. This file lists the events that can
+//! follow, and applies them to that record.
 //!
-//! For example, a client sends an email and times out (`GiveUp`). The server then reports a success (`Finish`), and the
-//! client's retry gets that result (`Deliver`).
+//! A call numbers the client's requests for it (*attempts*), and the guard's messages to the server (*sends*). For
+//! example, a client asks for an email, which is attempt 1 and send 1:
 //!
-//! A change may be out of date when it reaches the journal, which several guard processes share. To detect that, `send`
-//! numbers the call's messages to the server, and `attempt` the client's requests for it. For example, the delivery of
-//! a reply to attempt 1 is ignored once the client has made attempt 2. `None` means the latest.
+//! | Event | Change |
+//! |---|---|
+//! | The client times out. | `ClientGaveUp` for attempt 1 |
+//! | It retries, which is attempt 2. With `--trust-keys`, the guard sends the call again, which is send 2. | |
+//! | The server returns an error for send 1. | `SendEnded`, which is ignored, as send 2 may still succeed |
+//! | The server returns a success for send 2. | `SendEnded` |
+//! | The guard passes that success to the client. | `ReplyDelivered` for attempt 2 |
+//!
+//! The guard uses the record to recognise later retries. It may answer one with a *warning*, "an earlier call may have
+//! taken effect", and send it only if the client tries again.
 
 use super::{Client, DirectoryId, NEVER, Outcome, ProcessId, Record, Resolution, State, Timestamp};
 
+/// In the fields `send` and `attempt`, `None` means the latest. Several guards share the journal, and `process` is the
+/// one that reports the event.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) enum Change {
     /// The server has responded, or no response will come.
-    Finish { send: Option<u32>, outcome: Outcome },
-    /// The call has started a *task*, MCP's background job. The client has polled it, and the server still knows it.
-    PollTask { process: ProcessId, deadline: Timestamp, lifetime: Option<i64> },
-    /// The client has cancelled the task.
-    StopTask,
-    /// The server no longer knows the task.
-    LoseTask,
-    /// A request has reached the client's presumed timeout. The client may still be waiting.
-    PassDeadline,
-    /// The client cancelled a request or left, or the reply did not reach it. If the server is still silent at
-    /// `overdue_at`, the outcome is unknown. `NEVER` sets no new limit.
-    GiveUp { attempt: Option<u32>, overdue_at: Timestamp },
-    /// A person stopped the last request that `process` had for this send. It comes before that request's `GiveUp`.
-    Stop { process: ProcessId, send: u32 },
+    SendEnded { send: Option<u32>, outcome: Outcome },
     /// A reply that describes `state` reached the client. It is late if it came after the client's presumed timeout.
-    Deliver { attempt: Option<u32>, state: State, is_late: bool, at: Timestamp },
-    /// A later request of `client` got a warning about this call. `is_repeat` says that it repeated this call.
-    Warn { client: Client, is_repeat: bool, at: Timestamp },
-    /// Another write has succeeded, and may have fixed the cause of this call's error, so that a repeat needs no
-    /// warning. Old journals did not store the write's working `directory`.
-    LaterWriteSucceeded { directory: Option<DirectoryId>, sent_at: Timestamp },
+    ReplyDelivered { attempt: Option<u32>, state: State, is_late: bool, at: Timestamp },
+
+    /// A request has reached the client's presumed timeout. Some clients give up without telling the guard.
+    DeadlinePassed,
+    /// The client cancelled a request or left, or the reply did not reach it. This does not end the call. If the server
+    /// is still silent at `overdue_at`, the outcome is unknown. `NEVER` sets no new limit.
+    ClientGaveUp { attempt: Option<u32>, overdue_at: Timestamp },
+    /// A person pressed the client's Stop button, to end the call. A `ClientGaveUp` for their request follows.
+    StopPressed { process: ProcessId, send: u32 },
     /// A person has checked whether the call took effect.
-    Resolve(Resolution),
+    Resolved(Resolution),
+
+    /// A later request of `client` got a warning about this call. A *repeat* has the same arguments as this call.
+    ClientWarned { client: Client, is_repeat: bool, at: Timestamp },
+    /// Another write, from this working directory, has succeeded. Old journals did not store the directory.
+    LaterWriteSucceeded { directory: Option<DirectoryId>, sent_at: Timestamp },
+
+    /// The call has started a *task*, MCP's background job. The client has asked about it, and it is still running.
+    TaskPolled { process: ProcessId, deadline: Timestamp, lifetime_micros: Option<i64> },
+    /// The client has cancelled the task.
+    TaskCancelled,
+    /// The server no longer knows the task.
+    TaskLost,
 }
 
 impl Record {
@@ -45,49 +57,60 @@ impl Record {
         }
 
         match *change {
-            Change::Finish { ref outcome, .. } => self.finish(outcome),
-            // The process that polls takes over the task, and its client is waiting again.
-            Change::PollTask { process, deadline, lifetime } => {
-                self.sender = process;
-                self.overdue_at = NEVER;
-                self.set_task_lifetime(lifetime);
-                self.begin_attempt(process, deadline);
-            }
-            Change::StopTask => self.end_task(State::Stopped),
-            Change::LoseTask => self.end_task(State::Unknown),
-            Change::PassDeadline => self.was_abandoned = true,
-            Change::GiveUp { attempt, overdue_at } => {
+            Change::SendEnded { ref outcome, .. } => self.finish(outcome),
+            Change::ReplyDelivered { state, is_late, at, .. } => self.deliver(state, is_late, at),
+
+            Change::DeadlinePassed => self.client_may_have_given_up = true,
+            Change::ClientGaveUp { attempt, overdue_at } => {
                 if self.is_latest_attempt(attempt) {
                     self.close_request();
                     // A reply may have been written as the client gave up, and never been read.
                     self.mark_result_unseen();
                 }
-                self.was_abandoned = true;
+                self.client_may_have_given_up = true;
                 self.overdue_at = self.overdue_at.min(overdue_at);
             }
-            Change::Stop { .. } => {
+            Change::StopPressed { .. } => {
                 self.state = State::Stopped;
+                // No warning so far has said that the call was stopped, so the next repeat needs a new one.
                 self.forget_repeat_warnings();
             }
-            Change::Deliver { state, is_late, at, .. } => self.deliver(state, is_late, at),
-            Change::Warn { client, is_repeat, at } => self.add_warning(client, is_repeat, at),
+            Change::Resolved(resolution) => self.resolve(resolution),
+
+            Change::ClientWarned { client, is_repeat, at } => self.add_warning(client, is_repeat, at),
+            // For 10 minutes after "write file" fails, its repeat gets a warning. A successful "create folder" may have
+            // fixed the cause, and so ends that warning period.
             Change::LaterWriteSucceeded { .. } => self.warn_until = None,
-            Change::Resolve(resolution) => self.resolve(resolution),
+
+            // The guard that polls takes over the task, and its client is waiting again.
+            Change::TaskPolled { process, deadline, lifetime_micros } => {
+                self.sender = process;
+                self.overdue_at = NEVER;
+                self.set_task_lifetime(lifetime_micros);
+                self.begin_attempt(process, deadline);
+            }
+            Change::TaskCancelled => self.end_task(State::Stopped),
+            Change::TaskLost => self.end_task(State::Unknown),
         }
         true
     }
 
     fn accepts(&self, change: &Change) -> bool {
         match *change {
-            Change::Finish { send, ref outcome } => self.accepts_outcome(send.unwrap_or(self.latest_send), outcome),
-            Change::PollTask { .. } | Change::StopTask | Change::LoseTask => self.state == State::BackgroundTask,
-            Change::Stop { process, send } => send == self.latest_send && self.can_stop(process),
-            // A client that has only received a task handle goes on waiting.
-            Change::Deliver { attempt, .. } => self.is_latest_attempt(attempt) && self.state != State::BackgroundTask,
+            Change::SendEnded { send, ref outcome } => self.accepts_outcome(send.unwrap_or(self.latest_send), outcome),
+            Change::TaskPolled { .. } | Change::TaskCancelled | Change::TaskLost => self.state == State::BackgroundTask,
+            Change::StopPressed { process, send } => send == self.latest_send && self.can_stop(process),
+            // A reply that only says "task started" delivers no result.
+            Change::ReplyDelivered { attempt, .. } => {
+                self.is_latest_attempt(attempt) && self.state != State::BackgroundTask
+            }
             Change::LaterWriteSucceeded { directory, sent_at } => {
                 self.is_warning_period_ended_by_write(directory, sent_at)
             }
-            Change::PassDeadline | Change::GiveUp { .. } | Change::Warn { .. } | Change::Resolve(_) => true,
+            Change::DeadlinePassed
+            | Change::ClientGaveUp { .. }
+            | Change::ClientWarned { .. }
+            | Change::Resolved(_) => true,
         }
     }
 

@@ -15,9 +15,9 @@ impl Record {
     /// Records a response that has passed [`Self::accepts_outcome`].
     pub(super) fn finish(&mut self, outcome: &Outcome) {
         self.state = if self.needs_person_after(outcome) { State::Unknown } else { outcome.state() };
-        if let Outcome::BackgroundTask { id, lifetime } = outcome {
+        if let Outcome::BackgroundTask { id, lifetime_micros } = outcome {
             self.task_id = Some(id.clone());
-            self.set_task_lifetime(*lifetime);
+            self.set_task_lifetime(*lifetime_micros);
         }
 
         // Earlier warnings did not describe this outcome, so the next repeat needs a new one. But a model that polls a
@@ -70,14 +70,14 @@ impl Record {
 
     /// Whether the call ends if a person presses Stop in the client of the guard `process`.
     ///
-    /// Several guards share the journal. Suppose that guard A sent call 7 (the `sender`), and an identical request
-    /// through guard B now waits for it too (the `waiter`). A Stop through one guard would cost the other's client its
-    /// result. So the call runs on while that other client waits.
+    /// Several guards share the journal. Suppose that guard A sent call 7, and the latest attempt, an identical request
+    /// through guard B, now waits for it too. A Stop through one guard would cost the other's client its result. So the
+    /// call runs on while that other client waits.
     pub(super) fn can_stop(&self, process: ProcessId) -> bool {
-        // The record tracks only the latest request. The sender's is taken to be open until any client gives up.
-        let other_sender_waits = self.sender != process && !self.was_abandoned;
-        let other_waiter_waits = self.waiter != process && self.has_open_request();
-        self.state == State::Running && !other_sender_waits && !other_waiter_waits
+        // The record tracks only B's request. Assume that A's client still waits, unless some client may have given up.
+        let sender_waits_elsewhere = self.sender != process && !self.client_may_have_given_up;
+        let latest_attempt_waits_elsewhere = self.latest_attempt_process != process && self.has_open_request();
+        self.state == State::Running && !sender_waits_elsewhere && !latest_attempt_waits_elsewhere
     }
 
     /// Records a person's finding on whether the call took effect.
@@ -108,7 +108,7 @@ impl Record {
         self.state = state;
         self.close_request();
         // The client is left without a result, as if it had timed out, so its next call may be a retry.
-        self.was_abandoned = true;
+        self.client_may_have_given_up = true;
         self.forget_repeat_warnings();
     }
 }

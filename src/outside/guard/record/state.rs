@@ -83,8 +83,8 @@ pub(in crate::guard) enum Outcome {
     NeedsInput,
     BackgroundTask {
         id: String,
-        /// In microseconds from the task's creation.
-        lifetime: Option<i64>,
+        /// Counted from the task's creation.
+        lifetime_micros: Option<i64>,
     },
     Failed,
     ReadsLikeTimeout,

@@ -19,7 +19,7 @@ const WARNINGS_MAX: usize = 16;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(in crate::guard) struct Warning {
     pub(in crate::guard) process: ProcessId,
-    /// `None` in a call from format version 1.
+    /// The guard's working directory. `None` in a journal of format version 1.
     pub(in crate::guard) directory: Option<DirectoryId>,
     /// Whether the warned request was a repeat.
     pub(in crate::guard) is_repeat: bool,
@@ -47,6 +47,14 @@ impl Record {
         });
     }
 
+    /// A model that reads "Still running" may poll by repeating its call. Each poll has a new record, and would cause a
+    /// new warning. So this new record, which `client` has just made, inherits the previous poll's warnings.
+    pub(in crate::guard) fn inherit_repeat_warnings(&mut self, previous_poll: &Self, client: Client) {
+        let repeat_warnings = previous_poll.warnings_to(client).filter(|warning| warning.is_repeat);
+        // The warned client has made this call itself, so it has this call's environment.
+        self.warnings = repeat_warnings.map(|warning| Warning { is_foreign: false, ..warning }).collect();
+    }
+
     /// Whether `client` had been warned about this call when its new request, which may be a repeat, arrived.
     pub(in crate::guard) fn has_warned(&self, client: Client, is_repeat: bool, arrived_at: Timestamp) -> bool {
         let mut warnings = self.warnings_to(client).filter(|warning| warning.at <= arrived_at);
@@ -55,18 +63,9 @@ impl Record {
             // warning counted, a second email to Ada would go out unquestioned. So a repeat needs its own warning.
             warnings.any(|warning| warning.is_repeat)
         } else {
-            // A warning that is older than this call was copied from an identical call before it, and serves only
-            // repeats.
+            // A warning from before this call was inherited, and is meant only to let further polls through.
             warnings.any(|warning| warning.at >= self.started_at)
         }
-    }
-
-    /// A model that reads "Still running" may poll by repeating its call. Each poll has a new record, and would cause a
-    /// new warning. So the new record, which `client` has just made, starts with the previous poll's warnings.
-    pub(in crate::guard) fn inherit_repeat_warnings(&mut self, previous_poll: &Self, client: Client) {
-        let repeat_warnings = previous_poll.warnings_to(client).filter(|warning| warning.is_repeat);
-        // `client` is now both the warned client and the caller, so the environments are equal.
-        self.warnings = repeat_warnings.map(|warning| Warning { is_foreign: false, ..warning }).collect();
     }
 
     /// Makes the next repeat get a new warning, because the earlier warnings did not describe the current state.
@@ -75,23 +74,28 @@ impl Record {
     }
 
     fn warnings_to(&self, client: Client) -> impl Iterator<Item = Warning> {
-        self.warnings.iter().copied().filter(move |warning| self.is_recipient(client, warning))
+        self.warnings.iter().copied().filter(move |warning| self.counts_for(warning, client))
     }
 
-    /// Guesses whether a warning went to `client`. Clients have no ID, and some start a new guard process for each
-    /// request, even with new environment variables. So a client is recognised by whatever it has kept since this call:
-    /// its guard process, or else its environment and directory, or else only its directory.
-    fn is_recipient(&self, client: Client, warning: &Warning) -> bool {
-        // `waiter` is the guard through which the latest request for this call came.
-        let has_kept_its_guard = client.process == self.waiter;
-        if has_kept_its_guard {
-            return warning.process == client.process;
+    /// Whether `warning` is taken to have gone to `client`. This is a heuristic, because clients have no ID.
+    ///
+    /// Suppose that call 7 came through guard process 1, in the directory `/a`, with the variable `SESSION=x`:
+    ///
+    /// | `client` now comes through | It seems to | So a warning counts if it was given |
+    /// |---|---|---|
+    /// | process 1 | keep one guard running | by process 1 |
+    /// | a new process in `/a`, with `SESSION=x` | restart its guard | in `/a`, with `SESSION=x` |
+    /// | a new process in `/a`, with `SESSION=y` | also change a variable at each restart | in `/a` |
+    ///
+    /// If only a warning by the same process counted, a client that restarts for each request would never get through.
+    fn counts_for(&self, warning: &Warning, client: Client) -> bool {
+        let is_same_directory = warning.directory.is_none_or(|directory| directory == client.directory);
+        if client.process == self.latest_attempt_process {
+            warning.process == client.process
+        } else if self.has_environment(&client.environment) {
+            is_same_directory && !warning.is_foreign
+        } else {
+            is_same_directory
         }
-
-        let has_kept_its_environment = self.has_environment(&client.environment);
-        if has_kept_its_environment && warning.is_foreign {
-            return false;
-        }
-        warning.directory.is_none_or(|directory| directory == client.directory)
     }
 }

@@ -175,7 +175,7 @@ fn outcome_phrase(Obstacle { reason, earlier, is_foreign, payload }: &Obstacle) 
         State::Applied => "took effect, as a person confirmed.",
         State::RepliedStillRunning => "had not finished when the tool answered, and may take effect.",
         State::Running => "is still running, and may take effect.",
-        State::BackgroundTask if record.has_dead_task(now()) => {
+        State::BackgroundTask if record.has_dead_background_task(now()) => {
             "started a task that has expired, and may have taken effect."
         }
         State::BackgroundTask => "is still running as a task.",

@@ -14,14 +14,14 @@ use crate::guard::record::{Change, Client, Record, Resolution};
 
 pub(super) fn apply(journal: &mut (impl Table + ?Sized), update: &Update) -> Result<()> {
     let mut records = journal.select(&update.target)?;
-    if let Target::Task(_, client) = &update.target {
+    if let Target::BackgroundTask(_, client) = &update.target {
         let task_call = choose_task_call(journal, records, client);
         records = Vec::from_iter(task_call.map(|record| forbid_replay_unless_local(record, client)));
     }
 
-    // Step 1 applies even if the call's own record has expired or ignores this change. `LoseTask` is an end too: the
+    // Step 1 applies even if the call's own record has expired or ignores this change. `TaskLost` is an end too: the
     // server no longer knows the call's background task.
-    if matches!(update.change, Change::Finish { .. } | Change::LoseTask) {
+    if matches!(update.change, Change::SendEnded { .. } | Change::TaskLost) {
         journal.mark_results_outdated_except(records.first().map(|record| record.id))?;
     }
 
@@ -37,12 +37,12 @@ fn apply_to_record(journal: &mut (impl Table + ?Sized), mut record: Record, upda
     journal.save(&record)?;
 
     match &update.change {
-        Change::Finish { outcome, .. } if outcome.state().is_success() => {
+        Change::SendEnded { outcome, .. } if outcome.state().is_success() => {
             journal.set_response(record.id, update.response.as_deref())?;
             journal.update(&Update::after_successful_write(record.directory, record.started_at))
         }
-        Change::Finish { .. } | Change::LoseTask => journal.set_response(record.id, update.response.as_deref()),
-        Change::Resolve(resolution) => {
+        Change::SendEnded { .. } | Change::TaskLost => journal.set_response(record.id, update.response.as_deref()),
+        Change::Resolved(resolution) => {
             // A person has checked whether the call took effect. An old "timed out" must not be replayed after that, so
             // the stored response is kept only if it and the person agree on a success.
             let confirms_success = had_confirmed_effect && *resolution == Resolution::Applied;

@@ -1,9 +1,15 @@
-//! The guard has decided that a client's request, such as a first `send_email`, is a new write. This file records it
-//! before it goes to the server.
+//! The guard has decided that a client's request, such as a first `send_email`, is a new write. This file saves it in
+//! the journal, as a *call*, before it goes to the server.
 //!
-//! Usually the request gets a new [`Record`] in the journal. But it may *continue* an identical call that had no
-//! effect, because the server asked for input, or because a person checked and resolved it as *not applied*. The
-//! request then takes over that call's idempotency key, and normally its record too.
+//! Usually the request simply gets a new [`Record`]. Most of this file is about a request that *continues* an identical
+//! call that had no effect:
+//!
+//! 1. Call 7 sends an email with the idempotency key "a", and gets no response.
+//! 2. A person finds no email, and tells the guard so. Call 7's state becomes `NotApplied`.
+//! 3. The model asks for the same email again, with the key "b".
+//! 4. The first request may only be late, so the guard sends the new one with "a", and reuses call 7's record.
+//!
+//! A call is continued in the same way if the server has asked "Confirm?", and the client calls again with its answer.
 
 use super::{Admission, Step};
 use crate::guard::coordinator::{Binding, Role};
@@ -12,60 +18,72 @@ use crate::guard::record::{REPLAY_PERIOD, Record, State};
 use crate::guard::store::Result;
 
 impl<M> Admission<'_, M> {
-    /// Records the request, and returns the step that sends it. `key_from` is the call that it continues, if any.
+    /// Records the request, and returns the step that sends it. Usually both arguments are `None`.
+    ///
+    /// `previous_poll` is an identical call to which the tool has recently replied "Still running".
     pub(super) fn forward(
         &mut self,
-        key_from: Option<&EarlierCall>,
-        warnings_from: Option<&EarlierCall>,
+        continued_call: Option<&EarlierCall>,
+        previous_poll: Option<&EarlierCall>,
     ) -> Result<Step> {
         let call = &self.request.call;
         let client = self.settings.client;
         let mut record = self.new_record();
-        if let Some(previous_poll) = warnings_from {
-            // The tool replied "Still running", and the model asks again. One warning about repeating is enough.
+        if let Some(previous_poll) = previous_poll {
+            // The guard warns a model that repeats such a call. It should do so only once, and not at every poll.
             record.inherit_repeat_warnings(&previous_poll.record, client);
         }
 
-        if let Some(EarlierCall { record: previous, .. }) = key_from {
-            inherit_key(&mut record, previous, call);
-            if previous.has_environment(&client.environment) {
-                return self.forward_in_place_of(previous, record);
+        match continued_call {
+            None => self.insert_record(&mut record)?,
+            Some(EarlierCall { record: continued, .. }) => {
+                inherit_key(&mut record, continued, call);
+                if continued.has_environment(&client.environment) {
+                    self.overwrite_record(continued, &mut record)?;
+                } else {
+                    // Call 7 was made with other environment variables, and so perhaps for another account. With one
+                    // record for both, its late response could answer this request. So only its key is taken over.
+                    self.journal.save(&Record { key: None, ..continued.clone() })?;
+                    self.insert_record(&mut record)?;
+                }
             }
-            // Other environment variables may mean another account, whose late response must not answer this request.
-            // So the records stay separate, and only the key moves.
-            self.journal.save(&Record { key: None, ..previous.clone() })?;
         }
 
-        self.begin_write(&mut record)?;
-        record.id = self.journal.insert(&record, &call.arguments)?;
         let binding = Binding::new(&record, Role::Sender, Sharing::Allowed);
         Ok(Step::Send { binding, arguments: call.arguments.clone(), key: record.key })
     }
 
-    /// Sends the request as a new write, whose `record` overwrites `previous` in the journal.
-    fn forward_in_place_of(&mut self, previous: &Record, mut record: Record) -> Result<Step> {
-        record.id = previous.id;
-        // The counts of messages to the server (sends) and of the client's requests (attempts) go on, so that a late
-        // response or cancellation is not taken for this request's.
-        record.latest_send = previous.latest_send;
-        record.latest_attempt = previous.latest_attempt;
-        // Mark a resolved call as abandoned, so that a reworded retry gets a warning. An older request may still be
-        // waiting for it. A record tracks only the latest request, so the older one could time out unnoticed.
-        record.was_abandoned = previous.state == State::NotApplied;
+    fn insert_record(&mut self, record: &mut Record) -> Result<()> {
+        self.begin_write(record)?;
+        record.id = self.journal.insert(record, &self.request.call.arguments)?;
+        Ok(())
+    }
 
-        let arguments = &self.request.call.arguments;
-        self.begin_write(&mut record)?;
-        self.journal.save(&record)?;
-        self.journal.set_arguments(record.id, arguments)?;
-        self.journal.set_response(record.id, None)?;
-        let binding = Binding::new(&record, Role::Sender, Sharing::Allowed);
-        Ok(Step::Send { binding, arguments: arguments.clone(), key: record.key })
+    /// Saves `record` in place of `continued`.
+    fn overwrite_record(&mut self, continued: &Record, record: &mut Record) -> Result<()> {
+        record.id = continued.id;
+        // A call numbers its messages to the server (sends) and the client's requests (attempts). The numbering goes
+        // on, so that a late error or cancellation for the first request is not mistaken for one for this request.
+        record.latest_send = continued.latest_send;
+        record.latest_attempt = continued.latest_attempt;
+
+        if continued.state == State::NotApplied {
+            // The first request may still be waiting for its response. A record holds only the latest request's
+            // deadline, so it would not show when the first one times out. The model could then retry in other words,
+            // and send a second email. So assume that timeout now, which makes the guard warn about such a retry.
+            record.client_may_have_given_up = true;
+        }
+
+        self.begin_write(record)?;
+        self.journal.save(record)?;
+        self.journal.set_arguments(record.id, &self.request.call.arguments)?;
+        self.journal.set_response(record.id, None)
     }
 
     fn begin_write(&mut self, record: &mut Record) -> Result<()> {
         record.begin_attempt(self.settings.client.process, self.request.deadline);
         record.begin_send(self.settings.client.process);
-        // This write may undo earlier ones, so their stored results become out of date.
+        // This write may undo earlier ones, so their stored results must no longer be replayed to retries.
         self.journal.mark_all_results_outdated()
     }
 
@@ -87,21 +105,26 @@ impl<M> Admission<'_, M> {
     }
 }
 
-/// Gives `record` the key of the call that it continues, in case the previous request still reaches the service.
+/// Replaces the request's own key in `record` ("b" in the example) with that of the continued call ("a").
 ///
-/// A key has *failed* if a person resolved a call with that key as not applied. After the second failure the key is
-/// dropped, because the service may have stored an error under it.
-fn inherit_key(record: &mut Record, previous: &Record, call: &NewCall) {
-    if call.key.is_none() || previous.key.is_none() {
+/// The exception is a key that has *failed* twice: a person has found two calls with it to have had no effect. The
+/// service may have stored an error under that key, and would replay it to every further call.
+fn inherit_key(record: &mut Record, continued: &Record, request: &NewCall) {
+    if request.key.is_none() || continued.key.is_none() {
         return;
     }
-    let was_not_applied = previous.state == State::NotApplied;
-    let has_failed_twice = was_not_applied && previous.has_failed_key;
-    if !has_failed_twice {
-        record.key.clone_from(&previous.key);
-        record.has_failed_key = was_not_applied || previous.has_failed_key;
-    } else if call.key == previous.key && call.generated_key.is_some() {
-        // The client itself has repeated the failed key, so the guard uses the key that it has generated.
-        record.key.clone_from(&call.generated_key);
+
+    let has_just_failed = continued.state == State::NotApplied;
+    let has_failed_twice = has_just_failed && continued.has_key_failed_before;
+    if has_failed_twice {
+        // The request keeps its own key. But if the model has written "a" again, the guard substitutes a random key,
+        // which it generates for each request to a tool that declares a key.
+        if request.key == continued.key && request.generated_key.is_some() {
+            record.key.clone_from(&request.generated_key);
+        }
+        return;
     }
+
+    record.key.clone_from(&continued.key);
+    record.has_key_failed_before = has_just_failed || continued.has_key_failed_before;
 }

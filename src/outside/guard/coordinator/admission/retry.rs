@@ -10,11 +10,11 @@
 //! | has a key but no result, and the user passed `--trust-keys` | *resends* it under its first idempotency key |
 //!
 //! If `set_light(off)` came in between, call 7's success is *outdated*: the light may be off. A retry that joins or
-//! resends then has [`Sharing::Denied`]. It does not receive that success, and the guard decides on it anew once call 7
-//! has ended.
+//! resends then has [`Sharing::Denied`]. It does not receive that success. Once call 7 has ended, the guard makes a
+//! second decision on the same request, which is normally to warn the model.
 
 use super::{Admission, Step};
-use crate::guard::coordinator::{Answer, Binding, Role, SendId};
+use crate::guard::coordinator::{Answer, Binding, Role};
 use crate::guard::decision::{EarlierCall, Sharing};
 use crate::guard::record::{Record, State};
 use crate::guard::store::Result;
@@ -32,37 +32,26 @@ impl<M> Admission<'_, M> {
         // Once the client has this result, a further identical request is a new write. The journal tracks delivery only
         // for a call's latest request, so this request joins the call first.
         let binding = self.join(earlier, Sharing::Allowed)?;
+        let client_learns = binding.result_learned(earlier.state);
+
+        // A replay carries the note "This call was not sent". But this may be the second decision on a request that
+        // the first decision resent. The note would then be false, so that request gets its response without it.
+        let was_this_request_sent = self.request.is_sender_of(binding.send_id);
         let answer = match self.journal.payload(earlier.record.id)?.response {
-            // A replay tells the model "This call was not sent", which would be false for this request.
-            Some(response) if self.was_request_sent_as(binding.send_id) => Answer::Response(response),
+            Some(response) if was_this_request_sent => Answer::Response(response),
             response => Answer::Replay(binding.call_label(), response),
         };
-        Ok(Step::Reply(answer, binding.client_learns(earlier.state)))
+        Ok(Step::Reply(answer, client_learns))
     }
 
-    /// Whether this request itself made the given send. That is rare in a replay:
-    ///
-    /// 1. The request resends a call, with sharing denied.
-    /// 2. The server responds. The coordinator stores the response, and makes the request a `FormerSender`.
-    /// 3. The new decision finds that the reason for the denial has gone. For example, `--identity` says that the
-    ///    operation runs only once, and the resend has replaced an expired background job with a result.
-    fn was_request_sent_as(&self, send_id: SendId) -> bool {
-        self.request.binding.is_some_and(|binding| binding.role == Role::FormerSender && binding.send_id == send_id)
-    }
-
-    /// Sends the earlier call's arguments and key again, so that a server that honours keys runs it only once.
+    /// Sends the earlier call's arguments and key again, so that a server that honours keys runs it only once. That
+    /// call is either still `Running`, or its outcome is `Unknown`.
     pub(super) fn resend(&mut self, earlier: &EarlierCall, sharing: Sharing) -> Result<Step> {
         let mut record = self.record_with_next_attempt(earlier);
         record.is_resent = true;
         // The first send left the client without an outcome, so further calls to the tool may be retries too.
-        record.was_abandoned = true;
-
-        // A resend must not make an old result look fresh. Suppose that yesterday's `backup` is resent, and the server
-        // replays yesterday's result. The state is `Running` meanwhile, and a running call shares its result at any
-        // age. Today's `backup` could join it, and would never run. So the result is marked as outdated.
-        let has_replay_period_ended = record.replay_until.is_some_and(|until| until <= self.now);
-        let is_too_old_to_share = has_replay_period_ended && earlier.state != State::Running;
-        if is_too_old_to_share || sharing == Sharing::Denied {
+        record.client_may_have_given_up = true;
+        if sharing == Sharing::Denied || self.would_revive_old_call(earlier) {
             record.mark_result_outdated();
         }
 
@@ -75,6 +64,18 @@ impl<M> Admission<'_, M> {
         Ok(Step::Send { binding, arguments: self.journal.payload(record.id)?.arguments, key: record.key })
     }
 
+    /// Whether a resend would make an old result look fresh:
+    ///
+    /// 1. Yesterday's `backup` ended as `Unknown`. It is too old to answer a request of today.
+    /// 2. A resend makes it `Running` again, although the server may only look up yesterday's result.
+    /// 3. A running call can be joined at any age. So today's `backup` could get that result, and would never run.
+    ///
+    /// A call that has been running all along has no old result.
+    fn would_revive_old_call(&self, earlier: &EarlierCall) -> bool {
+        let is_too_old_to_replay = earlier.record.replay_until.is_some_and(|until| until <= self.now);
+        earlier.state == State::Unknown && is_too_old_to_replay
+    }
+
     /// The earlier call's record, with this request as the one that waits for its result.
     fn record_with_next_attempt(&self, earlier: &EarlierCall) -> Record {
         let mut record = earlier.record.clone();
@@ -82,7 +83,7 @@ impl<M> Admission<'_, M> {
         if gave_up_without_result {
             // The server now has until `overdue_at` to respond, or the outcome counts as unknown. `min` keeps a further
             // retry from extending that limit.
-            record.was_abandoned = true;
+            record.client_may_have_given_up = true;
             record.overdue_at = record.overdue_at.min(self.settings.overdue_at(self.now));
         }
         record.begin_attempt(self.settings.client.process, self.request.deadline);

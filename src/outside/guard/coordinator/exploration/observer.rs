@@ -72,7 +72,7 @@ impl Response {
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Status {
     Waiting,
-    /// The request has a reply, and no request has been made since. A cancellation may still cross that reply.
+    /// The request has a reply, and no request has been made since. The client may still time out and drop it.
     JustAnswered,
     /// The client gave up without saying so.
     TimedOut,
@@ -88,6 +88,7 @@ impl Status {
 #[derive(Clone, Hash)]
 pub(super) struct Request {
     pub(super) guard: usize,
+    /// Which of the two sets of arguments the request has: 0 or 1.
     pub(super) arguments: usize,
     pub(super) made_at: Timestamp,
     pub(super) status: Status,
@@ -100,7 +101,7 @@ pub(super) struct Request {
     learned: Knowledge,
 }
 
-/// An execution at a server that honours keys.
+/// One execution of the tool.
 #[derive(Clone, Hash)]
 pub(super) struct Write {
     /// The guard's id for this write.
@@ -110,9 +111,10 @@ pub(super) struct Write {
     directory: usize,
     environment: usize,
     key: Option<String>,
+    /// How many requests with this key the server has received for the write.
     sends: u8,
     is_rejected: bool,
-    /// The writes in this directory whose errors had been delivered when this write was sent.
+    /// The writes in this directory that were among the client's `errors` when this write was sent.
     earlier_errors: Writes,
 }
 
@@ -129,14 +131,15 @@ pub(super) struct Observer {
     pub(super) requests: Vec<Request>,
     pub(super) writes: Vec<Write>,
     stopped_by_person: Writes,
-    read_like_timeout: Writes,
+    /// The writes that got [`Response::ReadsLikeTimeout`].
+    results_mentioning_timeout: Writes,
     /// The writes that the server has not responded to.
     running: Writes,
     /// The writes whose result must no longer answer a new request, because another write was sent or has ended since,
     /// or because a warning has shown the result.
     stale: Writes,
     /// The failed writes whose error was followed by a successful write, which may have fixed the cause.
-    followed_by_success: Writes,
+    possibly_fixed: Writes,
     /// Whether there has been a timeout, an ambiguous error, a crash or a person's resolution.
     has_had_trouble: bool,
 }
@@ -148,10 +151,10 @@ impl Observer {
             requests: vec![],
             writes: vec![],
             stopped_by_person: NO_WRITES,
-            read_like_timeout: NO_WRITES,
+            results_mentioning_timeout: NO_WRITES,
             running: NO_WRITES,
             stale: NO_WRITES,
-            followed_by_success: NO_WRITES,
+            possibly_fixed: NO_WRITES,
             has_had_trouble: false,
         }
     }
@@ -214,21 +217,7 @@ impl Observer {
         });
     }
 
-    /// Clears knowledge, so that more states are equal and the model checker has fewer to visit. After the last
-    /// request, knowledge matters only to the `undecided` requests, which may still be sent. `errors_or_late` stays,
-    /// because `execute` reads it at that point.
-    pub(super) fn forget_all_but(&mut self, undecided: &[usize]) {
-        for (index, request) in self.requests.iter_mut().enumerate() {
-            request.learned = Knowledge { errors_or_late: request.learned.errors_or_late, ..Knowledge::default() };
-            if !undecided.contains(&index) {
-                request.known_when_made = Knowledge::default();
-                request.stale_when_made = NO_WRITES;
-                request.has_executed = false;
-            }
-        }
-    }
-
-    /// Ends the moment in which a cancellation can still cross a reply.
+    /// From now on, the replies so far count as read, and their requests cannot be cancelled.
     fn close_answered(&mut self) {
         for request in self.requests.iter_mut().filter(|request| request.status == Status::JustAnswered) {
             request.status = Status::Done;
@@ -240,9 +229,7 @@ impl Observer {
         // Any identical write may be this request's, except one that the client had already seen succeed.
         let unknown_outcomes = self.writes_identical_to(index) & !self.requests[index].known_when_made.successes;
         let request = &mut self.requests[index];
-        // A dropped warning still counts as read: the promises exclude a client that times out just as one arrives.
-        let Knowledge { warnings, repeat_warnings, .. } = request.learned;
-        request.learned = Knowledge { unknown_outcomes, warnings, repeat_warnings, ..Knowledge::default() };
+        request.learned = request.learned.after_giving_up(unknown_outcomes);
         request.status = status;
     }
 
@@ -297,10 +284,10 @@ impl Observer {
         write.is_rejected = response == Response::Rejection && write.sends == 1;
         self.has_had_trouble |= response == Response::AmbiguousError;
         if response == Response::ReadsLikeTimeout {
-            self.read_like_timeout |= only(index);
+            self.results_mentioning_timeout |= only(index);
         }
         if response == Response::Success {
-            self.followed_by_success |= write.earlier_errors;
+            self.possibly_fixed |= write.earlier_errors;
         }
         response.text(index)
     }
@@ -321,14 +308,9 @@ impl Observer {
                 request.learned = conveyed;
                 request.status = Status::JustAnswered;
             }
-            // The client has timed out silently, and never reads this reply. The guard cannot know that, and with
-            // `trusts_late_replies` it assumes that a late result was read. It then promises to warn an identical
-            // retry, but not a reworded one. That is the same promise as after an ordinary error, so both go into one
-            // set. A late warning does not count as read.
+            // The client has timed out without saying so. By default, the guard may assume that it is still reading.
             Status::TimedOut if self.promised.trusts_late_replies => {
-                let errors_or_late = conveyed.errors_or_late | conveyed.successes;
-                let unknown_outcomes = request.learned.unknown_outcomes | conveyed.unknown_outcomes;
-                request.learned = Knowledge { errors_or_late, unknown_outcomes, ..Knowledge::default() };
+                request.learned = request.learned.after_late_reply(conveyed);
             }
             _ => {}
         }
@@ -340,7 +322,7 @@ impl Observer {
         let Request { arguments, guard, .. } = self.requests[request];
         let environment = self.environment(guard);
 
-        // With trusted keys, the server recognises a key that it has seen, and does not run the tool again.
+        // The server honours keys only in the tests of `--trust-keys`. It then runs the tool once for each key.
         let has_key = |write: &Write| write.key == key && write.environment == environment && write.may_have_effect();
         if self.promised.policy.trust_keys
             && let Some(index) = self.writes.iter().rposition(has_key)
@@ -356,7 +338,7 @@ impl Observer {
         self.running |= only(self.writes.len());
         self.requests[request].has_executed = true;
         let directory = self.directory(guard);
-        let earlier_errors = self.knowledge(guard).errors_or_late & self.writes_in_directory(guard);
+        let earlier_errors = self.knowledge(guard).errors & self.writes_in_directory(guard);
         self.writes.push(Write {
             call,
             resolution: None,
@@ -369,5 +351,19 @@ impl Observer {
             earlier_errors,
         });
         Ok(self.writes.len() - 1)
+    }
+
+    /// An optimisation, called once the clients have made all their requests. It erases facts that no check will read
+    /// again, so that more states are equal, and the model checker has fewer to visit.
+    pub(super) fn forget_unneeded_knowledge(&mut self, unanswered_requests: &[usize]) {
+        for (index, request) in self.requests.iter_mut().enumerate() {
+            // An unanswered request may still be sent, and `execute` then reads the `errors` of all requests.
+            request.learned = Knowledge { errors: request.learned.errors, ..Knowledge::default() };
+            if !unanswered_requests.contains(&index) {
+                request.known_when_made = Knowledge::default();
+                request.stale_when_made = NO_WRITES;
+                request.has_executed = false;
+            }
+        }
     }
 }

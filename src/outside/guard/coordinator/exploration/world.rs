@@ -135,7 +135,7 @@ impl World {
             // A person says whether a write took effect, with `guard resolve` or in a form that the guard shows.
             Event::Resolve { write, resolution } => {
                 self.observer.resolve(write, resolution);
-                let change = Change::Resolve(resolution);
+                let change = Change::Resolved(resolution);
                 let update = Update::of_call(self.observer.writes[write].call, change);
                 self.journal.update(&update).unwrap();
             }
@@ -165,7 +165,7 @@ impl World {
         if self.observer.requests.len() == self.setup.requests {
             let pending = self.guards.iter().flat_map(|guard| &guard.pending).map(|pending| pending.message);
             let undecided: Vec<_> = pending.chain(self.question.iter().map(|question| question.request)).collect();
-            self.observer.forget_all_but(&undecided);
+            self.observer.forget_unneeded_knowledge(&undecided);
         }
     }
 

@@ -20,15 +20,39 @@ use crate::guard::coordinator::Answer;
 pub(super) struct Knowledge {
     /// The writes whose operation the client has seen succeed.
     pub(super) successes: Writes,
-    /// The writes that ended in an ordinary error, or whose result came after the client's timeout. The guard promises
-    /// the same for both: to warn an identical retry, but not a reworded one.
-    pub(super) errors_or_late: Writes,
+    /// The writes that ended in an ordinary error, such as "no such folder". [`Self::after_late_reply`] counts a late
+    /// success as one too.
+    pub(super) errors: Writes,
     /// The writes that the client has a reason to retry, such as a timeout.
     pub(super) unknown_outcomes: Writes,
     /// The writes that a warning has named.
     pub(super) warnings: Writes,
     /// The part of `warnings` for which the warned request had the same arguments as the write.
     pub(super) repeat_warnings: Writes,
+}
+
+impl Knowledge {
+    /// What is left of a request's reply, if any, once its client gives up. A warning still counts as read, because the
+    /// guard promises nothing to a client that times out just as one arrives.
+    pub(super) const fn after_giving_up(self, unknown_outcomes: Writes) -> Self {
+        Self { successes: NO_WRITES, errors: NO_WRITES, unknown_outcomes, ..self }
+    }
+
+    /// What a request is taken to have learned from a reply that came too late:
+    ///
+    /// 1. The client times out, without telling the guard.
+    /// 2. The guard replies "sent", and cannot tell whether anyone reads that.
+    /// 3. As a compromise, it promises to warn an identical retry, but not a reworded one.
+    ///
+    /// The guard promises the same after an ordinary error, so the success goes into `errors`. A late warning does not
+    /// count as read.
+    pub(super) fn after_late_reply(self, reply: Self) -> Self {
+        Self {
+            errors: reply.errors | reply.successes,
+            unknown_outcomes: self.unknown_outcomes | reply.unknown_outcomes,
+            ..Self::default()
+        }
+    }
 }
 
 impl Observer {
@@ -38,7 +62,7 @@ impl Observer {
         let mut known = Knowledge::default();
         for Request { learned, guard: other, .. } in &self.requests {
             known.successes |= learned.successes;
-            known.errors_or_late |= learned.errors_or_late;
+            known.errors |= learned.errors;
             known.unknown_outcomes |= learned.unknown_outcomes;
 
             let shared = self.writes_with_shared_warnings(*other, guard);
@@ -57,17 +81,19 @@ impl Observer {
         if self.environment(warning_guard) == self.environment(guard) {
             return ALL_WRITES;
         }
-        // Some clients change a variable at each start: they write in environment A, are warned in B, and retry in C.
-        // They must get through, so the warning counts if the write is from another environment than the retry. A
-        // client that is still in A has not changed, so the warning in B went to someone else.
+        // The warning was given in another environment. If a write is from this client's environment, the client has
+        // kept its variables, so the warning went to someone else. For any other write, it may be a client that changes
+        // a variable at each start. Such a client must get through, so the warning counts.
         self.writes_in_other_environment(guard)
     }
 
     /// What a client learns if it reads this answer to its request. `Err` describes a broken promise.
     pub(super) fn knowledge_from_reply(&self, request: usize, answer: &Answer) -> Result<Knowledge, &'static str> {
+        // These have the same directory and environment as the request, besides the same arguments.
         let identical = self.writes_identical_to(request);
         let mut learned = Knowledge::default();
         match answer {
+            // The server's response to this request, to a running call that it waited for, or to a finished call.
             Answer::Response(text) | Answer::Joined(_, text) | Answer::Replay(_, Some(text)) => {
                 // The simulated server puts the number of the write into each response.
                 let (response, write) = Response::parse(text);
@@ -77,7 +103,7 @@ impl Observer {
                 match response {
                     Response::Success => learned.successes = identical,
                     // With `--strict`, even an ordinary error leaves the outcome unknown.
-                    Response::OrdinaryError if !self.promised.policy.is_strict => learned.errors_or_late = only(write),
+                    Response::OrdinaryError if !self.promised.policy.is_strict => learned.errors = only(write),
                     _ => learned.unknown_outcomes = only(write),
                 }
             }
@@ -92,7 +118,9 @@ impl Observer {
                     learned.repeat_warnings |= writes & repeated;
                 }
             }
-            _ => learned.unknown_outcomes = identical,
+            Answer::NoResponse(_) | Answer::Refused(_) | Answer::Expired | Answer::Unavailable(_) => {
+                learned.unknown_outcomes = identical;
+            }
         }
         Ok(learned)
     }

@@ -1,14 +1,23 @@
 //! The guard's model checker, a test that tries every order of a few events, checks this promise whenever the tool is
 //! about to run: it does not run again for a client that has had neither its result nor a warning.
 //!
-//! For example, write 0 emails "Hello", and its client times out. The next request can duplicate it in two ways:
+//! For example, write 0 emails "Hello", and its client times out. There are three rules for the next request:
 //!
-//! - A *repeat* emails "Hello" again, from the same directory. The guard must answer with write 0's success if it can.
-//! - A *possible retry* also includes "Hi" from the same directory, and "Hello" from another. The guard must first
-//!   answer with a *warning*, "write 0 may have taken effect", and may send the request if the client tries again.
+//! 1. A *repeat*, "Hello" again from the same directory, is not sent while write 0 runs.
+//! 2. Afterwards, a repeat must get write 0's success. If the guard has none to give, it answers with a *warning*,
+//!    "write 0 may have taken effect", and may send the request if the client tries again.
+//! 3. Any *possible retry* needs a warning before it is sent. That is a repeat, or "Hi" from the same directory, or
+//!    "Hello" from another directory.
 //!
-//! A warning puts write 0 into the client's `warnings`. If the warned request said "Hello", it goes into
-//! `repeat_warnings` too. Throughout, `known` is what the client knew when it made the request.
+//! The rules depend on `known`, which is what the client knew when it made the request:
+//!
+//! | Write 0 is in | If |
+//! |---|---|
+//! | `successes` | the client has read "sent" |
+//! | `unknown_outcomes` | the client was left without a clear result, as after a timeout |
+//! | `errors` | it has read an error such as "disk full". By default, a result sent after its timeout counts as one too. |
+//! | `warnings` | it has read a warning about write 0 |
+//! | `repeat_warnings` | that warning answered a request with the same arguments as write 0 |
 //!
 //! Each client has its own guard, number 0 or 1. The two may differ in their working *directory*, as for two projects,
 //! or in their *environment* variables, as for two databases.
@@ -26,16 +35,19 @@ impl Observer {
         let same_arguments = self.writes_with_arguments(arguments);
         let same_directory = self.writes_in_directory(guard);
 
+        // Rule 1. A write counts as over once a person has checked its effect, or has pressed Stop in the client.
         let repeated = at_risk & same_arguments & same_directory;
         let still_running = self.running & !self.resolved_by_person() & !self.stopped_by_person;
         if repeated & still_running != NO_WRITES {
             return Err("an operation was repeated while it was still running");
         }
+
+        // Rule 2.
         if repeated & !self.may_be_repeated(guard, known) != NO_WRITES {
             return Err("an operation was repeated although the client did not know its outcome");
         }
 
-        // A client that lacks an outcome may also retry in other words, or from another working directory.
+        // Rule 3.
         let possibly_retried = at_risk & known.unknown_outcomes & (same_directory | same_arguments);
         if possibly_retried & !self.may_be_retried(guard, known) != NO_WRITES {
             return Err("a possible retry was sent without a warning");
@@ -51,32 +63,33 @@ impl Observer {
         // more, its client may have restarted with other variables, and be retrying now.
         let waiting = (0..self.requests.len()).filter(|index| self.requests[*index].status == Status::Waiting);
         let awaited = waiting.fold(NO_WRITES, |writes, index| writes | self.writes_identical_to(index));
-        let abandoned = (known.unknown_outcomes | known.errors_or_late) & !awaited;
+        let abandoned = (known.unknown_outcomes | known.errors) & !awaited;
         let same_environment = !self.writes_in_other_environment(guard);
         unconfirmed & (same_environment | abandoned)
     }
 
-    /// The writes that an identical request may run again.
+    /// The writes that rule 2 allows a repeat to run again.
     fn may_be_repeated(&self, guard: usize, known: Knowledge) -> Writes {
-        // A warning is enough only if the guard has no success to answer with. Either the client got no clear success,
-        // or the success is of no use: it is stale, as after a later write that may have undone it, or it may be for
-        // another database.
-        let without_success = known.errors_or_late | self.stopped_by_person | self.read_like_timeout;
-        let unshareable = self.stale | self.writes_in_other_environment(guard);
-        let warned = (without_success | unshareable) & known.repeat_warnings;
+        // A result such as "Request timed out" is no clear success, even if the server does not flag it as an error.
+        let no_clear_success = known.errors | self.stopped_by_person | self.results_mentioning_timeout;
+        // A success is of no use if it is stale, as when a later write may have undone it, or is for another database.
+        let no_usable_success = no_clear_success | self.stale | self.writes_in_other_environment(guard);
+        let warned = no_usable_success & known.repeat_warnings;
 
-        // "Write file" fails and "create folder" succeeds, so the repeat needs no warning.
-        let fixed = known.errors_or_late & self.followed_by_success;
+        // As an exception, if "write file" fails and "create folder" then succeeds, the repeat needs no warning.
+        let fixed = known.errors & self.possibly_fixed;
         (warned | fixed) & self.allowed_by_policy()
     }
 
-    /// The writes that a possible retry may follow. The client must have been warned, except after an error or a late
-    /// result: other arguments then count as a correction or a new write.
+    /// The writes that rule 3 allows a possible retry to follow.
     fn may_be_retried(&self, guard: usize, known: Knowledge) -> Writes {
-        // "Hello" times out in `/a`. From `/b`, only another "Hello" counts as its retry, so only a warning to that
-        // request lets it through. Within `/a`, any warning about the write does.
+        // In the write's own directory, any warning about it will do. From another directory, only the same arguments
+        // count as a retry, so the warning must have answered those.
         let warned = (known.warnings & self.writes_in_directory(guard)) | known.repeat_warnings;
-        (warned | known.errors_or_late) & self.allowed_by_policy()
+
+        // After an error, the guard promises only to catch repeats, which rule 2 has checked. Other arguments are taken
+        // for a correction, and a request from another directory for a new write.
+        (warned | known.errors) & self.allowed_by_policy()
     }
 
     /// With `--strict`, no write may be retried until a person has checked its effect.

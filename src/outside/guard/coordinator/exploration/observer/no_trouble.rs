@@ -13,7 +13,7 @@ use super::{Checked, NO_WRITES, Observer, Status};
 impl Observer {
     /// Whether the guard would have no excuse for delaying a new request with these arguments.
     pub(in super::super) fn must_forward_at_once(&self, guard: usize, arguments: usize) -> bool {
-        let has_doubtful_write = self.stopped_by_person != NO_WRITES || self.read_like_timeout != NO_WRITES;
+        let has_doubtful_write = self.stopped_by_person != NO_WRITES || self.results_mentioning_timeout != NO_WRITES;
         if self.has_had_trouble || has_doubtful_write || self.promised.policy.is_strict {
             return false;
         }
@@ -30,10 +30,10 @@ impl Observer {
 
         // The repeat of a failed write may get one warning. The guard need not count a warning to another client.
         let repeated = self.writes_with_arguments(arguments) & self.writes_in_directory(guard);
-        let failed = repeated & self.knowledge(guard).errors_or_late;
+        let failed = repeated & self.knowledge(guard).errors;
         let own_requests = self.requests.iter().filter(|request| request.guard == guard);
         let warned = own_requests.fold(NO_WRITES, |warned, request| warned | request.learned.repeat_warnings);
-        let may_cause_warning = failed & !self.followed_by_success & !warned;
+        let may_cause_warning = failed & !self.possibly_fixed & !warned;
         may_cause_warning == NO_WRITES
     }
 
