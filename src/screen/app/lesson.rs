@@ -94,13 +94,13 @@ impl App {
             Action::Nth(_) if is_text_hidden => self.seek_in_lesson(self.page_end_time()),
             Action::Nth(n) if lesson.page().kind == PageKind::Question => lesson.pick(n),
             Action::Move(direction) => lesson.move_selection(direction.way()),
-            Action::Hand(way) => lesson.count_hand(way),
+            Action::CountHand(way) => lesson.count_hand(way),
             Action::TypeCounts => lesson.start_typing_counts(),
             Action::SwitchVotingRound => lesson.switch_round(),
             // With phones, this key shows their votes. Without, it starts or stops counting hands (`room`).
             Action::HandsOrVotes if lesson.phones => lesson.toggle_votes(),
             Action::HandsOrVotes => lesson.room = !lesson.room,
-            Action::Lock => lesson.locked = !lesson.locked,
+            Action::LockKeyboard => lesson.locked = !lesson.locked,
 
             Action::PageForward => self.press_forward(),
             Action::PageBack => self.press_back(),
@@ -123,7 +123,7 @@ impl App {
 
         let is_jump = matches!(action, Action::Chapter(_) | Action::FirstPage | Action::End | Action::Summary);
         if is_jump || action == Action::Autoplay {
-            self.show_page_at_its_end();
+            self.show_page_without_animation();
         }
         self.close_prepared_answer_if_left(action);
         true
@@ -147,7 +147,7 @@ impl App {
             // Space turns a page that has finished playing. A summary with no page after it plays again instead.
             Action::Play if !self.has_more_to_play() && !is_summary_on_last_page => Action::PageForward,
             // Without an audience there are no hands to count, so the same keys change the speed.
-            Action::Hand(way) if !self.has_voting_audience() => Action::Speed(way),
+            Action::CountHand(way) if !self.has_voting_audience() => Action::Speed(way),
             _ => action,
         }
     }
@@ -172,7 +172,7 @@ impl App {
         if !self.quiz_covers_lesson() {
             self.talk.elapsed = Duration::ZERO;
         }
-        self.show_page_at_its_end();
+        self.show_page_without_animation();
         self.close_prepared_answer_if_left(Action::FirstPage);
     }
 

@@ -22,7 +22,7 @@ pub(super) fn label(app: &App, context: Context, binding: &Binding) -> Option<&'
         Action::Play if matches!(context, Context::Run | Context::Recorded | Context::Compare) => Some("play "),
         Action::Code if app.shows_code() => Some("hide"),
         // Ctrl-L locks the keyboard during a talk. The bar shows only how to undo that.
-        Action::Lock => app.is_locked().then_some("unlock"),
+        Action::LockKeyboard => app.is_locked().then_some("unlock"),
         Action::Chapter(_) => chapter_label(app, default),
         Action::Close => escape_label(app, context, default),
         action => screen_specific_label(app, context, action, default),

@@ -10,7 +10,7 @@ use crate::keys::{Action, Binding, Context};
 pub(super) fn rank(app: &App, context: Context, binding: &Binding) -> Rank {
     use Context::{Anywhere, Clock, Lesson, Live, Question, Recorded, Run};
     match (binding.action, context) {
-        (Action::Help | Action::Quit | Action::Close | Action::Lock, _) | (Action::Lesson, Run) => Rank::Exit,
+        (Action::Help | Action::Quit | Action::Close | Action::LockKeyboard, _) | (Action::Lesson, Run) => Rank::Exit,
         (Action::StepClock(_), _) if app.is_on_title_page_with_run() => Rank::Screen,
         (Action::Why, Run | Recorded) | (Action::Summary, Lesson) | (Action::StepClock(_), Lesson | Question) => {
             Rank::Important

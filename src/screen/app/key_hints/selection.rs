@@ -90,21 +90,34 @@ pub(super) fn shorten_for_audience(entries: &mut Vec<Entry>, app: &App) {
 /// key that fits.
 fn shortlist(app: &App) -> Option<&'static [Action]> {
     use Action::{
-        Chapter, Close, Code, Compare, HandsOrVotes, Help, Lesson, Lock, Menu, Move, Open, PageBack, PageForward, Play,
-        Quit, Replay, StepClock, Summary, WhatIf, Why,
+        Chapter, Close, Code, Compare, HandsOrVotes, Help, Lesson, LockKeyboard, Menu, Move, Open, PageBack,
+        PageForward, Play, Quit, Replay, StepClock, Summary, WhatIf, Why,
     };
 
     // This is the usual context, except that the lesson's title page counts as `FirstPage`.
     let wanted: &[Action] = match app.context_for_hints() {
         Context::FirstPage => &[PageForward, ANY_DIGIT, Summary, Menu, Help, Quit],
-        Context::Summary if app.is_page_unfinished() => &[Lock, PageForward, Play, Help],
+        Context::Summary if app.is_page_unfinished() => &[LockKeyboard, PageForward, Play, Help],
         Context::Summary if app.is_on_page() => {
-            &[Lock, Move(Direction::Right), Open, Chapter(Forward), WhatIf, Help, Close, PageBack, Replay]
+            &[LockKeyboard, Move(Direction::Right), Open, Chapter(Forward), WhatIf, Help, Close, PageBack, Replay]
         }
-        Context::Question => &[Lock, PageForward, ANY_DIGIT, PageBack, Help, Close, Play, HandsOrVotes, Menu, Quit],
-        Context::Lesson => {
-            &[Lock, PageForward, Help, Close, Code, WhatIf, Play, Replay, PageBack, Chapter(Forward), Menu, Quit]
+        Context::Question => {
+            &[LockKeyboard, PageForward, ANY_DIGIT, PageBack, Help, Close, Play, HandsOrVotes, Menu, Quit]
         }
+        Context::Lesson => &[
+            LockKeyboard,
+            PageForward,
+            Help,
+            Close,
+            Code,
+            WhatIf,
+            Play,
+            Replay,
+            PageBack,
+            Chapter(Forward),
+            Menu,
+            Quit,
+        ],
         Context::Run => {
             &[StepClock(Forward), Play, WhatIf, Compare, Why, Summary, Help, Quit, Close, Lesson, Code, Menu]
         }

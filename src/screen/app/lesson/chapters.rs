@@ -1,23 +1,39 @@
-//! Opens a chapter that the speaker has picked from a list.
+//! Opens the chapter that a speaker picks from a list, and decides where the speaker goes afterwards.
 //!
-//! For a main chapter, the lesson simply jumps there. An advanced chapter is a *prepared answer* to a question from the
-//! audience. It is pushed onto the stack of open screens, so that the speaker returns to the same screen afterwards.
+//! For a chapter of the main lesson, the lesson simply jumps there. But the lesson also has advanced chapters, which
+//! are *prepared answers* to likely questions. Suppose that, on page 5, someone asks "Does my SDK retry?". The speaker
+//! picks that answer, and it opens over page 5, on the stack of open screens. There are three ways to turn out of it:
+//!
+//! | The speaker presses | And then sees |
+//! |---|---|
+//! | `→` on the answer's last page, or `←` on its first | Page 5 again |
+//! | `s` or End | The summary of all runs |
+//! | Another key that jumps, such as Home | The target of the jump, such as page 1 |
 
 use crate::app::{App, Origin};
 use crate::keys::Action;
 
+/// Where the speaker goes after a prepared answer.
+enum Destination {
+    PreviousScreen,
+    Summary,
+    Page(usize),
+}
+
 impl App {
     pub(in crate::app) fn open_chapter(&mut self, chapter: usize) {
-        // Close the list, and any quiz or earlier answer.
+        // The list is a modal popup. Close it, and any quiz or earlier answer. An `Origin` says why a screen is open.
         self.modal = None;
-        self.unwind_to(self.depth_below(|origin| origin.is_quiz() || origin.is_prepared_answer()));
+        let last_screen_to_keep = self.depth_below(|origin| origin.is_quiz() || origin.is_prepared_answer());
+        self.unwind_to(last_screen_to_keep);
+
         if self.lesson_or_quiz.advanced_chapters().contains(&chapter) {
             self.push_page(Origin::PreparedAnswer { return_page: self.lesson_or_quiz.page_index() });
         } else {
             self.return_to_lesson();
         }
         self.lesson_or_quiz.open_chapter(chapter);
-        self.show_page_at_its_end();
+        self.show_page_without_animation();
     }
 
     /// Called after `action` has turned the page. Closes a prepared answer if the new page is outside it.
@@ -28,20 +44,37 @@ impl App {
             return;
         }
 
-        // Paging past the end of an answer always lands on the lesson's summary or last page. So any other page is
-        // the target of a jump, as by Home.
-        let has_jumped = !self.lesson_or_quiz.is_on_summary_or_last_page();
-        let new_page = self.lesson_or_quiz.page_index();
-        let asked_for_summary = matches!(action, Action::Summary | Action::End);
-
-        // Return to the screen and the page from before the answer. Then go on to any target that the speaker named.
+        // Decide first, because closing the answer turns the lesson back to its `return_page`.
+        let destination = self.destination_after_answer(action);
         self.pop();
-        if has_jumped {
-            self.return_to_lesson();
-            self.lesson_or_quiz.open_page(new_page);
-            self.show_page_at_its_end();
-        } else if asked_for_summary && !self.shows_summary() {
-            self.open_summary(Origin::Ordinary);
+        match destination {
+            Destination::PreviousScreen => {}
+            Destination::Summary => {
+                if !self.shows_summary() {
+                    self.open_summary(Origin::Ordinary);
+                }
+            }
+            Destination::Page(page) => {
+                self.return_to_lesson();
+                self.lesson_or_quiz.open_page(page);
+                self.show_page_without_animation();
+            }
+        }
+    }
+
+    fn destination_after_answer(&self, action: Action) -> Destination {
+        if matches!(action, Action::Summary | Action::End) {
+            return Destination::Summary;
+        }
+
+        // The lesson does not know from which screen the answer was opened. So when the speaker pages off either end
+        // of the answer, the lesson turns to a default: its summary or, without one, its last page. The app does know
+        // that screen, and returns there instead.
+        let lesson = &self.lesson_or_quiz;
+        if lesson.is_on_summary_or_last_page() {
+            Destination::PreviousScreen
+        } else {
+            Destination::Page(lesson.page_index())
         }
     }
 }

@@ -9,7 +9,7 @@ impl App {
     pub(crate) fn start_talk(&mut self) {
         self.start_at(View::Page);
         self.begin_lesson();
-        self.show_page_at_its_end();
+        self.show_page_without_animation();
     }
 
     pub(in crate::app) fn started_with_lesson(&self) -> bool {
@@ -24,7 +24,7 @@ impl App {
     pub(super) fn push_page(&mut self, origin: Origin) {
         self.push(Place::new(View::Page, self.grid().clone(), self.clock_time()).opened_by(origin));
         self.begin_lesson();
-        self.show_page_at_its_end();
+        self.show_page_without_animation();
     }
 
     /// Closes any quiz, and returns to the lesson's page. Opens the lesson if it is not open yet.
@@ -33,7 +33,7 @@ impl App {
             return self.continue_after_workshop_quiz();
         }
         self.close_quiz();
-        if self.is_on_page() { self.show_page_at_its_end() } else { self.uncover_or_open_page() }
+        if self.is_on_page() { self.show_page_without_animation() } else { self.uncover_or_open_page() }
     }
 
     /// In a workshop, the audience takes a quiz before the lesson. So the title page plays when that quiz closes. Any

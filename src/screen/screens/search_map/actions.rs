@@ -16,7 +16,7 @@ pub(crate) fn act(tabs: &mut Evidence, action: Action, current: &RunSpec) -> Rep
         (Action::Tab(way), tab) => tabs.turn_to(Tab::SHOWN[wrapping_step(tab as usize, Tab::SHOWN.len(), way)]),
         (Action::XAxis(way), _) => tabs.heat.cycle_axis_parameter(X_AXIS, way),
         (Action::YAxis(way), _) => tabs.heat.cycle_axis_parameter(Y_AXIS, way),
-        (Action::Finer(way), _) => tabs.heat.fine = way == StepDirection::Forward,
+        (Action::MapResolution(way), _) => tabs.heat.fine = way == StepDirection::Forward,
         (Action::Start, Tab::Map) => tabs.heat.move_to_current_run(),
         (Action::Move(direction), Tab::Map) => tabs.heat.step(direction),
         (Action::Open, _) => return tabs.selected_run(current).map_or(Reply::Handled, Reply::OpenRun),

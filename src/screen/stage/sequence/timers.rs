@@ -1,15 +1,15 @@
-//! Waiting in the Agent column: the bar of a wait, its deadline, and the timers that count down to it.
+//! Shows that an agent is waiting, and for how much longer.
+//!
+//! An agent sends attempt 1 with a timeout of 30 s, and gets no response. At 00:12, the Agent column shows:
 //!
 //! ```text
-//!  00:00   ┃ attempt 1 ▰▰▰▰▱▱ 18 s left
-//!  00:12   ● ┃                            the clock `●` on the time axis, and beside it the agent's bar
+//!  00:00   ┃ attempt 1 ▰▰▰▰▱▱ 18 s left   the *countdown*: a *gauge* and the time left
+//!  00:12   ● ┃                            the clock `●` on the time axis, and the waiting agent's *bar* `┃`
 //!  00:20   ┊ ┊
-//!  00:30   ┊ ◷ timeout
+//!  00:30   ┊ ◷ timeout                    the deadline
 //! ```
 //!
-//! The *bar* is the vertical line of a waiting agent. It is solid down to the clock, and dashed from there to the
-//! deadline. A *countdown* is the *gauge* `▰▰▰▰▱▱` with the time left. It follows the words of its attempt. A *timer*
-//! takes a free row instead: it is a text such as `backs off: 4 s left`, or the countdown of an attempt out of view.
+//! Other waits have no attempt's row to write in. They get a *status* beside the bar, such as `backs off: 4 s left`.
 //!
 //! Every `index` is a row of the diagram, and `present_row` is the one that the clock is in. A row's `agent` is its
 //! entry in the Agent column, if it has one. Its `wait()` is `Some` if the row only shows time passing.
@@ -82,12 +82,13 @@ impl Stage<'_> {
         );
     }
 
-    /// Countdowns and timers appear only while this holds.
+    /// Countdowns, statuses and deadlines appear only while this holds.
     fn is_clock_running(&self) -> bool {
         let scene = self.scene;
-        // A lesson page can stop between two events with the same time. The old timer has then run out, and the next
+        // A lesson page can stop between two events with the same time. One wait has then ended, and the next
         // has not started.
         let is_mid_instant = scene.event_limit.is_some();
+        // A preview, as in the editor, already shows the events after the clock, and so how each wait ends.
         let shows_future = scene.revealed_until() != scene.snapshot.at;
         // A key is withheld while the audience guesses which key a departing request carries.
         !scene.is_finished() && !is_mid_instant && !shows_future && !self.withholds_a_key()
@@ -161,51 +162,52 @@ impl Stage<'_> {
         format!(" {}{}", full_cell.repeat(full), empty_cell.repeat(cells - full))
     }
 
-    /// During a wait, draws each agent's timer in the next free row from the clock on, and the deadlines below them.
+    /// During a wait, draws the agents' statuses, and the deadlines below them.
     pub(super) fn draw_timers(&self, frame: &mut Frame<'_>) {
-        let Some(wait_start) = self.start_of_wait() else { return };
-        if !self.is_clock_running() {
+        if !self.is_clock_in_wait() || !self.is_clock_running() {
             return;
         }
 
+        // Each status takes the next free row, from the clock's row down.
         let mut free_rows =
             (self.present_row..self.in_view().end).filter(|index| !self.has_agent_text(*index)).peekable();
-        let mut row_below_timers = self.present_row + 1;
+        let mut row_below_statuses = self.present_row + 1;
         for agent in self.scene.trace.agents() {
             let Some(&index) = free_rows.peek() else { break };
             let line = self.beside_wait_bars(index);
-            if let Some(timer) = self.timer(agent, line.width) {
-                write(frame, line, &timer.line());
+            if let Some(status) = self.wait_status(agent, line.width) {
+                write(frame, line, &status.line());
                 free_rows.next();
-                row_below_timers = index + 1;
+                row_below_statuses = index + 1;
             }
         }
 
-        // A scrolled stage has free rows below the clock only if more events follow. A deadline drawn in those rows
-        // would tell the audience that the run goes on. In a game, the player has yet to decide what follows.
-        let is_scrolled = self.first_row_in_view > 0;
-        let would_reveal_more_events = is_scrolled && !self.scene.is_game;
-        if !would_reveal_more_events {
-            self.draw_deadlines(frame, wait_start, row_below_timers);
+        if self.shows_deadlines() {
+            self.draw_deadlines(frame, row_below_statuses);
         }
     }
 
-    /// The time from which the rows of the current wait count. `None` if the clock is not in a wait.
-    fn start_of_wait(&self) -> Option<Time> {
-        let present = self.diagram.rows.get(self.present_row)?;
-        if let Some(wait) = present.wait() {
-            return Some(wait.from);
-        }
-
-        // An event that no agent sees, such as a late charge, does not end a wait. The rows then count from that event.
+    /// Whether there is a row of waiting between the Agent column's latest entry and the clock. The clock itself may
+    /// be in the row of a late charge, which the agent cannot see, and which therefore does not end the wait.
+    fn is_clock_in_wait(&self) -> bool {
+        let Some(present) = self.diagram.rows.get(self.present_row) else { return false };
         let mut since_agent_acted =
             self.diagram.rows[..=self.present_row].iter().rev().take_while(|row| row.agent.is_none());
-        let is_still_waiting = since_agent_acted.any(|row| row.wait().is_some());
-        if is_still_waiting { Some(present.until) } else { None }
+        present.wait().is_some() || since_agent_acted.any(|row| row.wait().is_some())
     }
 
-    /// What an agent is waiting for, with a time that changes at every tick.
-    fn timer(&self, agent: AgentId, columns: u16) -> Option<LineBuilder> {
+    /// A long run scrolls to keep two blank rows below the clock, but it never scrolls past its own last row. So those
+    /// blank rows run out as the end nears. A deadline is drawn in them, and its position would tell the audience
+    /// whether the run is about to end. A scrolled stage therefore shows no deadlines.
+    ///
+    /// A game has no ending to give away, because the player has yet to decide it.
+    fn shows_deadlines(&self) -> bool {
+        let is_at_top = self.first_row_in_view == 0;
+        is_at_top || self.scene.is_game
+    }
+
+    /// What an agent is waiting for, with a time that changes as the clock moves.
+    fn wait_status(&self, agent: AgentId, columns: u16) -> Option<LineBuilder> {
         let snapshot = &self.scene.snapshot;
         let now = snapshot.at;
         let label = self.label_with_agent_name(agent);
@@ -218,6 +220,7 @@ impl Stage<'_> {
             // The attempt's own row already has the countdown.
             Activity::Attempting(_) if self.row_of_countdown(agent).is_some() => return None,
             Activity::Attempting(_) => match self.pending_attempt(agent) {
+                // The attempt's row has scrolled out of view, so its countdown moves here.
                 Some(attempt) => return Some(self.countdown(label, attempt, columns)),
                 // This attempt has no known deadline.
                 None => time_waited_forms(now.since(snapshot.last_attempt_of(agent)?.started_at)),

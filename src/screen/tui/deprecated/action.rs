@@ -109,7 +109,7 @@ macro_rules! conversions {
             const fn to_current(self) -> Option<keys::Action> {
                 Some(match self {
                     $(Self::$released $(($value))? => keys::Action::$current $(($value))?,)*
-                    Self::Grain => keys::Action::Finer(StepDirection::Forward),
+                    Self::Grain => keys::Action::MapResolution(StepDirection::Forward),
                     Self::Calls(_) | Self::Faults(_) | Self::Odds => return None,
                 })
             }
@@ -117,7 +117,7 @@ macro_rules! conversions {
             pub(super) const fn from_current(action: keys::Action) -> Option<Self> {
                 match action {
                     $(keys::Action::$current $(($value))? => Some(Self::$released $(($value))?),)*
-                    keys::Action::Finer(_) => Some(Self::Grain),
+                    keys::Action::MapResolution(_) => Some(Self::Grain),
                     _ => None,
                 }
             }
@@ -130,8 +130,8 @@ conversions! {
     Nth(index) = Nth, Fault(step) = Fault, Future = Future, Summary = Summary, Theme = Theme, Blank = Blank,
     Help = Help, Close = Close, Move(direction) = Move, Open = Open, Contract(step) = Contract,
     ContractOwn = ResetContract, EveryStrategy = EveryStrategy, EveryFault = EveryFault, Cases = Incidents,
-    Details = Details, Why = Why, WhatIf = WhatIf, Compare = Compare, Lesson = Lesson, Lock = Lock,
-    PageForward = PageForward, PageBack = PageBack, Chapter(step) = Chapter, FirstPage = FirstPage, Hand(step) = Hand,
+    Details = Details, Why = Why, WhatIf = WhatIf, Compare = Compare, Lesson = Lesson, Lock = LockKeyboard,
+    PageForward = PageForward, PageBack = PageBack, Chapter(step) = Chapter, FirstPage = FirstPage, Hand(step) = CountHand,
     Room = HandsOrVotes, Join = ShowJoinAddress, Count = SwitchVotingRound, Notes = Notes, Big = LargeType,
     Kiosk = Autoplay, Evidence = SearchAndMap, Tab(step) = Tab, Across(step) = XAxis, Upward(step) = YAxis,
     Export = Save, Edit = Edit, Remove = Remove, Undo = Undo, Redo = Redo, Challenges = Challenges, Advise = Advise,
@@ -176,8 +176,8 @@ impl App {
             }
             // The editor now changes its section with `Tab`.
             Action::Chapter(step) if self.screen == Screen::Edit => Some(keys::Action::Tab(step)),
-            // `Grain` toggles, but `Finer` has a direction. A map with fine cells goes back to coarse ones.
-            Action::Grain if self.evidence.heat.fine => Some(keys::Action::Finer(StepDirection::Back)),
+            // `Grain` toggles, but `MapResolution` has a direction. A map with fine cells goes back to coarse ones.
+            Action::Grain if self.evidence.heat.fine => Some(keys::Action::MapResolution(StepDirection::Back)),
             _ => action.to_current(),
         };
         let flow = self.apply(current);

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! Every `index` is a row of the diagram. A row's `wait()` is `Some` if the row only shows time passing. The deadlines
-//! go below any *timers*, which are texts such as `backs off: 4 s left`.
+//! go below any *statuses*, which are texts such as `backs off: 4 s left`.
 
 use ratatui::Frame;
 use retryscope_core::model::Time;
@@ -19,19 +19,23 @@ use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::{put, write};
 
 impl Stage<'_> {
-    /// Draws `◷ timeout` for each pending attempt, earliest first, with a dashed bar from `row_below_timers`.
-    /// `wait_start` is the time of the latest event of any agent or the service.
-    pub(super) fn draw_deadlines(&self, frame: &mut Frame<'_>, wait_start: Time, row_below_timers: usize) {
+    /// Draws `◷ timeout` for each pending attempt, earliest first, with a dashed bar from `row_below_statuses`.
+    pub(super) fn draw_deadlines(&self, frame: &mut Frame<'_>, row_below_statuses: usize) {
+        // Each row of a wait stands for a stretch of time, counted from the latest event. If the clock is still in that
+        // event's row, the count starts at `until`, the last time in the row.
+        let present = &self.diagram.rows[self.present_row];
+        let wait_start = present.wait().map_or(present.until, |wait| wait.from);
+
         let agents = self.scene.trace.agents();
         let mut attempts: Vec<_> = agents.filter_map(|agent| Some((agent, self.pending_attempt(agent)?))).collect();
         attempts.sort_by_key(|(_, attempt)| attempt.deadline);
 
-        let mut first_free_row = row_below_timers;
+        let mut first_free_row = row_below_statuses;
         let mut deadline_rows = Vec::new();
         for (agent, attempt) in attempts {
             let deadline_row = self.draw_axis_to_deadline(frame, wait_start, attempt.deadline, first_free_row);
             // The bar skips the rows in which another agent's `◷ timeout` is already written.
-            for index in (row_below_timers..deadline_row).filter(|index| !deadline_rows.contains(index)) {
+            for index in (row_below_statuses..deadline_row).filter(|index| !deadline_rows.contains(index)) {
                 self.draw_bar_cell(frame, index, agent, Stroke::Dashed);
             }
 
@@ -66,7 +70,7 @@ impl Stage<'_> {
         // The rows that this wait would have if it lasted until the deadline. The timeout goes below them.
         let rows_until_deadline: Vec<_> =
             self.diagram.spacing.rows_for_wait(wait_start, deadline).take(self.in_view().len()).collect();
-        // A distant deadline moves up into view, but never onto a timer or an earlier deadline.
+        // A distant deadline moves up into view, but never onto a status or an earlier deadline.
         let last_in_view = self.in_view().end - 1;
         let deadline_row = (first_wait_row + rows_until_deadline.len()).min(last_in_view).max(first_free_row);
 

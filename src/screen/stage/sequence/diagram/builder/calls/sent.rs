@@ -1,7 +1,8 @@
-//! Adds the rows that show a tool call above its attempt, and chooses the text of the attempt's own row.
+//! Shows how a model's tool call became a request, in the rows above that request's attempt.
 //!
-//! Most calls get no rows, and their attempt reads `attempt 2`. A call whose words matter is *quoted*, in one of three
-//! layouts. These are a first call and its reworded retry, with `>` before each attempt's row:
+//! The stage usually draws an attempt as one row, `attempt 2`. But suppose that the model writes "March invoice", and
+//! rewords its retry as "Bill for March". Those words explain the run, so each call is *quoted*, in one of three
+//! layouts. Here, `>` marks the attempt's own row:
 //!
 //! ```text
 //!   usual                             with the record in a box           several runs side by side
@@ -45,39 +46,92 @@ impl Request {
     }
 }
 
-impl Builder<'_> {
-    pub(super) fn add_rows_above_attempt(&mut self, display: CallDisplay, request: Request) -> AttemptText {
-        let has_pinned_key = self.trace.spec().key_of(request.agent).pin().is_some();
-        let has_box = has_pinned_key && self.input.options.draws_record_box;
+/// The rows above an attempt. `previous` are the arguments of the call before this one.
+#[derive(Clone, Copy)]
+enum CallRows {
+    None,
+    /// One row that quotes nothing: `model wants a charge`.
+    Unquoted,
+    Usual {
+        call: ModelCall,
+        previous: Option<ArgsId>,
+    },
+    Boxed {
+        quote: Option<ModelCall>,
+    },
+    SideBySide {
+        call: ModelCall,
+        previous: Option<ArgsId>,
+    },
+}
 
-        let is_side_by_side = self.input.is_side_by_side;
-        if has_box && !is_side_by_side {
-            match display {
-                CallDisplay::Quoted { call, .. } => return self.add_quote_and_box(Some(call), request),
-                // This call got its rows earlier, when the harness made it wait for an attempt in flight.
-                CallDisplay::AlreadyShown => return self.add_quote_and_box(None, request),
-                CallDisplay::Unquoted => {}
+impl Builder<'_> {
+    /// Returns the text for the attempt's own row, which the caller adds.
+    pub(super) fn add_rows_above_attempt(&mut self, display: CallDisplay, request: Request) -> AttemptText {
+        let rows = self.choose_call_rows(display, request);
+        match rows {
+            CallRows::None => {}
+            CallRows::Unquoted => self.rows.start_exchange(request.cell(AgentEntry::Asks { is_repeat: false })),
+            CallRows::Usual { call, previous } => self.add_usual_quote(call, previous, request),
+            CallRows::Boxed { quote } => self.add_quote_and_box(quote, request),
+            CallRows::SideBySide { call, previous } => {
+                self.rows.start_exchange(request.cell(AgentEntry::Call { call, previous }));
+                // The second row is about the request's arguments: `sends new words`, or `resends old words`.
+                let as_sent = ModelCall { args: request.args, ..call };
+                self.rows.continue_exchange(request.cell(AgentEntry::Wording(as_sent)));
             }
         }
+        attempt_text(self.trace, rows, request)
+    }
 
-        let text = if is_side_by_side {
-            self.add_side_by_side_quote(display, request)
-        } else if let CallDisplay::Quoted { call, previous } = display {
-            self.add_usual_quote(call, previous, request)
-        } else {
-            self.add_unquoted_call(request)
-        };
+    fn choose_call_rows(&self, display: CallDisplay, request: Request) -> CallRows {
+        if self.input.is_side_by_side {
+            return self.choose_side_by_side_rows(display, request.agent);
+        }
 
-        // No box shows the record. If it matters, the attempt's row mentions it instead: `harness saves and sends`.
-        if record_matters(self.trace, request.agent) {
-            AttemptText::MentionsRecord { is_new: request.is_record_new }
-        } else {
-            text
+        let has_pinned_key = self.trace.spec().key_of(request.agent).pin().is_some();
+        let has_box = has_pinned_key && self.input.options.draws_record_box;
+        match display {
+            CallDisplay::Quoted { call, .. } if has_box => CallRows::Boxed { quote: Some(call) },
+            CallDisplay::Quoted { call, previous } => CallRows::Usual { call, previous },
+            // The call was shown earlier, as when the harness made it wait for an attempt in flight.
+            CallDisplay::AlreadyShown if has_box => CallRows::Boxed { quote: None },
+            CallDisplay::AlreadyShown | CallDisplay::Unquoted => {
+                if self.needs_unquoted_row(request) {
+                    CallRows::Unquoted
+                } else {
+                    CallRows::None
+                }
+            }
         }
     }
 
-    /// `previous` are the arguments of the call before this one.
-    fn add_usual_quote(&mut self, call: ModelCall, previous: Option<ArgsId>, request: Request) -> AttemptText {
+    /// Runs side by side have room to quote only a simulated model's retry or rewording.
+    fn choose_side_by_side_rows(&self, display: CallDisplay, agent: AgentId) -> CallRows {
+        let CallDisplay::Quoted { call, previous } = display else { return CallRows::None };
+        let is_original_call = call.attempt <= 1 && *self.trace.args(call.args) == self.trace.task_of(agent).args;
+        let is_real_client = self.trace.observed().is_some();
+        if is_original_call || is_real_client { CallRows::None } else { CallRows::SideBySide { call, previous } }
+    }
+
+    /// A harness that sends only once blocks the model's second call. The stage then says "asks again", which makes
+    /// sense only if the first call had a row too:
+    ///
+    /// ```text
+    /// model wants a charge        <- this row
+    /// ...
+    /// model asks again
+    /// harness BLOCKS the repeat
+    /// ```
+    fn needs_unquoted_row(&self, request: Request) -> bool {
+        let is_first_call = request.is_record_new;
+        let sends_once = self.trace.spec().key_of(request.agent).pin().is_some_and(Pin::sends_once);
+        // A run with several agents or a person leaves out `model asks again`.
+        let shows_second_call = self.trace.agents().len() == 1 && !self.input.options.has_person;
+        is_first_call && sends_once && shows_second_call
+    }
+
+    fn add_usual_quote(&mut self, call: ModelCall, previous: Option<ArgsId>, request: Request) {
         self.rows.start_exchange(request.cell(AgentEntry::Call { call, previous }));
 
         let is_real_client = self.trace.observed().is_some();
@@ -95,47 +149,27 @@ impl Builder<'_> {
                 self.rows.continue_exchange(request.cell(AgentEntry::RestOfCall));
             }
         }
-
-        if previous == Some(request.args) { AttemptText::ResendsCall } else { AttemptText::SendsCall }
     }
 
     /// The box appears only once, when the harness saves the record.
-    fn add_quote_and_box(&mut self, quote: Option<ModelCall>, request: Request) -> AttemptText {
+    fn add_quote_and_box(&mut self, quote: Option<ModelCall>, request: Request) {
         let Request { key, args, is_record_new, .. } = request;
         let record_box: &[RecordRow] =
             if is_record_new { &[RecordRow::Top(key), RecordRow::Saved(args), RecordRow::Bottom] } else { &[] };
         let rows = quote.map(RecordRow::Call).into_iter().chain(record_box.iter().copied());
         self.rows.start_exchange_with_rows(rows.map(|row| request.cell(AgentEntry::Record(row))));
-        AttemptText::SendsBoxedRecord { args, is_new: is_record_new }
     }
+}
 
-    /// Runs side by side have room to quote only a simulated model's retry or rewording. Their attempt's row shows its
-    /// key, whichever text is returned.
-    fn add_side_by_side_quote(&mut self, display: CallDisplay, request: Request) -> AttemptText {
-        let CallDisplay::Quoted { call, previous } = display else { return AttemptText::Numbered };
-        let is_original_call =
-            call.attempt <= 1 && *self.trace.args(call.args) == self.trace.task_of(request.agent).args;
-        let is_real_client = self.trace.observed().is_some();
-        if is_original_call || is_real_client {
-            return AttemptText::Numbered;
-        }
-
-        // Strategies differ in whether they send the new words or the old, so the second row quotes the request.
-        self.rows.start_exchange(request.cell(AgentEntry::Call { call, previous }));
-        self.rows.continue_exchange(request.cell(AgentEntry::Wording(ModelCall { args: request.args, ..call })));
-        AttemptText::SendsCall
-    }
-
-    /// Usually adds nothing. But if a harness sends only once, a blocked repeat will read
-    /// `model asks again`. The first call then gets the matching row, `model wants a charge`.
-    fn add_unquoted_call(&mut self, request: Request) -> AttemptText {
-        let sends_once = self.trace.spec().key_of(request.agent).pin().is_some_and(Pin::sends_once);
-        // With several agents or a person, `model asks again` is left out, so there is nothing to match.
-        let acts_alone = self.trace.agents().len() == 1 && !self.input.options.has_person;
-        if sends_once && acts_alone && request.is_record_new {
-            self.rows.start_exchange(request.cell(AgentEntry::Asks { is_repeat: false }));
-        }
-        AttemptText::Numbered
+fn attempt_text(trace: &Trace, rows_above: CallRows, request: Request) -> AttemptText {
+    let is_new = request.is_record_new;
+    match rows_above {
+        CallRows::Boxed { .. } => AttemptText::SendsBoxedRecord { args: request.args, is_new },
+        // The other layouts do not show the record, so the attempt's row mentions it: `harness saves and sends`.
+        _ if record_matters(trace, request.agent) => AttemptText::MentionsRecord { is_new },
+        CallRows::Usual { previous, .. } if previous == Some(request.args) => AttemptText::ResendsCall,
+        CallRows::Usual { .. } | CallRows::SideBySide { .. } => AttemptText::SendsCall,
+        CallRows::None | CallRows::Unquoted => AttemptText::Numbered,
     }
 }
 

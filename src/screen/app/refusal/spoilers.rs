@@ -1,0 +1,79 @@
+//! Refuses to open a screen that would give away an answer.
+//!
+//! A lesson page stops a run at its timeout, and asks how often the customer will be charged. If the speaker pressed
+//! `w`, the Why screen would show both charges. So the app shows a message instead. Quizzes and games are protected
+//! in the same way.
+
+use crate::app::{App, View};
+use crate::keys::Action::{
+    self, Advise, Autoplay, Challenges, Close, Compare, Details, Edit, End, Incidents, Menu, SearchAndMap,
+    SearchAndMapTab, Summary, WhatIf, Why,
+};
+use crate::lesson::state::PageKind;
+
+impl App {
+    /// The message to show, or `None` if the action gives nothing away.
+    pub(super) fn refusal_of_spoiler(&self, action: Action) -> Option<&'static str> {
+        let shows_outcome = matches!(action, Why | WhatIf | Compare | Edit | SearchAndMap | SearchAndMapTab(_));
+        if shows_outcome && self.current_game().is_some_and(|game| !game.is_over()) {
+            return Some("That screen would show how this game ends. It opens after the game.");
+        }
+
+        // What if has the same message in a quiz as in the lesson. Every other key has a rule for quizzes.
+        if self.lesson_or_quiz.is_taking_quiz() && action != WhatIf {
+            return self.refusal_during_quiz(action);
+        }
+
+        // If its screen is open already, the key closes that screen, which is harmless.
+        let message = match action {
+            WhatIf if self.drawn_view() != View::WhatIf => {
+                "What if would give the answer away. It opens after the answer."
+            }
+            Why if self.view() != View::Why => "Why would give the answer away. It opens after the answer.",
+            Compare if self.view() != View::Compare => "Compare would give the answer away. It opens after the answer.",
+            _ => return None,
+        };
+        self.is_outcome_secret().then_some(message)
+    }
+
+    /// A quiz asks all its questions before it shows any answer, so a question blocks most ways to other screens.
+    fn refusal_during_quiz(&self, action: Action) -> Option<&'static str> {
+        let quiz = self.lesson_if_on_page()?;
+        if quiz.page().kind != PageKind::Question {
+            return None;
+        }
+
+        let is_in_workshop = quiz.workshop_quiz.is_some();
+        let message = if is_in_workshop {
+            "That key works after the last question."
+        } else {
+            "The answers are shown after the last question."
+        };
+
+        let has_previous_screen = self.place_below().is_some();
+        let can_undo_page_jump = self.talk.before_jump.is_some();
+        match action {
+            // Esc may go back. With nowhere to go back to, it would open the question's run.
+            Close if has_previous_screen || can_undo_page_jump => None,
+            // The host may leave a workshop's quiz at any time, because that quiz keeps its page and its votes.
+            Menu | Challenges if is_in_workshop => None,
+            Close | Menu | End | Details | Summary | Incidents | SearchAndMap | SearchAndMapTab(_) | Challenges
+            | Advise | Autoplay | Why | Compare | Edit => Some(message),
+            _ => None,
+        }
+    }
+
+    /// Whether the run on screen belongs to a question whose answer has not been shown yet.
+    fn is_outcome_secret(&self) -> bool {
+        let lesson = &self.lesson_or_quiz;
+        if self.is_on_page() {
+            return lesson.has_open_question() || lesson.is_taking_quiz();
+        }
+
+        // The user may have left an unanswered question with Esc, and be stepping through its run. The answer stays
+        // hidden until they reach the end of that run.
+        let came_from_page = self.depth_of(View::Page).is_some();
+        let shows_run_of_question = !self.shows_summary() && *self.spec() == lesson.current_beat_run();
+        came_from_page && lesson.has_open_question() && shows_run_of_question && self.clock_time() < self.end_of_run()
+    }
+}
