@@ -70,10 +70,11 @@ use crate::http::ApiError;
 pub const EVENTS_KEPT: usize = 20_000;
 const _: () = assert!(EVENTS_KEPT + KEYS_MAX + CALLS_MAX < LINES_MAX, "a saved record must be readable");
 
-/// Callbacks for one call. They run under the engine's lock, so they must not call the engine.
+/// Connects one call to the endpoint that submitted it. The callbacks run under the engine's lock, so they must not
+/// call the engine.
 #[derive(Default)]
 pub struct CallHooks {
-    /// Receives the call's ticket before any other hook runs.
+    /// Set before any callback runs. With it, the endpoint can cancel or resume the call while it waits.
     pub ticket: Arc<OnceLock<Ticket>>,
     /// Runs when the request reaches the service.
     pub in_hand: Option<Box<dyn FnOnce() + Send>>,
@@ -90,7 +91,7 @@ pub struct Ticket {
     call: u32,
 }
 
-/// The result of [`Engine::charge`] or [`Engine::lookup`]. `Ok(None)` means that the connection must be reset.
+/// The result of a request such as [`Engine::lookup`]. `Ok(None)` means that the connection must be reset.
 pub type CallResult<T> = Result<Option<T>, Full>;
 
 /// How a submitted call ends for its client.
@@ -257,7 +258,8 @@ impl Engine {
     /// Records the client's reported status.
     pub fn report(&self, report: Report) {
         self.update(|state| {
-            // A client that reports only after every delayed request has arrived may simply have waited out the delay.
+            // Suppose that a request is delayed by 2 s, and the client reports "completed" after 3 s without a retry.
+            // It may just have waited out the delay. Note that order, so that the lab can advise a longer delay.
             let is_request_in_flight = state.live.last_request_due().is_some();
             state.current.has_reported_after_arrivals = !is_request_in_flight;
             state.live.report(AgentId::default(), report);
@@ -365,7 +367,7 @@ impl Engine {
     }
 }
 
-/// The simulator numbers calls from 1, and the ledger from 0.
+/// The simulator numbers calls from 1. `evidence::Ledger`, the lab's record of calls and their effects, starts at 0.
 const fn ledger_index(call: u32) -> usize {
     call as usize - 1
 }
@@ -394,7 +396,7 @@ impl<F: Fn(&mut State)> Drop for DisconnectGuard<'_, F> {
 }
 
 /// Parses `ch_12`, but not the id of a payment intent.
-pub(crate) fn parse_ch_id(text: &str) -> Option<ChargeId> {
+pub(crate) fn charge_id_excluding_intents(text: &str) -> Option<ChargeId> {
     if text.starts_with("ch_") { charge_id(text) } else { None }
 }
 

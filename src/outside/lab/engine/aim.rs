@@ -109,7 +109,7 @@ impl Target {
 
 /// Whether a run's one fault is meant for its first write. Any other plan, such as one for calls 2 and 3, is followed
 /// as written.
-pub(super) fn is_aimed(setup: &Setup) -> bool {
+pub(super) fn is_fault_meant_for_first_write(setup: &Setup) -> bool {
     let plan = &setup.scenario.fault.plan;
     let starts_at_once = plan.call(1).is_some() || plan.outages.iter().any(|outage| outage.from.is_zero());
     let is_recurring = setup.when != FaultSchedule::AsPlanned;

@@ -54,7 +54,7 @@ impl Attempts {
     pub(super) fn assign_call(&mut self, call: usize) {
         let Some(entry) = self.entries.last_mut() else { return };
         // An MCP call has no entry here, and must not be linked to an older HTTP request.
-        let is_new_write = entry.is_unresolved_write && entry.ending.is_none() && entry.call.is_none();
+        let is_new_write = entry.is_write_without_successful_retry && entry.ending.is_none() && entry.call.is_none();
         if is_new_write {
             entry.call = Some(call);
             self.suspicions.assign_call(entry.id, call);
@@ -68,7 +68,7 @@ impl Attempts {
         self.entries.push(Entry {
             id,
             request,
-            is_unresolved_write: is_write,
+            is_write_without_successful_retry: is_write,
             ending: None,
             complete_retry_ids: Vec::new(),
             is_known_retry: false,
@@ -135,7 +135,7 @@ impl Attempts {
         // suspicions about such a write, but more may have been raised while it was in flight.
         if ending == Ending::Succeeded {
             for first in self.entries.iter_mut().filter(|entry| entry.complete_retry_ids.contains(&id)) {
-                first.is_unresolved_write = false;
+                first.is_write_without_successful_retry = false;
                 self.suspicions.clear_unless_certain(first.id);
             }
         }

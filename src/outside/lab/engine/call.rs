@@ -4,9 +4,11 @@
 //! |---|---|---|
 //! | route | The method and URL, or the name of an MCP tool | `POST /orders?notify=1` |
 //! | payload | The body or the tool's arguments, as JSON | `{"order_id": 42}` |
-//! | `key_name` | From `--key`: the header or field that names the task, or holds the key | `order_id` |
+//! | `key_name` | From `--key`: the header or field that names the task | `order_id` |
 //! | task name | The value of that field, which all attempts at one task share | `42` |
 //! | procedure | What the request asks for, in a protocol that has only one route | AWS's *action* `SendMessage` |
+//!
+//! If `key_name` looks like the name of an idempotency key, it also says where the service reads that key.
 //!
 //! The *trace* is the run's list of events, which the lab shows and can save to a file.
 
@@ -145,7 +147,7 @@ fn trace_args(route: &str, headers: &HeaderMap, payload_label: &str, payload: Va
     if !payload.is_null() {
         args.insert(payload_label.to_owned(), payload_for_trace(payload));
     }
-    // The only top-level fields are `tool` and the label, so this cannot fail.
+    // `Args::new` can reject only the top-level fields `customer` and `amountCents`, and neither is here.
     Args::new(args).expect("only `customer` and `amountCents` are validated")
 }
 

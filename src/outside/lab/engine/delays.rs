@@ -13,6 +13,7 @@ use crate::evidence::Ledger;
 
 impl State {
     /// `Some` if every call that a fault hit was only delayed, and the client outlasted each delay without resending.
+    /// If no call was hit, the delay is zero.
     pub(super) fn longest_outlasted_delay(&self, ledger: &Ledger) -> Option<SimDuration> {
         let mut longest = SimDuration::ZERO;
         for call in self.live.faulted_calls() {
@@ -31,8 +32,9 @@ impl State {
             return Some(*waited);
         }
 
-        // A client that reported "completed" only after the delayed request had arrived has also waited out the delay.
-        // No response measures that wait, so the run's longest request delay stands in for it.
+        // A client can also complete without the response, for example by looking up its order. If it did so only after
+        // the delayed request had arrived, it has waited out the delay too. No response measures that wait, so the
+        // run's longest request delay stands in for it.
         let live = &self.live;
         let has_completed = live.report_so_far().is_some_and(|(_, report)| report == Report::Completed);
         let is_request_delayed = live.trace().scenario().fault.plan.call(call).is_some_and(delays_request);
@@ -52,5 +54,6 @@ const fn delays_request(fault: &CallFault) -> bool {
 }
 
 const fn is_delay(delivery: MessageDelivery) -> bool {
+    // `Drawn` is a delay of random length.
     matches!(delivery, MessageDelivery::Delayed(_) | MessageDelivery::Drawn { .. })
 }

@@ -73,7 +73,8 @@ impl Engine {
     fn final_count_timeout(&self) -> Duration {
         let lag = self.lock().upstream.as_ref().map_or(Duration::ZERO, |link| link.lag);
         let quiet_period_max = self.options().settle.unwrap_or(UNANSWERED_QUIET_PERIOD).max(lag * 2);
-        settle_limit(quiet_period_max) + IN_FLIGHT_TIMEOUT
+        let time_to_settle = settle_limit(quiet_period_max);
+        time_to_settle + IN_FLIGHT_TIMEOUT
     }
 
     /// Lands and counts what is in flight. Returns the time up to which the simulator's other events, such as delayed
@@ -107,6 +108,7 @@ impl Engine {
             state.record_connection_and_count_errors();
             if is_real_time {
                 state.mark_unknown_if_undelivered(deadline);
+                // A real-time run skips nothing.
                 state.live.now()
             } else {
                 deadline.max(state.live.now())
@@ -144,8 +146,9 @@ impl Engine {
 }
 
 impl State {
-    /// Whether a delayed request is still to arrive, and is worth waiting for. That holds while the simulator's next
-    /// event comes by the `deadline`. Also sets the countdown to the arrival of the last request.
+    /// Whether a delayed request is still to arrive, and is worth waiting for. The last request may be due after the
+    /// `deadline` while another is due before it, so the simulator's next event decides. Also sets the countdown to the
+    /// arrival of the last request.
     fn poll_delayed_request(&mut self, deadline: Time) -> bool {
         let may_wait = !self.is_interrupted && self.live.next_wake().is_some_and(|next| next <= deadline);
         self.current.awaited_arrival = if may_wait { self.live.last_request_due() } else { None };

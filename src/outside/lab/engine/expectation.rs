@@ -15,8 +15,8 @@ impl Engine {
         self.lock().expect_stated(effects);
     }
 
-    /// Sets the current run's expectation, unless the user has stated one.
-    pub(in crate::lab) fn expect_by_default(&self, expectation: Expectation) {
+    /// Expects what a run without a fault has shown, unless the user has passed `--expect`.
+    pub(in crate::lab) fn expect_unless_stated(&self, expectation: Expectation) {
         if self.options().expect.is_none() {
             self.lock().set_expectation(Some(expectation));
         }
@@ -38,10 +38,17 @@ impl State {
         self.live.limit_tasks(self.task_limit());
     }
 
+    /// Call this before each write request, because the effects so far can lift the limit below.
+    pub(super) fn refresh_duplicate_marking(&mut self) {
+        let Some(evidence) = &mut self.evidence else { return };
+        evidence.sync_mock_effects(&self.live);
+        self.live.limit_tasks(self.task_limit());
+    }
+
     /// How many tasks may have an effect before the trace marks a duplicate. With a limit of 1, it marks the effect of
     /// a second task as a duplicate. Each intended task has one effect, so the limit is the expected number of effects.
     /// `None` if a mark would be a guess.
-    pub(super) fn task_limit(&self) -> Option<usize> {
+    fn task_limit(&self) -> Option<usize> {
         let ledger = &self.evidence.as_ref()?.ledger;
         let limit = match ledger.expectation()? {
             Expectation::Stated(effects) | Expectation::FaultFree(effects) => effects,
@@ -50,7 +57,8 @@ impl State {
         };
 
         // Without `--count`, the effects of a real service are only inferred from its responses.
-        if self.upstream.as_ref().is_some_and(|link| link.counting != Counting::Total) {
+        let lacks_count = self.upstream.as_ref().is_some_and(|link| link.counting != Counting::Total);
+        if lacks_count {
             return None;
         }
 

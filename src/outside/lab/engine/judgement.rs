@@ -5,6 +5,8 @@
 //! 2. `lab_facts` adds what only the lab knows, such as whether the fault hit a write.
 //!
 //! When the run ends, `conclusion` writes the result into the run's trace.
+//!
+//! The *mock* is the lab's built-in service, which responds unless the user has named a real one.
 
 mod conclusion;
 mod lab_facts;
@@ -29,6 +31,7 @@ use crate::evidence::{Assessment, Expectation};
 pub(crate) struct Judgement {
     // The result.
     pub assessment: Assessment,
+    /// How many effects the run should have, from `--expect` or a run without a fault.
     pub expectation: Option<Expectation>,
     pub warnings: Vec<String>,
     /// The effects that explain a duplicate, if they are known.
@@ -45,8 +48,9 @@ pub(crate) struct Judgement {
     pub shortfall: Option<Shortfall>,
     /// If this run had no fault, what it shows about the client, such as which requests write.
     pub baseline_for_later_runs: Baseline,
-    /// Whether the client reported something other than "completed", and has not been run without a fault.
-    pub needs_completion_check: bool,
+    /// Whether the client reported something other than "completed", and no run without a fault has shown yet whether
+    /// it can complete at all.
+    pub needs_fault_free_run: bool,
     /// Whether any request passed through because it did not match `--match`.
     pub has_unmatched_request: bool,
     /// Whether requests of several kinds, such as `POST /login` and `POST /orders`, were all taken for writes.
@@ -94,7 +98,7 @@ pub(crate) struct Judgement {
 }
 
 impl Engine {
-    /// Judges the run so far.
+    /// Judges the run so far. `None` only in the deprecated mode that keeps no `Ledger`.
     pub(crate) fn judgement(&self) -> Option<Judgement> {
         let mut state = self.lock();
         let State { evidence, live, setup, current, .. } = &mut *state;

@@ -41,6 +41,7 @@ pub(crate) enum RetryBody {
     Same,
     /// Some values differ. The list names a few of their fields, and is empty if the body has no fields.
     Changed(Vec<String>),
+    /// `Attempts` makes this from a [`Comparison::Incomplete`], once it has decided that the request was a retry.
     Defective(RetryDefect),
 }
 
@@ -53,10 +54,12 @@ pub(super) enum Comparison {
 }
 
 impl SentRequest {
-    /// Compares this failed request with a later one. `None` if `later` seems to be unrelated.
+    /// Compares this failed request with a later one. `None` if `later` seems to be unrelated. `hints` has what the
+    /// user said about keys and tasks, as with `--key`.
     pub(super) fn compare(&self, later: &Self, hints: &TaskHints<'_>) -> Option<Comparison> {
         let pairing = self.pair_with(later, hints)?;
         let [first_query, later_query] = [self, later].map(|request| Node::of_query(request.query()));
+        // Only a JSON merge patch gives `null` a meaning of its own, and a query is never one.
         let query = Differences::between(&first_query, &later_query, NullMeaning::Absent);
         let body = compare_bodies(self, later);
 

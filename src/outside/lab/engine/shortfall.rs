@@ -8,7 +8,8 @@
 //!   retries.
 //!
 //! A *call* is a request that the lab takes for a write. `live` is the simulator that injects the faults, and
-//! `evidence.ledger` records what each call did.
+//! `evidence.ledger` records what each call did. With `--any-path`, a mock stands in for any API, and accepts every
+//! request.
 
 use retryscope_core::model::SimDuration;
 use retryscope_core::trace::Verdict;
@@ -83,8 +84,8 @@ impl State {
         if could_pass && fails_by_itself { Some(Shortfall::FailsWithoutFault) } else { None }
     }
 
-    /// The mock of `--any-path` stands in for any API. It cannot tell a login from a write, and its made-up response
-    /// may be what made the client fail.
+    /// The mock of `--any-path` cannot tell a login from a write, and its made-up response may be what made the client
+    /// fail.
     fn failed_client_shortfall_on_any_path(&self, assessment: &Assessment, options: &Options) -> Option<Shortfall> {
         let has_sent_request = self.live.calls() > 0 || self.has_unmatched_request();
         if !has_sent_request {
@@ -118,8 +119,9 @@ impl State {
         let live = &self.live;
         let plan = &self.setup.scenario.fault.plan;
         let Some(first_faulted_call) = live.faulted_calls().next() else {
-            // A fault can also be planned for a lookup, such as the second one that the client sends.
+            // A fault can also be planned for, say, the second lookup. It has hit if the client sent at least two.
             let has_hit_lookup = plan.lookups.iter().any(|fault| fault.lookup.get() as usize <= live.lookups());
+            // A run without any call gets a more specific message elsewhere.
             let is_missed = live.calls() > 0 && !plan.is_empty() && !has_hit_lookup;
             return is_missed.then_some(Shortfall::NotInjected);
         };

@@ -1,5 +1,6 @@
-//! Counts *unmatched* requests: those that `--match` does not select as writes. They pass through without a fault, so
-//! the user gets a warning if the write that they meant to test may be among them.
+//! Counts *unmatched* requests: those that `--match` does not select as writes. Without that option, the lab normally
+//! selects only POSTs. Unmatched requests pass through without a fault, so the user gets a warning if the write that
+//! they meant to test may be among them.
 
 use retryscope_core::model::number::counted;
 
@@ -48,13 +49,14 @@ impl State {
 
     pub(super) fn unmatched_warning(&self) -> Option<String> {
         let unmatched = self.current.unmatched.requests;
-        if unmatched == 0 || self.live.calls() > 0 {
+        let has_matched_request = self.live.calls() > 0;
+        if unmatched == 0 || has_matched_request {
             return None;
         }
         let reason = if !self.has_default_match {
             "none matched --match"
         } else if self.is_any_path {
-            // The mock of `--any-path` takes both methods for writes by default.
+            // The mock of `--any-path` also takes a PATCH for a write by default.
             "none was a POST or a PATCH"
         } else {
             "none was a POST"

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::identity::{Payer, charge_call};
 use crate::http::ApiError;
-use crate::lab::engine::{CallEnd, CallHooks, Engine, LookupResponse, parse_ch_id};
+use crate::lab::engine::{CallEnd, CallHooks, Engine, LookupResponse, charge_id_excluding_intents};
 
 /// An operation of the mock API.
 #[derive(Debug)]
@@ -84,7 +84,7 @@ impl ApiResponse {
 
 /// A request for one charge, such as `ch_1`.
 pub fn retrieve(id: &str) -> Result<ApiRequest, ApiError> {
-    let id = parse_ch_id(id).ok_or_else(ApiError::no_such_charge)?;
+    let id = charge_id_excluding_intents(id).ok_or_else(ApiError::no_such_charge)?;
     Ok(ApiRequest::Look { query: Query::Charge(id), limit: None })
 }
 

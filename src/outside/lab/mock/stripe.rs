@@ -68,6 +68,7 @@ impl Stripe {
                 if let StripeError::Rejected { error, .. } = &failure {
                     api::record_rejected_post(&self.engine, request.method(), error, purpose(request, &failure));
                 }
+                // A failure without a response resets the connection.
                 failure.response()?
             }
         };
@@ -104,7 +105,7 @@ impl Stripe {
         let (key, key_place) = take_key_and_place(contract, request, &mut params)?;
         // Stripe keeps its users apart, so the caller becomes a part of both the key and the parameters.
         let key = key.map(|key| caller.scoped_key(key));
-        caller.add_account_id_to(&mut params);
+        caller.add_own_id_to(&mut params);
 
         // If the contract stores no keys, the account treats the request as having none.
         let key_to_store = if contract.stores_keys() { key.as_deref() } else { None };
@@ -118,7 +119,7 @@ impl Stripe {
             }
             match apply_post(&mut account, path, &params) {
                 Ok(PostOutcome::Pay(payment)) => {
-                    // The account only watches for misuse of this key, as under a second API key.
+                    // Remember who used this idempotency key, to warn if it comes again with other credentials.
                     account.record_payment_key(key_to_store, &caller);
                     payment
                 }

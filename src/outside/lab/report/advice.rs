@@ -48,8 +48,8 @@ const REPORT_UNKNOWN: &str = recipe::REPORT_UNKNOWN;
 pub(super) struct Advice {
     cause: String,
     fix: String,
-    /// The text of `fix`. A sentence that contains a command starts a new paragraph, so that wrapping does not break
-    /// the command.
+    /// The text of `fix`. Hints with a command are added as separate paragraphs, so that wrapping does not break the
+    /// command.
     #[serde(skip)]
     fix_paragraphs: Vec<String>,
 }
@@ -122,11 +122,11 @@ impl Problem {
 
     #[expect(clippy::too_many_lines, reason = "a table with one row per problem")]
     fn cause_and_fix(self, context: &Context<'_>) -> (&'static str, Fix) {
+        // An ID that a retry repeated, such as `X-Request-Id`, may be a key under an unknown name.
+        let may_have_unknown_key = !context.repeated_ids.is_empty();
         match self {
             // There are too many effects.
-
-            // An ID that a retry repeated, such as `X-Request-Id`, may be a key under an unknown name.
-            Self::NoKey if !context.repeated_ids.is_empty() => (
+            Self::NoKey if may_have_unknown_key => (
                 "The request has no idempotency key under a name that the lab knows, and its repeat took effect too.",
                 Fix::client(&[PIN_KEY, &context.keyless_api_hint()]),
             ),
@@ -421,7 +421,7 @@ fn defective_retry_advice(kind: DefectKind, context: &Context<'_>) -> (&'static 
 
 fn refused_key_fix(refusal: Refusal, context: &Context<'_>) -> Fix {
     match refusal {
-        Refusal::KeyMissing if context.key_misplacement.is_some() => Fix::other(&[context.move_key_hint()]),
+        Refusal::KeyMissing if context.misplaced_key_advice.is_some() => Fix::other(&[context.move_key_hint()]),
         Refusal::KeyNotTaken => Fix::client(&["Send no key to this API.", NEVER_RESEND, REPORT_UNKNOWN]),
         Refusal::AlreadyUsed => {
             Fix::client(&["This refusal means that an earlier attempt arrived, so look up its result.", REPORT_UNKNOWN])

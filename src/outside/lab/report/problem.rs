@@ -8,7 +8,7 @@
 //!
 //! - *Doubts*: reasons why the verdict is unknown, such as "the responses do not show how many writes happened".
 //! - A *shortfall*: a reason why the run tested too little, such as a fault that only hit a login.
-//! - A *violation*: a broken rule of `--at-most-once`, such as a report of "failed" although the task took effect.
+//! - A *violation*: a broken rule of `--at-most-once`, which lets a task stay undone if the client's report is true.
 //!
 //! The service is a real one behind the lab's proxy, or a *mock*: either the mock payment API, or the mock of
 //! `--any-path`, which accepts any request.
@@ -98,9 +98,9 @@ pub(super) enum Problem {
     Violation(Violation),
 
     // The write was not properly tested.
-    /// The run ended while the client had no response to a write.
+    /// The lab's time limit expired while the client was waiting for the response to a write.
     CutOff,
-    /// The run ended before the client did, for no reason that the lab saw.
+    /// The lab's time limit expired. The client had its responses, but had not exited.
     StillRunning,
     /// The client gave up before the scenario's latency allowed any response.
     TimeoutBelowLatency,
@@ -270,6 +270,8 @@ fn is_mock(live: &Live) -> bool {
     live.trace().knows_contract()
 }
 
+/// For example, `POST /v1/charges` fails, and its retry goes to `/charges`. That is blamed if the run went wrong, and
+/// nothing else explains why.
 fn is_caused_by_path_change(summary: &RunSummary, judgement: &Judgement) -> bool {
     // `Doubt::Refused` may come from the path change, because the mock payment API refuses an unknown path. Any other
     // doubt has its own advice.
@@ -290,6 +292,7 @@ const fn has_fault_missed_write(judgement: &Judgement) -> bool {
     matches!(judgement.shortfall, Some(Shortfall::MissedWrite { .. } | Shortfall::WriteNotIdentified))
 }
 
+/// `FalseSuccess` is left out: it has the verdict `Missing`, which the callers test separately.
 fn is_misreported(summary: &RunSummary) -> bool {
     summary.result.outcome == Some(OutcomeKind::FalseFailure)
         || summary.violation == Some(Violation::CompletedWithoutEffect)

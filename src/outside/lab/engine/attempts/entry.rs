@@ -1,5 +1,5 @@
-//! If a client's `POST /orders` gets a 503, the lab keeps that request, to check that the retry lacks nothing. This
-//! file says what is kept, and for how long.
+//! If a client's `POST /orders` gets a 503, the lab keeps that request, to check that the retry still has the whole
+//! body, the query and the key. This file says what is kept, and for how long.
 
 use hyper::header::{AUTHORIZATION, PROXY_AUTHORIZATION};
 
@@ -17,8 +17,8 @@ pub(super) enum Ending {
     Failed,
     /// The client has to send it again with credentials.
     NeedsCredentials,
-    /// A refusal, such as a declined card, that calls for a changed request. So the next request is not suspected if it
-    /// lacks a field.
+    /// A refusal, such as a declined card, that calls for a changed request. So if the next request lacks a field, it
+    /// is not taken for a defective retry.
     Refused,
 }
 
@@ -39,8 +39,8 @@ impl Ending {
 pub(super) struct Entry {
     pub id: u64,
     pub request: SentRequest,
-    /// Starts as true for every write, and becomes false once a retry that repeats it in full succeeds.
-    pub is_unresolved_write: bool,
+    /// A retry counts here only if it repeats the write in full.
+    pub is_write_without_successful_retry: bool,
     /// `None` while its client waits.
     pub ending: Option<Ending>,
     /// The ids of the latest requests that have repeated it in full.
@@ -57,7 +57,7 @@ impl Entry {
     }
 
     pub(super) fn awaits_retry(&self) -> bool {
-        if !self.is_unresolved_write {
+        if !self.is_write_without_successful_retry {
             return false;
         }
         match self.ending {

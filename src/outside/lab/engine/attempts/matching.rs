@@ -31,8 +31,8 @@ impl Attempts {
             self.entries[later].is_known_retry = true;
         }
 
-        // A known retry of order A is not suspected for lacking the fields of B, unless it has the key of B. The flag
-        // may also have been set by an earlier comparison.
+        // A request that repeats order A in full, as this or an earlier comparison has found, may lack the fields of B.
+        // But after a match by key, `comparisons` holds only writes with that key, so any lack is suspect.
         let may_suspect = is_matched_by_key || !self.entries[later].is_known_retry;
         for (first, comparison) in comparisons {
             match comparison {
@@ -46,8 +46,8 @@ impl Attempts {
     }
 
     fn add_complete_retry(&mut self, first: usize, later: usize, difference: RetryBody, hints: &TaskHints<'_>) {
-        // The report shows the greatest difference of any retry, and the first example of a changed path and of
-        // repeated IDs.
+        // The report shows the greatest difference of any retry, and the first example of a changed path and of a
+        // repeated ID, such as `X-Request-Id`, that may be a key under an unknown name.
         if self.greatest_difference.as_ref().is_none_or(|greatest| difference > *greatest) {
             self.greatest_difference = Some(difference);
         }
@@ -66,8 +66,9 @@ impl Attempts {
         }
         first.complete_retry_ids.push(retry_id);
         if retry_ending == Some(Ending::Succeeded) {
-            first.is_unresolved_write = false;
+            first.is_write_without_successful_retry = false;
         }
+        // The real retry has arrived, so the earlier suspects were probably other tasks.
         self.suspicions.clear_unless_certain(first.id);
     }
 

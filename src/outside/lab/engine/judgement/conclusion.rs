@@ -1,4 +1,4 @@
-//! A run of the lab has ended, and the user may save its trace. This file makes that trace agree with the lab's
+//! A run of the lab has ended, and the user may save its trace. This file keeps that trace from contradicting the lab's
 //! verdict.
 //!
 //! For example, a reworded retry makes a third order under `--expect 2`. The `Ledger`, which counts the effects, finds
@@ -23,6 +23,7 @@ impl State {
         if self.live.trace().has_ended() {
             return;
         }
+        // If `--match "POST /order"` fitted none of the requests, nothing was tested.
         if let Some(warning) = self.unmatched_warning() {
             self.live.warn(&warning);
             self.live.mark_unknown();
@@ -52,8 +53,8 @@ impl LedgerFacts {
         for warning in &self.warnings {
             live.warn(warning);
         }
-        let Assessment { verdict, doubts, missing, .. } = &self.assessment;
-        live.mark_missing(*missing);
+        let Assessment { verdict, doubts, missing: missing_tasks, .. } = &self.assessment;
+        live.mark_missing(*missing_tasks);
 
         // The events show a duplicate if one task has several charges. The verdict also considers how many effects the
         // client intended, so the two can disagree in either direction. A warning then explains why.

@@ -1,8 +1,9 @@
-//! The second step in judging a run: combines the facts of the *ledger*, which counts each task's effects, with what
-//! the lab saw of the client's requests. [`Judgement`] documents each of the resulting fields.
+//! The user has run a client under `retryscope lab`, and the *ledger* has counted each task's effects. This file adds
+//! what the lab saw of the client's requests. [`Judgement`] documents each of the resulting fields.
 //!
 //! For example, an order gets an injected error, and the client retries with an empty body: a *defective retry*. If the
-//! ledger finds the right number of effects, it says `ExactlyOnce`. This step makes that verdict `None`, or unknown.
+//! ledger finds the right number of effects, it says `ExactlyOnce`. This step makes that verdict `None`, or unknown. It
+//! also stores the defect in `retry_body`, for which the report fails the run.
 
 use retryscope_core::trace::Verdict;
 
@@ -47,11 +48,15 @@ impl State {
             assessment.verdict = None;
         }
 
+        // A *baseline* is what the client did in a run without a fault. It shows whether the client works at all.
+        let needs_fault_free_run = self.has_client_failed() && run.earlier_baseline.is_none();
+
         let is_last_call = |number: u32| number as usize == self.live.calls();
         let mut judgement = Judgement {
             // Decided above.
             assessment,
             violation,
+            needs_fault_free_run,
             shortfall,
             protocol,
             retry_body,
@@ -74,7 +79,6 @@ impl State {
 
             // Recorded by the lab during the run, and passed on for the report's advice.
             baseline_for_later_runs: self.baseline_for_later_runs(),
-            needs_completion_check: self.has_client_failed() && run.earlier_baseline.is_none(),
             has_unmatched_request: self.has_unmatched_request(),
             has_skipped_write: self.has_skipped_write(),
             has_repeated_put_with_query: self.has_repeated_put_with_query(),

@@ -30,7 +30,7 @@ use crate::lab::engine::{Setup, ledger_index};
 /// How much of a call's arguments a warning shows.
 const ARGUMENTS_WIDTH_MAX: usize = 60;
 
-/// The ledger of one run.
+/// The ledger of one run, and how far it has been brought up to date.
 #[derive(Default)]
 pub(in crate::lab::engine) struct Evidence {
     pub ledger: Ledger,
@@ -74,7 +74,8 @@ impl Evidence {
         Self { ledger, ..Self::default() }
     }
 
-    /// `attempts` has compared each of the client's HTTP requests with the failed ones before it.
+    /// Returns what the ledger has found so far. `attempts` has compared each of the client's HTTP requests with the
+    /// failed ones before it.
     pub(super) fn facts(&mut self, live: &Live, attempts: &Attempts, setup: &Setup, options: &Options) -> LedgerFacts {
         if let Some(facts) = &self.final_facts {
             return facts.clone();
@@ -91,10 +92,11 @@ impl Evidence {
         let effects = RunEffects { verdict: assessment.verdict, has_abandoned_task, live };
         let defective_retries = attempts.suspicions.defective_retry_calls(effects);
 
-        // The assessment lists each task by its first call. A retry that was mistaken for a new task would be listed as
-        // untested, because the fault hit only the attempt before it. So remove those retries.
+        // A run without a fault is not meant to test any task, so none is listed as untested.
         let has_fault = !setup.scenario.fault.plan.is_empty() || live.faulted_calls().next().is_some();
         let mut untested = if has_fault { assessment.untested.clone() } else { Vec::new() };
+        // The assessment lists each task by its first call. A retry that was mistaken for a new task would be listed as
+        // untested, because the fault hit only the attempt before it. So remove those retries.
         untested.retain(|call| !repeats.calls.contains(call) && !defective_retries.contains(call));
         let untested_tasks = describe_calls(live, &untested);
 

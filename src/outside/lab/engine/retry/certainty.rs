@@ -2,13 +2,16 @@
 //!
 //! Suppose that the order `{"item": "book", "note": "gift"}` has failed, and the next request lacks the note:
 //!
-//! | The next request | The client's number of tasks | That it is a retry is |
+//! | The next request | The client's number of tasks | Certainty |
 //! |---|---|---|
 //! | `{"item": "lamp"}` | Any | `Possible` |
 //! | `{"item": "book"}` | Several | `Likely` |
 //! | `{"item": "book"}` | Unknown | `AlmostCertain` |
 //! | `{"item": "book"}` | One | `Certain` |
-//! | Either, with the failed order's idempotency key | Any | `Certain` |
+//! | `{"item": "book"}`, with a new key | Any | `Possible` |
+//! | An empty body | Any | `Certain` |
+//! | An empty body, with a new key | Several | `AlmostCertain` |
+//! | Anything, with the failed order's idempotency key | Any | `Certain` |
 //!
 //! These rules are heuristics. `attempts::suspicions` decides when each level fails the run.
 

@@ -17,7 +17,7 @@ const BROKEN_RESPONSE: &str =
 
 impl State {
     /// Shows a client that it will get no response, in the way that the fault or else `--lost` asks for.
-    pub(super) fn lose_response(&mut self, call: u32) {
+    pub(super) fn show_loss_to_client(&mut self, call: u32) {
         // The fault also loses any partial response from the real service.
         if let Some(waiter) = self.current.waiters.get_mut(&call) {
             waiter.partial_response = None;
@@ -33,8 +33,8 @@ impl State {
         }
     }
 
-    /// Resets the simulated connection. If the client can resume its event stream, its call has a callback `cut`. That
-    /// ends only the stream, and the call stays open.
+    /// Resets the simulated connection. If an MCP client can resume its stream of server-sent events, its call has a
+    /// callback `cut`. That ends only the stream, and the call stays open.
     fn end_connection(&mut self, call: u32) {
         match self.hooks(call).and_then(|hooks| hooks.cut.take()) {
             Some(cut_resumable_stream) => cut_resumable_stream(),
@@ -50,8 +50,8 @@ impl State {
         }
     }
 
-    /// Cuts the response short. Tripping the `breaker` makes an HTTP body end early. An event stream that has already
-    /// begun has no breaker, and ending its connection is enough.
+    /// Cuts the response short. `partial_response` says which response to send, and tripping the `breaker` makes its
+    /// HTTP body end early. An event stream that has already begun has no breaker, and ending its connection is enough.
     fn break_response(&mut self, call: u32) {
         if let Some(waiter) = self.current.waiters.get_mut(&call)
             && let Some(breaker) = &waiter.breaker
@@ -62,7 +62,7 @@ impl State {
         self.end_connection(call);
     }
 
-    /// Lets a client have the part of its response that the upstream sent.
+    /// Lets a client have the part of its response that the real service sent.
     pub(in crate::lab::engine) fn pass_on_broken_response(&mut self, call: u32) {
         if let Some(waiter) = self.current.waiters.get_mut(&call) {
             waiter.partial_response = Some(PartialResponse::CutByUpstream);

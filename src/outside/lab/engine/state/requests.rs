@@ -1,12 +1,16 @@
-//! A client under `retryscope lab` has sent a write request, or *call*. This file admits it into the current run.
+//! A client under `retryscope lab` has sent a write request, or *call*. What must happen before the service gets it?
 //!
-//! Suppose that the client sends `POST /orders` under `--fault lost-ack`:
+//! Suppose that the user ran `retryscope lab --any-path --fault lost-ack -- ./client`, and the client sends its first
+//! request: `POST /orders` with `{"item": "book", "password": "s3cret"}`.
 //!
-//! 1. Its secrets are masked, because the run's trace can be shown and saved.
-//! 2. The lab decides whether this call gets the fault.
-//! 3. The ledger assigns the call to a task by its *identity*: the caller, route, key and payload.
-//! 4. The call goes to `live`, the simulator that injects the faults and records the trace.
+//! 1. The password is masked, because the run's trace can be shown and saved.
+//! 2. This is the first write, so it is chosen to get the fault.
+//! 3. No earlier call looks like it, so it starts a new task. A retry would join that task.
+//! 4. The call goes to `live`, the simulator that injects the fault and records the trace.
 //! 5. The client is stored as a [`Waiter`], until the simulator delivers or loses its response.
+//!
+//! The lab keeps its own record of the calls, their tasks and their effects, in `evidence.ledger`. Only a deprecated
+//! mode runs without that record, and skips steps 2 and 3.
 
 use retryscope_core::internal::live::declare_next_write;
 use retryscope_core::model::AgentId;
@@ -15,7 +19,6 @@ use retryscope_core::sim::live::Full;
 use super::State;
 use super::waiter::{Responder, Waiter};
 use crate::evidence::Counting;
-use crate::http::broken::Breaker;
 use crate::lab::engine::aim::{self, WriteDetection};
 use crate::lab::engine::call::Call;
 use crate::lab::engine::{CallHooks, Ticket, UrlWrite, ledger_index};
@@ -30,57 +33,58 @@ impl State {
         hooks: CallHooks,
         responder: Responder,
     ) -> Result<Ticket, Full> {
-        // Some faults send a *substitute* for a lost response, such as a gateway's 502. Sending the call uses up its
-        // fault, so read the substitute first.
-        let mut waiter = Waiter {
-            responder,
-            hooks,
-            sent_at: self.live.now(),
-            substitute: self.next_substitute(),
-            // Lets a fault cut off the body of this request's response.
-            breaker: Breaker::current(),
-            partial_response: None,
-        };
+        // A fault such as `gateway-502` sends the client a substitute for its lost response. Step 4 may use up that
+        // fault, so the waiter has to copy the substitute first.
+        let waiter = Waiter::new(responder, hooks, self.live.now(), self.next_substitute());
 
-        if self.current.is_closed {
-            return Err(Full);
-        }
-        let masking = self.mask_secrets(&mut call);
-        let is_over_limit = masking.is_err() || !self.live.accepts(call.key.as_deref());
-        if is_over_limit {
-            if let Some(ledger) = self.ledger() {
-                ledger.record_dropped_write();
-            }
-            return Err(Full);
-        }
-
+        self.mask_and_check_limits(&mut call)?;
         self.start_clock();
-        // The report says where the client puts its keys, such as in the header `Idempotency-Key`.
-        if let Some(key) = call.found_key.take() {
-            self.current.key_places.add(key);
-        }
-        self.record_if_assumed_write(&call);
+        self.record_for_report(&mut call);
 
         self.aim_fault(&call);
         self.assign_task(&call);
-        self.update_task_limit();
         let number = self.send_to_simulator(call, &waiter.hooks)?;
         // `attempts` already has the HTTP request, to compare it with its retries. Link that request to this call.
         self.current.attempts.assign_call(ledger_index(number));
 
-        // Keep the client and its hooks until the simulator emits something for them.
-        let ticket = Ticket { run: self.run, call: number };
-        _ = waiter.hooks.ticket.set(ticket);
-        if let Some(forward_to_real_service) = waiter.hooks.work.take() {
-            self.current.forwarders.insert(number, forward_to_real_service);
-        }
-        self.current.waiters.insert(number, waiter);
-        Ok(ticket)
+        Ok(self.store_waiter(number, waiter))
     }
 
-    /// Without a count or `--match`, the lab only assumes that a request such as `POST /login` is a write. The report
-    /// warns if it has assumed that of several kinds of request.
-    fn record_if_assumed_write(&mut self, call: &Call) {
+    fn mask_and_check_limits(&mut self, call: &mut Call) -> Result<(), Full> {
+        if self.current.is_closed {
+            return Err(Full);
+        }
+
+        if self.is_payment_mock() {
+            // This mock echoes the arguments in its response, where the client must see its real values. So the
+            // originals are kept outside the trace, in a store that can fill up.
+            self.current.secrets.mask_payment(call).inspect_err(|_| self.record_dropped_write())?;
+        } else {
+            self.current.secrets.mask_call(call);
+        }
+
+        // The simulator holds a limited number of calls and keys.
+        if !self.live.accepts(call.key.as_deref()) {
+            self.record_dropped_write();
+            return Err(Full);
+        }
+        Ok(())
+    }
+
+    fn record_dropped_write(&mut self) {
+        if let Some(ledger) = self.ledger() {
+            ledger.record_dropped_write();
+        }
+    }
+
+    fn record_for_report(&mut self, call: &mut Call) {
+        // The report says where the client puts its keys, such as in the header `Idempotency-Key`.
+        if let Some(key) = call.found_key.take() {
+            self.current.key_places.add(key);
+        }
+
+        // Without `--count` or `--match`, the lab takes both `POST /login` and `POST /orders` for writes, and so sees
+        // one effect too many. Collect these kinds of request, so that the report can warn if there are several.
         let needs_match_option = self.write_detection() == WriteDetection::OnlyMatchOption;
         let is_selected_by_match_option = call.identity.is_declared_write();
         if needs_match_option && !is_selected_by_match_option {
@@ -88,30 +92,23 @@ impl State {
         }
     }
 
-    /// A fault that is meant for the first write would be wasted on a login before it. So `aim` tells the simulator
-    /// whether this call gets the fault.
+    /// If the client logs in before it orders, a fault on its first call would be wasted on the login. So `aim` guesses
+    /// which call is the first real write, and tells the simulator whether this one gets the fault.
     fn aim_fault(&mut self, call: &Call) {
-        // `evidence` holds the ledger. Only the deprecated `Engine::work_elsewhere` runs without one.
         let Some(evidence) = &self.evidence else { return };
-        if aim::is_aimed(&self.setup) {
+        if aim::is_fault_meant_for_first_write(&self.setup) {
             let write_detection = self.write_detection();
             self.current.aim.before_call(&call.identity, write_detection, &evidence.ledger, &mut self.live);
         }
     }
 
-    /// Adds the call to the ledger, and tells the simulator which task the ledger chose.
+    /// Finds the call's task by its `identity`: the caller, route, key and payload.
     fn assign_task(&mut self, call: &Call) {
         let Some(ledger) = self.ledger() else { return };
         let task = ledger.add_call(&call.identity);
+        // The simulator needs the task in order to mark a duplicate in the trace.
         self.live.assign_next_call(task);
-    }
-
-    /// Under `--expect 2`, the trace marks the effect of a third task as a duplicate. If a reworded retry has taken
-    /// effect meanwhile, that mark could hit an innocent task. So compute the limit anew from the effects so far.
-    fn update_task_limit(&mut self) {
-        let Some(evidence) = &mut self.evidence else { return };
-        evidence.sync_mock_effects(&self.live);
-        self.live.limit_tasks(self.task_limit());
+        self.refresh_duplicate_marking();
     }
 
     /// Returns the call's number, counted from 1.
@@ -125,20 +122,23 @@ impl State {
         let wants_progress = hooks.in_hand.is_some();
         let number = self.live.request(AgentId::default(), call.key.as_deref(), call.args, wants_progress)?;
 
-        // A PUT with a query may append, so the mock counts its repeat as a second effect. The report explains that.
+        // `PUT /files/a?append=1` may add to the file, so the mock counts the repeat of any PUT with a query as a
+        // second effect. Remember the request, so that the report can explain such a duplicate.
         if let Some(UrlWrite::PutWithQuery(request)) = call.url_write {
             self.current.puts_with_query.insert(number, request);
         }
         Ok(number)
     }
 
-    /// The payment mock echoes the real arguments to its client, so it stores them. That fails if its store is full.
-    fn mask_secrets(&mut self, call: &mut Call) -> Result<(), Full> {
-        if self.is_payment_mock() {
-            return self.current.secrets.mask_payment(call);
+    fn store_waiter(&mut self, number: u32, mut waiter: Waiter) -> Ticket {
+        let ticket = Ticket { run: self.run, call: number };
+        _ = waiter.hooks.ticket.set(ticket);
+        // A delayed request must reach the service even after its client has left. So this hook outlives the waiter.
+        if let Some(forward_to_real_service) = waiter.hooks.work.take() {
+            self.current.forwarders.insert(number, forward_to_real_service);
         }
-        self.current.secrets.mask_call(call);
-        Ok(())
+        self.current.waiters.insert(number, waiter);
+        ticket
     }
 
     /// How the lab can tell a write, such as `POST /orders`, from another request, such as `POST /login`.

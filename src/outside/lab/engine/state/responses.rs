@@ -30,7 +30,7 @@ impl State {
                         on_arrival();
                     }
                 }
-                Outgoing::Lost { call } => self.lose_response(call),
+                Outgoing::Lost { call } => self.show_loss_to_client(call),
                 // With `--lost hold`, the connection stays open until the client times out.
                 Outgoing::LookupLost { .. } if self.setup.lost == LossMode::Hold => {}
                 Outgoing::LookupLost { lookup } => {
@@ -53,10 +53,12 @@ impl State {
         let Some(waiter) = self.current.waiters.remove(&call) else { return };
         self.record_receipt(call, answer, waiter.sent_at);
 
-        // Dropping the waiter without a response resets the client's connection.
+        // `response` differs from `answer` only if the simulated connection broke. The client then gets a partial
+        // response, or none. Dropping the waiter without a response resets the client's connection.
         let Some(response) = waiter.response_for(answer) else { return };
 
-        // If no call follows, the report says that the client stopped after an error response.
+        // If no call follows, the report says that the client stopped after an error response. `Broken` is a failed
+        // connection, and not a response.
         let is_error_response = !matches!(response, Response::Success { .. } | Response::Broken { .. });
         if is_error_response {
             self.current.last_error_call = Some(call);
@@ -82,7 +84,8 @@ impl State {
     /// Records that an answer has reached a client that was still connected.
     fn record_receipt(&mut self, call: u32, answer: Response, sent_at: Time) {
         match answer {
-            // `aim` chooses which call gets the fault. If it only hit a login, it can move on after a success.
+            // If the fault was wasted on a login, `aim` injects it again into a later write. It waits for a success
+            // first, which shows that the client is past that login.
             Response::Success { .. } => self.current.aim.record_success(),
             // A refused idempotency key may explain a failed run.
             Response::Refused(

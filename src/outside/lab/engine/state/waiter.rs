@@ -19,7 +19,7 @@ pub(super) struct Waiter {
     pub substitute: Option<LostResponseSubstitute>,
     /// Cuts the response's body short, for the fault `broken-response`. `None` outside an HTTP handler, as over stdio.
     pub breaker: Option<Breaker>,
-    /// What the client still gets a part of, if its connection breaks.
+    /// The response to send in part before the connection breaks.
     pub partial_response: Option<PartialResponse>,
 }
 
@@ -34,6 +34,15 @@ pub(super) enum PartialResponse {
 }
 
 impl Waiter {
+    pub(super) fn new(
+        responder: Responder,
+        hooks: CallHooks,
+        sent_at: Time,
+        substitute: Option<LostResponseSubstitute>,
+    ) -> Self {
+        Self { responder, hooks, sent_at, substitute, breaker: Breaker::current(), partial_response: None }
+    }
+
     /// What to send to the real client for the simulator's `answer`. `None` if its connection must be reset.
     pub(super) fn response_for(&self, answer: Response) -> Option<Response> {
         let is_connection_broken = matches!(answer, Response::Broken { .. });
@@ -42,6 +51,7 @@ impl Waiter {
         }
         match self.partial_response? {
             PartialResponse::CutByFault(response) => Some(response),
+            // This tells the proxy to send the part that it holds.
             PartialResponse::CutByUpstream => Some(Response::Broken { refused: false }),
         }
     }
@@ -59,7 +69,8 @@ impl State {
         self.end_call(call, false);
     }
 
-    /// Call this when a client stops waiting. If it waited for less than a round trip, no response could have arrived.
+    /// Call this when a client stops waiting. If it waited for less than a round trip, no response could have arrived,
+    /// and the report blames its short timeout.
     pub(in crate::lab::engine) fn record_if_abandoned_within_latency(&mut self, call: u32) {
         let Some(waiter) = self.current.waiters.get(&call) else { return };
         let round_trip_ms = 2 * self.setup.scenario.network.latency.as_ms();

@@ -94,7 +94,8 @@ fn parse_post(server: &McpServer, request: &BufferedRequest) -> Result<(Arc<Sess
 
     let message = rpc::parse(request.body()).map_err(Rejection::bad_request)?;
     let is_handshake = message.method == "initialize" && !headers.contains_key(SESSION_HEADER);
-    // A handshake negotiates its revision in its body, so the version header alone does not make it stateless.
+    // A request is stateless if its body or its version header names that revision. In a handshake, only the body
+    // counts, because the revision is negotiated there.
     let is_stateless_by_body = stateless::applies_to(&message);
     let is_stateless = is_stateless_by_body || (has_stateless_version_header(headers) && !is_handshake);
     if is_stateless {
@@ -155,9 +156,10 @@ fn choose_format(engine: &Engine, headers: &HeaderMap) -> ResponseFormat {
     if engine.options().mcp.http_errors {
         return ResponseFormat::Json;
     }
-    // Some runs test a JSON body, as with the fault `broken-response`. A client that does not accept JSON still gets a
-    // stream.
+    // Some runs test a JSON body, as with the fault `broken-response`. In any other run, the engine notes here that a
+    // stream was used, so that it can test JSON in a later run.
     let run_prefers_json = !engine.try_begin_stream();
+    // A client that does not accept JSON gets a stream regardless.
     if run_prefers_json && accepts(headers, "application/json") {
         ResponseFormat::Json
     } else {
@@ -173,6 +175,7 @@ async fn respond_with_json(
 ) -> io::Result<BufferedResponse> {
     let id = call.id.clone();
     let ignore_progress = |_notification| {};
+    // Only a resumable stream needs this callback. Without it, a broken connection ends the call as `Lost`.
     let on_lost_response = None;
     match server.execute(call, headers, ignore_progress, on_lost_response).await {
         CallOutcome::Response { message, error } => {

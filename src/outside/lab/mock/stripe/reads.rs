@@ -17,7 +17,7 @@ use super::params::Params;
 use super::payments::CONFIRMED_ON_CREATION;
 use super::{Stripe, objects};
 use crate::http::ApiError;
-use crate::lab::engine::{charge_id, parse_ch_id};
+use crate::lab::engine::{charge_id, charge_id_excluding_intents};
 use crate::lab::mock::api;
 
 const DEFAULT_LIMIT: usize = 10;
@@ -84,7 +84,7 @@ impl Stripe {
 
     async fn retrieve_charge(&self, id: &str) -> Result<Value, StripeError> {
         let not_found = || StripeError::not_found("charge", id);
-        let query = Query::Charge(parse_ch_id(id).ok_or_else(not_found)?);
+        let query = Query::Charge(charge_id_excluding_intents(id).ok_or_else(not_found)?);
         let charge = self.look_up(query).await?.first_page.pop().ok_or_else(not_found)?;
         let account = self.account();
         // The settlement says whether the charge has since been captured or refunded.

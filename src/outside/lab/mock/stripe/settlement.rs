@@ -10,7 +10,7 @@ use super::account::Account;
 use super::error::StripeError;
 use super::objects;
 use super::params::Params;
-use crate::lab::engine::parse_ch_id;
+use crate::lab::engine::charge_id_excluding_intents;
 
 const UNTESTED_WARNING: &str = "No fault is injected into captures or refunds, and a refund does not undo a duplicate.";
 const REPEATED_REFUND: &str = "A charge received two identical refunds, so one may be a duplicate. If both are \
@@ -48,7 +48,9 @@ impl Account {
     }
 
     pub(super) fn charge(&self, id: &str) -> Result<Charge, StripeError> {
-        self.engine.find_charge(|_simulator| parse_ch_id(id)).ok_or_else(|| StripeError::not_found("charge", id))
+        self.engine
+            .find_charge(|_simulator| charge_id_excluding_intents(id))
+            .ok_or_else(|| StripeError::not_found("charge", id))
     }
 
     /// The charge of a payment intent whose status is `requires_capture`. `action` is the verb for the error message.

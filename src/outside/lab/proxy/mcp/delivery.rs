@@ -105,7 +105,7 @@ impl Delivery {
     }
 
     /// Takes all three steps. `dispatch` identifies this delivery to the engine. The server's response goes to
-    /// `responses`, unless a fault replaces it.
+    /// `responses`, unless a fault replaces it. It is `None` if the server gave no usable one.
     pub(super) async fn run<R>(
         self,
         meter: Arc<Meter>,
@@ -119,6 +119,7 @@ impl Delivery {
     }
 
     async fn send<R>(self, unsent_request: impl Future<Output = Exchange<R>>) -> (evidence::Response, Option<R>) {
+        // Step 2 begins: the request is first polled right below, with no `await` in between.
         drop(self.unsent_guard);
         let Exchange { evidence, response } = tokio::select! {
             result = timeout(RESPONSE_TIMEOUT, unsent_request) => result.unwrap_or(Exchange::unanswered()),

@@ -51,7 +51,7 @@ pub(in crate::lab::report) struct Context<'a> {
     /// Why the lab could not read the last request that it refused.
     refusal_reason: String,
     /// If the key was in the wrong place, the sentences that say where it was and where it belongs.
-    pub(super) key_misplacement: Option<String>,
+    pub(super) misplaced_key_advice: Option<String>,
     /// The count of effects, if it seems to be stuck at the page size of a list.
     stuck_count: Option<u64>,
 }
@@ -83,7 +83,7 @@ impl<'a> Context<'a> {
             time_scale: setup.time_scale,
             shortfall: judgement.shortfall,
             refusal_reason: engine.refused().why,
-            key_misplacement: judgement.key_places.misplacement(judgement.protocol),
+            misplaced_key_advice: judgement.key_places.misplacement(judgement.protocol),
             stuck_count: judgement.count_stuck_at_page_size,
         }
     }

@@ -5,9 +5,11 @@
 //! hint that does not apply is empty or `None`, and is left out of the advice.
 //!
 //! A hint must work: any option that it names is allowed in this set-up, and comes with the options that it needs. A
-//! hint never blames an option that the user did not pass. `options.has_explicit_match` means that the user passed
-//! `--match`, and `options.has_default_contract` that the user chose no contract. `has_default_match` means a command
-//! line without `--match`, so a caller of the library has neither kind of match.
+//! hint never blames an option that the user did not pass. For `--match`, there are three cases:
+//!
+//! - `has_explicit_match`: the user passed it.
+//! - `has_default_match`: the user left it out.
+//! - Neither: the lab runs as a library, without a command line.
 
 use retryscope_core::model::SimDuration;
 
@@ -141,9 +143,9 @@ impl Context<'_> {
         let limit = SimDuration::ms(if half_ms >= 1_000 { half_ms - half_ms % 1_000 } else { half_ms.max(1) }).human();
         let shorten = format!("make the client give up within {limit} in the test, for example with a shorter timeout");
 
-        // `--time-scale` stretches outages too, and most clients give up before a full-length outage ends. So advise
-        // the full length only with `--at-most-once`, which lets a client give up. Otherwise advise raising the scale
-        // only as far as needed.
+        // One `--time-scale` applies to every fault of the command, including any outage. Most clients give up before a
+        // full-length outage ends. So advise the full length only with `--at-most-once`, which lets a client give up.
+        // Otherwise advise raising the scale only as far as needed.
         if self.options.at_most_once && self.time_scale < 1.0 {
             format!("Use --time-scale 1, so that the delay has its full length. Or {shorten}.")
         } else {
@@ -188,7 +190,7 @@ impl Context<'_> {
     }
 
     pub(super) fn move_key_hint(&self) -> &str {
-        self.key_misplacement.as_deref().unwrap_or_default()
+        self.misplaced_key_advice.as_deref().unwrap_or_default()
     }
 
     /// For a key that is not where `--key` says. The mock payment API and a vendor's contract decide that place.

@@ -35,8 +35,7 @@ impl RunSummary {
 
             let context = Context::of(engine, &judgement);
             summary.add_advice(engine, &judgement, &context);
-            if judgement.needs_completion_check {
-                // The client did not report "completed", and has never been run without a fault.
+            if judgement.needs_fault_free_run {
                 summary.note_unchecked_completion(engine, &context);
             }
             summary.baseline = judgement.baseline_for_later_runs;
@@ -70,6 +69,7 @@ impl RunSummary {
 
     fn copy_evidence(&mut self, judgement: &Judgement) {
         let Judgement { assessment, shortfall, .. } = judgement;
+        // For the tasks and for the effects, this says whether they were observed or only inferred.
         self.evidence = Some(Sources { tasks: assessment.identity, effects: assessment.effects });
         self.doubts = assessment.doubts.iter().copied().collect();
         self.untested_tasks.clone_from(&judgement.untested_tasks);
@@ -95,8 +95,8 @@ impl RunSummary {
     /// A client that reports "unknown" after a lost request can pass, as with `--at-most-once`. But so could a client
     /// that never works. So such a pass gets a note, until a run without a fault shows that the client can complete.
     fn note_unchecked_completion(&mut self, engine: &Engine, context: &Context<'_>) {
-        // A single run is judged by its scenario's `expect`, and a row in the table of `--faults` is not. This run may
-        // be either, so try both.
+        // A scenario file may state an expected outcome, such as a duplicate. A single run is judged by that, and a row
+        // in the table of `--faults` is not. This run may be either, so try both.
         let setup = engine.setup();
         let may_pass =
             self.failure(IGNORING_SCENARIO_EXPECT).is_none() || self.failure(setup.scenario.expect.as_ref()).is_none();

@@ -48,7 +48,8 @@ impl RunSummary {
             return Some(failure);
         }
 
-        // Even the right verdict proves nothing if, for example, the fault only hit a login.
+        // A *shortfall* is a way in which the fault failed to test the client. If the fault only hit a login, even the
+        // right verdict proves nothing. A delay that was too short did hit the write, so it is tolerated here.
         if let Some(shortfall) = self.shortfall
             && shortfall.may_have_missed_write()
         {
@@ -61,7 +62,8 @@ impl RunSummary {
         self.result.verdict == Some(Verdict::Duplicate)
     }
 
-    /// Computes the field `passes_at_most_once`, when the summary is built.
+    /// Computes the field `passes_at_most_once`, when the summary is built. Unlike the default rule, this tolerates no
+    /// shortfall, not even a short delay.
     pub(super) fn satisfies_at_most_once(&self) -> bool {
         let LabResult { verdict, attempts, refused, cut_off: was_client_stopped, .. } = &self.result;
         let has_allowed_verdict = match verdict {

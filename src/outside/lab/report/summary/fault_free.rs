@@ -33,7 +33,7 @@ impl Engine {
         let LabResult { charges: effects, verdict, cut_off, .. } = fault_free.result;
         let has_passed = verdict == Some(Verdict::ExactlyOnce) && !cut_off && !fault_free.has_tested_nothing();
         // Only the count of a run that passed shows how many effects the client intends.
-        self.expect_by_default(if has_passed {
+        self.expect_unless_stated(if has_passed {
             Expectation::FaultFree(effects)
         } else {
             Expectation::FailedFaultFree(effects)
