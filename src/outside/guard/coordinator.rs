@@ -177,17 +177,17 @@ impl<M: Clone> Coordinator<M> {
         now: Timestamp,
     ) -> Vec<Action<M>> {
         let state = outcome.state();
-        let answered = self.take_requests_to_answer(send_id, state, response);
+        let requests_to_answer = self.take_requests_to_answer(send_id, state, response);
         self.release_unanswered_senders(send_id, state);
 
         // If no client waits, the journal has the only copy of the result, so it must survive a power loss.
-        let is_awaited = answered.iter().any(|pending| now < pending.deadline);
+        let is_awaited = requests_to_answer.iter().any(|pending| now < pending.deadline);
         let durability = if is_awaited { Durability::SurvivesProcessCrash } else { Durability::SurvivesPowerLoss };
         let update = Update::of_call(send_id.call, Change::SendEnded { send: Some(send_id.send), outcome });
         self.commit_or_queue(store, durability, [Update { response: response.map(str::to_owned), ..update }]);
 
         let mut replies = Vec::new();
-        for pending in answered {
+        for pending in requests_to_answer {
             let Some(binding) = pending.binding else { continue };
             let answer = match response {
                 Some(response) if binding.role == Role::Sender => Answer::Response(response.to_owned()),
@@ -204,20 +204,20 @@ impl<M: Clone> Coordinator<M> {
     /// Usually those are all that waited for it. But suppose that `set_light(on)` is slow, and the client meanwhile
     /// requests `set_light(off)` and `set_light(on)` again. The third request waits for the first call, but is not
     /// allowed to receive its success, because the light may be off. That request stays pending, and the next
-    /// [`Self::poll`] answers it with a warning.
+    /// [`Self::poll`] answers it with a *warning*: an error that says that the request may repeat an earlier call.
     fn take_requests_to_answer(
         &mut self,
         send_id: SendId,
         state: State,
         response: Option<&str>,
     ) -> Vec<PendingRequest<M>> {
-        let answered = self.pending.extract_if(.., |pending| {
+        let ready = self.pending.extract_if(.., |pending| {
             let Some(binding) = pending.binding else { return false };
             // "No response will come" claims no success, so every request can be told that.
             let is_reply_allowed = response.is_none() || binding.is_allowed_to_receive(state);
             binding.is_wait_ended_by(send_id, state) && is_reply_allowed
         });
-        answered.collect()
+        ready.collect()
     }
 
     /// Keeps a request from waiting for ever if it was sent, but is not allowed to receive the response:
@@ -243,7 +243,8 @@ impl<M: Clone> Coordinator<M> {
     }
 
     /// Records that a relayed write has succeeded, which may have fixed the cause of an earlier error. The repeat of a
-    /// failed "write file" normally gets a warning, but needs none after "create folder" has succeeded.
+    /// failed "write file" normally gets a warning, but needs none after "create folder" has succeeded in the same
+    /// working directory.
     pub(super) fn note_relayed_success(&mut self, store: &mut impl Store, sent_at: Timestamp) {
         let update = Update::after_successful_write(Some(self.settings.client.directory), sent_at);
         self.commit_unless_backlogged(store, update);

@@ -7,9 +7,10 @@
 //!
 //! An ordinary guarded call takes these steps:
 //!
-//! 1. `client` reads the request, and submits it to the [`Coordinator`], which makes the decisions.
+//! 1. The module `client` reads the request, and submits it to the [`Coordinator`], which makes the decisions.
 //! 2. The coordinator records the call and returns [`Action::Send`], which [`Proxy::perform`] carries out.
-//! 3. `server` reads the response, and passes its outcome to the coordinator, which returns [`Action::Reply`].
+//! 3. The module `server` reads the response, and passes its outcome to the coordinator, which returns
+//!    [`Action::Reply`].
 //! 4. [`Proxy::deliver`] writes the reply, and tells the coordinator whether it reached the client.
 
 mod client;
@@ -172,7 +173,8 @@ impl Proxy<'_> {
         self.abandon_sends();
         let signal = self.caught_signal();
         self.journal.close();
-        // A server that has ignored the request to terminate has already had its time.
+        // A server that has ignored the request to terminate has already had its time. Any other gets a short time too,
+        // because it may have closed its output without having exited yet.
         let grace = if must_terminate && self.is_server_open { Duration::ZERO } else { SIGNAL_TIMEOUT };
         let descendants = if must_terminate { Descendants::Kill } else { Descendants::KeepIfServerExits };
         let server_status = self.transport.stop(grace, descendants);
@@ -225,8 +227,9 @@ impl Proxy<'_> {
                 polled_at = Instant::now();
             }
             if checked_at.elapsed() >= CHECK_INTERVAL {
-                // A person may have stopped a call through another guard process. The reason is not known here.
-                self.forward_stops(None);
+                // A person may have stopped a call through another guard process.
+                let unknown_reason = None;
+                self.forward_stops(unknown_reason);
                 self.close_settled_questions();
                 checked_at = Instant::now();
             }
@@ -259,7 +262,7 @@ impl Proxy<'_> {
                         OpenSend { send_id, request, overdue_at, has_server_made_request: false, is_cancelled: false };
                     self.sends.insert(id, send);
                 }
-                Action::Reply { message: request, answer, receipt } => self.ask_or_reply(request, answer, receipt),
+                Action::Reply { message: request, answer, receipt } => self.ask_user_or_reply(request, answer, receipt),
             }
         }
     }

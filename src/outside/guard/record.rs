@@ -76,16 +76,16 @@ pub(super) struct Client {
 pub(super) struct Record {
     pub(super) id: CallId,
     pub(super) tool: String,
-    /// The digest of the arguments, without the idempotency key.
+    /// The digest of the arguments, without the idempotency key. The guard takes equal digests for one operation.
     pub(super) operation: String,
     /// The digest of the arguments that `--identity` names. An operation with an identity may run only once.
     pub(super) identity: Option<String>,
-    /// The digests of the answers to the server's requests for input.
+    /// The digests of the answers to the server's requests for input, such as "yes" to "Confirm?".
     pub(super) inputs: Option<String>,
     /// The first call's idempotency key, as JSON.
     pub(super) key: Option<String>,
-    /// Whether the key has failed before: a person found that an earlier call with it had no effect. After a second
-    /// failure the key is replaced, because the service may have stored an error under it.
+    /// Whether a person found that an earlier call with this key had no effect. If they find the same for this call,
+    /// the next one gets another key, because the service may have stored an error under it.
     pub(super) has_key_failed_before: bool,
     /// `None` in a call from format version 1, which counts in every directory.
     pub(super) directory: Option<DirectoryId>,
@@ -129,7 +129,7 @@ pub(super) struct Record {
     /// that invites a retry, such as an error. See [`delivery`].
     pub(super) warn_until: Option<Timestamp>,
     /// Until when the result may answer a retry. `None` once another write has been sent or has ended, because that
-    /// write may have undone this one.
+    /// write may undo this one at any moment until it ends.
     pub(super) replay_until: Option<Timestamp>,
     /// Whether a warning has shown the result. A client that still calls again then means a new write.
     pub(super) was_shown_in_warning: bool,
@@ -147,9 +147,9 @@ impl Record {
         }
     }
 
-    /// Whether a person must resolve this call if it fails, or if the user presses Stop. Normally a warning will do.
-    /// But a warning lets the next repeat through, which `--strict` and `--identity` forbid, and a failed resend says
-    /// nothing about the first send.
+    /// Whether a person must resolve this call if it fails, or if the user presses the client's Stop button. Normally a
+    /// warning will do. But a warning lets the next repeat through, which `--strict` and `--identity` forbid, and a
+    /// failed resend says nothing about the first send.
     const fn treats_failure_as_unknown(&self) -> bool {
         self.is_strict || self.identity.is_some() || self.is_resent
     }

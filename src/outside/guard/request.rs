@@ -84,8 +84,8 @@ impl ToolRequest {
         // but they still need a digest of their own.
         let arguments = members(text).unwrap_or_else(|| [(String::new(), text)].into());
 
-        // The guard's own key is used if the client sent none. It also replaces the client's key once a person has
-        // twice found that a call with that key had no effect.
+        // The guard's own key is used if the client sent none. It is also passed on as a spare, in case the journal
+        // shows that the client's key keeps failing. Keys and arguments stay raw JSON text throughout.
         let generated_key = self.tool.key.as_ref().map(generate_key);
         let key = match &self.key_name {
             Some(name) => non_empty_argument(&arguments, name).map(str::to_owned).or_else(|| generated_key.clone()),
@@ -144,8 +144,8 @@ fn input_response_digests(params: &BTreeMap<String, &str>) -> Option<String> {
         return None;
     }
 
-    // A retry must normally match the digest with the state. But after a resend, the server asks again with a new
-    // `requestState`, so the digest without it is enough.
+    // To get an earlier call's result, a retry must normally have the same `with_state`. But if the guard has resent
+    // that call, the server has asked again with a new `requestState`, so the same `without_state` is enough.
     let with_state = digest(&json!([answers, state]).to_string());
     let without_state = digest(&json!(answers).to_string());
     Some(join_input_digests(&with_state, &without_state))

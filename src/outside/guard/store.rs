@@ -41,8 +41,8 @@ pub(super) enum Target {
     Call(CallId),
     /// The call that returned the id of this *task*, MCP's background job, to this client.
     BackgroundTask(String, Client),
-    /// All calls with a [`Record::warn_until`]. Until that time, as for 10 minutes after an error, the guard answers a
-    /// repeat of the call with a warning before it lets one through.
+    /// All calls with a [`Record::warn_until`]. Until that time, the guard answers a repeat of the call with a warning
+    /// before it lets one through. For example, an error starts such a period of 10 minutes.
     AllWithWarningPeriod,
 }
 
@@ -73,7 +73,8 @@ impl Update {
 pub(super) trait Table {
     /// The records that can affect `call`, oldest first. It may include others of the same tool.
     fn records_affecting(&self, call: &NewCall) -> Result<Vec<Record>>;
-    /// For [`Target::BackgroundTask`], this ignores the client, and returns every call with that task id.
+    /// For [`Target::BackgroundTask`], this returns every call with that task id. [`Self::update`] then picks the
+    /// client's.
     fn select(&self, target: &Target) -> Result<Vec<Record>>;
     fn payload(&self, id: CallId) -> Result<Payload>;
     /// Returns the new id, which was never used before.
@@ -92,6 +93,7 @@ pub(super) trait Table {
         self.mark_results_outdated_except(None)
     }
 
+    /// The last record that [`Self::select`] returns.
     fn find(&self, target: &Target) -> Result<Option<Record>> {
         Ok(self.select(target)?.pop())
     }

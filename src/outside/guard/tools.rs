@@ -4,6 +4,8 @@
 //! `idempotentHint` is not guarded. `charge(amount, idempotencyKey)` is guarded even with that hint, because a model
 //! may change the key when it retries.
 //!
+//! The user can also pass `--identity charge=invoice`, so that `charge` runs only once for each value of `invoice`.
+//!
 //! Output schemas are kept too. A client's SDK throws on a result that does not fit, and the model may then retry a
 //! call that succeeded.
 
@@ -60,7 +62,8 @@ impl Catalog {
         if self.schemas_by_id.len() < TOOLS_MAX {
             self.schemas_by_id.entry(id.to_owned()).or_insert_with(|| source.clone());
         }
-        // The TypeScript SDK stores schemas without an `$id` under the empty ID, so that ID may already be taken.
+        // `"$id": "#"` is empty after trimming. The TypeScript SDK stores schemas without an `$id` under the empty ID,
+        // so that ID may already be taken.
         let owns_id = !id.is_empty() && self.schemas_by_id.get(id) == Some(source);
         Some(if owns_id { OutputSchema::new(source.clone()) } else { OutputSchema::shadowed(source.clone()) })
     }

@@ -101,10 +101,12 @@ impl<M> Admission<'_, M> {
         let find = |id| find_call(&earlier_calls, id);
         match self.case().decide(&earlier_calls) {
             Decision::Wait => Ok(Step::Wait),
-            // Send a new write. It inherits from an identical earlier call in two rare cases: the key if that call had
-            // no effect, and the warnings if the model is polling a tool that replied "Still running".
+            // Send a new write.
             Decision::Forward { continued_call, previous_poll } => {
-                self.forward(continued_call.map(find).transpose()?, previous_poll.map(find).transpose()?)
+                // Rarely, it follows an identical call that had no effect, or one that returned "Still running".
+                let continued_call = continued_call.map(find).transpose()?;
+                let previous_poll = previous_poll.map(find).transpose()?;
+                self.forward(continued_call, previous_poll)
             }
             // The request is a retry of call `id`. Send that call again, wait for it, or return its stored result.
             Decision::Resend(id, sharing) => self.resend(find(id)?, sharing),
@@ -121,10 +123,10 @@ impl<M> Admission<'_, M> {
     fn case(&self) -> Case<'_> {
         let call = &self.request.call;
         let mut policy = self.settings.policy;
-        // With `--trust-keys`, the retry of a call with an unknown outcome is sent under that call's key. A
-        // `FormerSender` has done that already, and is back here because sharing was denied. If the outcome is still
-        // unknown, it would resend again and again. So its new decision is made without that option.
-        if self.request.has_role(Role::FormerSender) {
+        // With `--trust-keys`, a retry resends a call whose outcome is unknown. If sharing was denied, that request
+        // comes back here for a new decision, and could resend again and again. So the option applies only once.
+        let has_already_resent = self.request.has_role(Role::FormerSender);
+        if has_already_resent {
             policy.trust_keys = false;
         }
 

@@ -79,12 +79,11 @@ impl<M: Clone> Coordinator<M> {
                 // Only a request's first cancellation counts.
                 Some(EndedRequest::Cancelled { .. }) => {}
                 Some(EndedRequest::Answered { receipt, replied_at }) => {
-                    // Some clients cancel every request, even after reading its reply. So the cancellation must come
-                    // soon after the reply, and suggest that the client has no result, like "timed out" or Python's
-                    // "caller cancelled" (`NoResult`).
+                    // Some clients cancel every request, even after reading its reply. So the reason must suggest that
+                    // the client has no result, like Python's "caller cancelled" (`NoResult`) or "timed out".
                     let lacks_result =
                         reason == CancellationReason::NoResult || may_be_timeout(reason, receipt.deadline, now);
-                    // The journal may delete a seen call after these 10 seconds.
+                    // After `BRIEF_RETENTION` (10 s), the journal may have deleted a seen call.
                     let is_soon_after_reply = now < replied_at + BRIEF_RETENTION;
                     if lacks_result && is_soon_after_reply {
                         self.note_reply_lost(store, &receipt);
@@ -117,8 +116,8 @@ impl<M: Clone> Coordinator<M> {
             return vec![give_up];
         }
 
-        // Any other cancellation before the reply, even one without a reason, counts as a person's Stop. The Stop names
-        // the message to the server by its number, so it does not apply to a later resend.
+        // Any other cancellation before the reply, even one without a reason, counts as a person's Stop. Each send of a
+        // call has a number. The Stop carries it, so that it cannot end a later resend.
         let stop = Change::StopPressed { process: self.settings.client.process, send: binding.send_id.send };
         vec![Update::of_call(call, stop), give_up]
     }
@@ -134,6 +133,7 @@ impl<M: Clone> Coordinator<M> {
             return false;
         }
         let target = Target::Call(call);
+        // Even a read first commits the backlog, so it must be durable.
         match self.transaction(store, Durability::SurvivesPowerLoss, |table| table.find(&target)) {
             Ok(record) => record.is_some_and(|record| record.state == State::Stopped),
             // A broken journal must not keep a person from stopping a call, so look among the uncommitted updates.

@@ -1,6 +1,7 @@
 //! The inputs and outputs of the coordinator, which takes each guarded request from its arrival to its reply.
 //!
-//! The client's *request* and its retries belong to one *call* in the journal. Each message to the server is a *send*.
+//! The client's *request* and its retries belong to one *call* in the journal, which numbers them as *attempts*. Each
+//! message to the server is a *send*.
 //!
 //! 1. For a new request, the coordinator gives the proxy an [`Action::Send`] with a [`SendId`].
 //! 2. The proxy passes the server's response back with that id, and gets an [`Action::Reply`].
@@ -64,14 +65,18 @@ pub(in crate::guard) struct TaskEnd {
     pub(in crate::guard) response: String,
 }
 
-/// The reason that a client gives for a cancellation. If the request is unanswered and has not yet timed out, any
-/// reason except `Timeout` means that a person pressed Stop.
+/// The reason that a client gives for a cancellation. After the client's presumed timeout, all count as `Timeout`.
+///
+/// | Reason | Before the guard's reply, it means | Just after the reply, it means |
+/// |---|---|---|
+/// | `Timeout` | The client gave up | The reply was dropped |
+/// | `NoResult` | A person pressed Stop | The reply was dropped |
+/// | `Other` | A person pressed Stop | Nothing |
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::guard) enum CancellationReason {
     /// The reason names a timeout or a broken connection.
     Timeout,
     /// The reason is missing, or is one that an SDK sends only if its caller got no result, such as "caller cancelled".
-    /// If the guard has just replied, the client has dropped that reply.
     NoResult,
     /// Any other reason, such as `AbortError`.
     Other,
@@ -99,7 +104,8 @@ pub(in crate::guard) struct Obstacle {
     /// How the two calls are related, and what must happen before the new one is sent.
     pub(in crate::guard) reason: WithholdReason,
     pub(in crate::guard) earlier: EarlierCall,
-    /// Whether the call was made with other environment variables, or by a version that did not record them.
+    /// Whether the call was made with other environment variables, or by a version that did not record them. It may
+    /// then belong to another account, so its response is not quoted.
     pub(in crate::guard) is_foreign: bool,
     /// The call's arguments and response. Each is empty unless the reply may quote it.
     pub(in crate::guard) payload: Payload,
@@ -161,8 +167,8 @@ pub(in crate::guard) struct Receipt {
 pub(super) enum ClientLearns {
     /// The reply says nothing that the journal tracks. A refusal is an example.
     NothingToRecord,
-    /// The reply says that the call `target` ended in `state`. `attempt` is the number of the request among that call's
-    /// requests, or `None` for the latest. `target` names the call by its id, or by that of its background task.
+    /// The reply says that the call `target` ended in `state`. `attempt` is `None` for the latest. `target` names the
+    /// call by its id, or by that of its background task.
     Result { target: Target, attempt: Option<u32>, state: State },
     /// The reply warns about these earlier calls.
     Warning(Vec<WithholdReason>),
@@ -193,8 +199,8 @@ impl Receipt {
         }
     }
 
-    /// The journal update that marks a result as not seen. A warning is never taken back in this way, because some
-    /// clients send a cancellation after every reply.
+    /// The journal update that marks a result as not seen. A warning is never taken back in this way: a client that
+    /// sends a cancellation after every reply would then be warned for ever.
     pub(super) fn update_if_lost(&self) -> Option<Update> {
         let ClientLearns::Result { target, attempt, .. } = &self.client_learns else { return None };
         // `NEVER` leaves the overdue time unchanged.

@@ -15,7 +15,7 @@ pub(in crate::guard) enum QuestionStatus {
     /// The call has been resolved or sent again, or its result has arrived.
     Settled,
     /// The call has been deleted from the journal.
-    Expired,
+    CallDeleted,
 }
 
 impl<M: Clone> Coordinator<M> {
@@ -53,14 +53,14 @@ impl<M: Clone> Coordinator<M> {
         });
         match status {
             Ok(QuestionStatus::Open | QuestionStatus::Settled) => Ok(()),
-            Ok(QuestionStatus::Expired) => Err(Answer::Expired),
+            Ok(QuestionStatus::CallDeleted) => Err(Answer::Expired),
             Err(error) => Err(Answer::Unavailable(error.to_string())),
         }
     }
 }
 
 fn subject_status(table: &dyn Table, subject: SendId, now: Timestamp) -> store::Result<QuestionStatus> {
-    let Some(record) = table.find(&Target::Call(subject.call))? else { return Ok(QuestionStatus::Expired) };
+    let Some(record) = table.find(&Target::Call(subject.call))? else { return Ok(QuestionStatus::CallDeleted) };
     let was_sent_again = record.latest_send != subject.send;
     if was_sent_again {
         return Ok(QuestionStatus::Settled);

@@ -3,8 +3,8 @@
 //! For example, call 7 emails "Hello" to Ada, and its client times out. A new call that emails "Hi" may be a reworded
 //! retry. It gets a warning that describes call 7, and is sent if the model then tries again.
 //!
-//! A *repeat* has the same arguments as the earlier call. It also gets a warning in the *warning period*: the 10
-//! minutes after a reply that invites a retry, such as an error.
+//! A *repeat* has the same arguments as the earlier call. The *warning period* is the 10 minutes after a reply that
+//! invites a retry, such as an error.
 //!
 //! Guards in several working directories share their calls. [`Relation`] says whether the new call is a repeat from the
 //! earlier call's directory (`SameOperation`), a repeat from another one, or has other arguments. A [`Case`] is the new
@@ -42,6 +42,7 @@ impl Case<'_> {
         if !earlier.state.may_have_effect() {
             return None;
         }
+        // Some calls are unrelated, such as one with other arguments from another directory.
         let relation = self.relation(earlier)?;
         let withheld_until = self.withheld_until(earlier, relation)?;
         Some(WithholdReason { call: earlier.record.id, relation, withheld_until })
@@ -50,13 +51,14 @@ impl Case<'_> {
     /// What must happen before the new call is sent, if anything. The strictest rule comes first.
     fn withheld_until(&self, earlier: &EarlierCall, relation: Relation) -> Option<WithheldUntil> {
         let record = &earlier.record;
-        // A warning lets the next try through. `--identity` (run only once) and `--strict` both forbid that, and need a
-        // person instead, unless one has already confirmed the effect.
         let is_confirmed_by_person = earlier.state == State::Applied;
+
+        // With `--identity`, a repeat is sent only if a person finds that the earlier call had no effect.
         if relation.is_repeat() && self.call.may_run_only_once() {
             return Some(if is_confirmed_by_person { WithheldUntil::Forever } else { WithheldUntil::Resolved });
         }
 
+        // `--strict` replaces the warning with a person's check. After that check, the ordinary rules apply.
         let is_in_doubt = self.is_outcome_in_doubt(earlier, relation);
         if self.policy.is_strict && is_in_doubt && !is_confirmed_by_person {
             return Some(WithheldUntil::Resolved);

@@ -2,7 +2,7 @@
 //! does in only two cases:
 //!
 //! - The earlier call had no effect, as when the server has asked "Confirm?". The new call *continues* it, and inherits
-//!   its idempotency key.
+//!   its idempotency key, if any, and normally its record in the journal.
 //! - The earlier call returned "Still running", and the model soon asks again. The new call inherits the record of its
 //!   warnings, so that a model that polls is warned only once.
 
@@ -10,7 +10,8 @@ use super::{Case, Decision, EarlierCall};
 use crate::guard::record::State;
 
 impl Case<'_> {
-    /// `same_operation` holds the earlier calls that the new one repeats, in order of preference.
+    /// `same_operation` holds the earlier calls that the new one repeats, latest first. Calls that were made with other
+    /// *environment* variables may be another account's, and come after all the rest.
     pub(super) fn forward(&self, same_operation: &[&EarlierCall]) -> Decision {
         let continued_call = same_operation.iter().find(|earlier| self.continues(earlier));
         let latest = same_operation.iter().max_by_key(|earlier| earlier.record.id);

@@ -19,7 +19,8 @@ impl Case<'_> {
     pub(super) fn decide_repeat(&self, earlier: &EarlierCall) -> Option<Decision> {
         let record = &earlier.record;
         // To *share* is to give the earlier call's result to the repeat. That is forbidden if, for example, a later
-        // write may have undone the call. A repeat that joins then gets a warning at the call's end.
+        // write may have undone the call, or if the call is foreign. A repeat that joins without sharing gets a warning
+        // at the call's end.
         let may_share = may_share(self.call, &self.client, earlier);
         let is_foreign = self.is_foreign(record);
 
@@ -61,7 +62,8 @@ impl Case<'_> {
             return None;
         }
         if self.is_awaited_by_other_request(earlier) {
-            // The result is being delivered, so the journal does not yet show whether the client had seen it.
+            // The result is being delivered, so the journal does not yet show whether the client had seen it. Decide
+            // again once the delivery is recorded.
             return Some(Decision::Wait);
         }
         Some(Decision::Replay(record.id))

@@ -71,10 +71,13 @@ fn seen(state: State) -> EarlierCall {
     with(unseen(state), |record| record.seen_at = Some(50))
 }
 
-/// A seen call whose reply invites a retry, as an error or a late success does. A repeat needs a warning until this
-/// time.
-fn in_warning_period(state: State, until: Timestamp) -> EarlierCall {
-    with(seen(state), |record| record.warn_until = Some(until))
+/// A seen call whose reply invites a retry, as an error or a late success does. For a while, a repeat needs a warning.
+fn in_warning_period(state: State) -> EarlierCall {
+    with(seen(state), |record| record.warn_until = Some(NOW + 1))
+}
+
+fn after_warning_period(state: State) -> EarlierCall {
+    with(seen(state), |record| record.warn_until = Some(NOW))
 }
 
 /// An unseen call whose result is too old to replay.
@@ -146,7 +149,7 @@ fn a_seen_result_or_a_rejection_withholds_nothing() {
         Expected { repeat: FORWARD, repeat_with_trusted_keys: FORWARD, other_call: FORWARD, repeat_elsewhere: FORWARD };
     expected.assert_after(&seen(State::Succeeded));
     expected.assert_after(&unseen(State::Rejected));
-    expected.assert_after(&in_warning_period(State::Failed, NOW));
+    expected.assert_after(&after_warning_period(State::Failed));
     expected.assert_after(&seen(State::Failed));
 }
 
@@ -158,9 +161,9 @@ fn only_a_repeat_is_warned_in_the_warning_period() {
         other_call: FORWARD,
         repeat_elsewhere: FORWARD,
     };
-    expected.assert_after(&in_warning_period(State::Failed, NOW + 1));
-    expected.assert_after(&in_warning_period(State::Succeeded, NOW + 1));
-    expected.assert_after(&in_warning_period(State::RepliedStillRunning, NOW + 1));
+    expected.assert_after(&in_warning_period(State::Failed));
+    expected.assert_after(&in_warning_period(State::Succeeded));
+    expected.assert_after(&in_warning_period(State::RepliedStillRunning));
 }
 
 #[test]
@@ -197,8 +200,6 @@ fn a_repeat_waits_for_an_outdated_call_but_is_denied_its_result() {
     expected.assert_after(&outdated(State::Running));
 }
 
-/// The result of a background task is its handle. `inputs` are answers to the server's questions, which a retry may
-/// omit.
 #[test]
 fn an_unseen_result_is_replayed() {
     let expected = Expected {
@@ -209,7 +210,9 @@ fn an_unseen_result_is_replayed() {
     };
     expected.assert_after(&unseen(State::Succeeded));
     expected.assert_after(&unseen(State::Failed));
+    // The result of a background task is its handle.
     expected.assert_after(&unseen(State::BackgroundTask));
+    // `inputs` are answers to the server's questions, which a retry may omit.
     expected.assert_after(&with(unseen(State::Succeeded), |it| it.inputs = Some("yes".into())));
 }
 
@@ -229,8 +232,8 @@ fn a_result_that_cannot_be_replayed_causes_a_warning() {
 
     let expired_task = with(unseen(State::BackgroundTask), |it| it.task_expires_at = Some(NOW));
     expected.assert_after(&expired_task);
-    let old_task_that_nobody_polls = with(too_old(State::BackgroundTask), |it| it.started_at = NOW - REPLAY_PERIOD);
-    expected.assert_after(&old_task_that_nobody_polls);
+    let old_abandoned_task = with(too_old(State::BackgroundTask), |it| it.started_at = NOW - REPLAY_PERIOD);
+    expected.assert_after(&old_abandoned_task);
     // A client that has read the result in a warning, and still calls again, means a new write.
     let already_shown = with(unseen(State::Succeeded), |it| it.was_shown_in_warning = true);
     expected.assert_after(&already_shown);
@@ -309,7 +312,7 @@ fn another_environment_gets_every_refusal_and_warning_but_no_result() {
         (being_delivered, FORWARD, FORWARD),
         (with(seen(State::Succeeded), |it| it.seen_at = Some(NOW + 1)), FORWARD, FORWARD),
         // The first client has a reason to retry, and may have restarted with other environment variables.
-        (in_warning_period(State::Failed, NOW + 1), warn_repeat(), FORWARD),
+        (in_warning_period(State::Failed), warn_repeat(), FORWARD),
         (unseen(State::Running), Wait, Wait),
         (unseen(State::BackgroundTask), withhold_until_end(), warn_other()),
         (unseen(State::Succeeded), warn_repeat(), warn_other()),
@@ -353,9 +356,11 @@ fn a_repeat_needs_its_own_warning_which_lets_other_calls_through_too() {
 
 #[test]
 fn a_warned_client_is_recognised_by_its_guard_or_after_a_restart_by_its_directory() {
+    // Call 7's own guard is still running, so its client needs a warning from that guard.
     let to_other_client = Warning { process: OTHER_GUARD, ..WARNING };
     assert!(!is_sent_after(to_other_client, "other", client(), DEFAULT));
 
+    // Any other guard may be a restart, so its client is recognised by its directory.
     let restarted = Client { process: RESTARTED_GUARD, ..client() };
     assert!(is_sent_after(WARNING, "other", restarted, DEFAULT));
     let to_other_directory = Warning { process: OTHER_GUARD, directory: Some(2), ..REPEAT_WARNING };
@@ -363,7 +368,7 @@ fn a_warned_client_is_recognised_by_its_guard_or_after_a_restart_by_its_director
 }
 
 #[test]
-fn a_warning_in_another_environment_counts_in_all_but_that_of_the_earlier_call() {
+fn a_warning_in_another_environment_counts_only_if_the_clients_environment_has_changed() {
     let to_other_environment = Warning { process: OTHER_GUARD, is_foreign: true, ..REPEAT_WARNING };
     let in_first_environment = Client { process: RESTARTED_GUARD, ..client() };
     assert!(!is_sent_after(to_other_environment, "same", in_first_environment, DEFAULT));

@@ -78,7 +78,7 @@ impl Questions {
 impl Proxy<'_> {
     /// Replies with `answer`, unless a call with an unknown outcome blocks the request and the user can be asked about
     /// that call.
-    pub(super) fn ask_or_reply(&mut self, request: Rc<ToolRequest>, answer: Answer, receipt: Receipt) {
+    pub(super) fn ask_user_or_reply(&mut self, request: Rc<ToolRequest>, answer: Answer, receipt: Receipt) {
         if request.has_user_declined_to_decide || !self.is_client_open {
             return self.reply(&request, answer, receipt);
         }
@@ -86,6 +86,7 @@ impl Proxy<'_> {
         let subject = SendId { call: obstacle.earlier.record.id, send: obstacle.earlier.record.latest_send };
         let params = form_params(obstacle);
 
+        // Only a stateless client puts its capabilities into each request.
         let capabilities = &request.message.meta()[META_CAPABILITIES];
         let is_stateless = capabilities.is_object();
         let is_supported = if is_stateless { can_show_form(capabilities) } else { self.questions.is_supported };
@@ -106,8 +107,9 @@ impl Proxy<'_> {
         }
     }
 
-    /// Shares an open question if it is only a few seconds old and another call still waits for it, as with parallel
-    /// calls. Otherwise asks again, because the client may have dropped the question without telling the guard.
+    /// Shares an open question if it is younger than `wait_max` (at most 4 s) and another call still waits for it, as
+    /// with parallel calls. Otherwise asks again, because the client may have dropped the question without telling the
+    /// guard.
     fn hold_for_question(&mut self, subject: SendId, params: &Value, call: HeldCall) {
         let open_id = self.questions.open_question_id(subject);
         if let Some(question) = open_id.as_ref().and_then(|id| self.questions.open.get_mut(id)) {
@@ -143,7 +145,7 @@ impl Proxy<'_> {
                 continue;
             }
             for HeldCall { request, receipt, .. } in self.withdraw_question(&id) {
-                if status == QuestionStatus::Expired {
+                if status == QuestionStatus::CallDeleted {
                     self.reply(&request, Answer::Expired, receipt);
                 } else {
                     self.submit(request);

@@ -2,7 +2,10 @@
 //!
 //! A client that reads "sent" and calls again wants a second email. A client that reads an error and calls again is
 //! retrying, although the first email may have gone out. So such a reply starts a *warning period*, which ends at
-//! `warn_until`. In that period, the guard answers a possible retry with a warning, and sends only the next one.
+//! `warn_until`. In that period, the guard answers a possible retry with a warning, and sends it if the client tries
+//! again.
+//!
+//! Outside that period, an identical request is a new write if the result counts as *seen*, or the call had no effect.
 //!
 //! | The reply | Counts as seen | Starts a warning period |
 //! |---|---|---|
@@ -50,7 +53,8 @@ impl Record {
     /// "write file" fails and "create folder" succeeds, so repeating the first call needs no warning.
     ///
     /// That does not apply if the work is still going on, or if the model may have seen an error for a
-    /// call that took effect.
+    /// call that took effect. The write must also be from this call's working `directory`, which is assumed if an old
+    /// journal did not store it.
     pub(super) fn is_warning_period_ended_by_write(&self, directory: Option<DirectoryId>, sent_at: Timestamp) -> bool {
         !matches!(self.state, State::RepliedStillRunning | State::SucceededButSdkMayThrow)
             && directory.is_none_or(|directory| self.is_from_directory(directory))

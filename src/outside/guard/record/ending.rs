@@ -15,6 +15,7 @@ impl Record {
     /// Records a response that has passed [`Self::accepts_outcome`].
     pub(super) fn finish(&mut self, outcome: &Outcome) {
         self.state = if self.needs_person_after(outcome) { State::Unknown } else { outcome.state() };
+        // The server may respond with the ID of a *task*, a background job whose result the client fetches later.
         if let Outcome::BackgroundTask { id, lifetime_micros } = outcome {
             self.task_id = Some(id.clone());
             self.set_task_lifetime(*lifetime_micros);
@@ -30,11 +31,13 @@ impl Record {
 
     const fn needs_person_after(&self, outcome: &Outcome) -> bool {
         match outcome {
+            // None of these is a failure, even if the client's SDK may throw on a malformed result.
             Outcome::Success
             | Outcome::SuccessButSdkMayThrow
             | Outcome::RepliedStillRunning
             | Outcome::BackgroundTask { .. } => false,
-            // One warning is normally enough, but not after a resend, or if the user passed `--strict` or `--identity`.
+            // One warning is normally enough, but not after a resend, or if the user passed `--strict` or `--identity`
+            // (run each operation only once).
             Outcome::Failed | Outcome::ReadsLikeTimeout | Outcome::ErrorWithoutCause => {
                 self.treats_failure_as_unknown()
             }

@@ -8,7 +8,7 @@
 //! | has read "sent" | At once, as a repeat means a second email | After 10 seconds |
 //! | has read "disk full" | After 10 minutes | After 10 minutes |
 //! | timed out, and missed the "sent" | Never while it exists | After 7 days |
-//! | has read "timed out" | Never while it exists | Not before a person *resolves* it, by checking for the email |
+//! | has read the server's error "timed out" | Never while it exists | Not before a person *resolves* it, by checking for the email |
 //!
 //! Those 10 minutes are the *warning period*, which ends at `warn_until`. An email may have gone out before the error,
 //! so a repeat in that period first gets a warning.
@@ -29,8 +29,9 @@ impl Record {
 
         // With `--identity`, an operation may run only once, so its record must block repeats even after the client has
         // seen the result.
-        let is_finished = self.state == State::Rejected || (self.seen_at.is_some() && self.identity.is_none());
-        if !is_finished {
+        let is_needed_only_briefly =
+            self.state == State::Rejected || (self.seen_at.is_some() && self.identity.is_none());
+        if !is_needed_only_briefly {
             return Some(now + RETENTION);
         }
         let end_of_warning_period = self.warn_until.unwrap_or(LONG_AGO);
@@ -51,15 +52,10 @@ impl Record {
             State::Succeeded | State::SucceededButSdkMayThrow | State::RepliedStillRunning => {
                 self.is_strict && self.seen_at.is_none()
             }
-            // A failure that needs a person is stored as `Unknown`, so the first three need only a warning. The others
-            // had no effect, or a person has resolved them.
-            State::Failed
-            | State::ReadsLikeTimeout
-            | State::ErrorWithoutCause
-            | State::NeedsInput
-            | State::Rejected
-            | State::Applied
-            | State::NotApplied => false,
+            // A warning is enough for these. A failure that needs a person is stored as `Unknown`.
+            State::Failed | State::ReadsLikeTimeout | State::ErrorWithoutCause
+            // These had no effect, or a person has resolved them.
+            | State::NeedsInput | State::Rejected | State::Applied | State::NotApplied => false,
         }
     }
 

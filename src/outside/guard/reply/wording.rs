@@ -132,8 +132,8 @@ fn describe_obstacle(obstacle: &Obstacle) -> String {
     let client_saw_result = record.seen_at.is_some();
     let is_unseen_repeat =
         reason.relation == Relation::SameOperation && !client_saw_result && earlier.state.has_result();
-    // Explain why the result was not simply replayed. One reason is enough. For a call from another directory,
-    // `outcome_phrase` has already given it.
+    // A repeat normally gets the stored result that its client missed, so explain why this one does not. One reason is
+    // enough. For a call from another directory, `outcome_phrase` has already given it.
     if *is_foreign && reason.relation != Relation::SameOperationElsewhere {
         text.push(' ');
         text.push_str(FOREIGN_NOTE);
@@ -163,9 +163,10 @@ fn outcome_phrase(Obstacle { reason, earlier, is_foreign, payload }: &Obstacle) 
 
     let record = &earlier.record;
     let client_saw_result = record.seen_at.is_some();
+    // A success has `warn_until` only if its reply came after the client's presumed timeout.
+    let was_reply_late = record.warn_until.is_some();
     match earlier.state {
-        // A success has `warn_until` only if its reply came after the client's presumed timeout.
-        State::Succeeded if client_saw_result && record.warn_until.is_some() => "succeeded, after a long wait.",
+        State::Succeeded if client_saw_result && was_reply_late => "succeeded, after a long wait.",
         State::Succeeded if client_saw_result => "succeeded.",
         State::Succeeded => "succeeded, but you may not have seen its result.",
         State::SucceededButSdkMayThrow => {
@@ -175,6 +176,7 @@ fn outcome_phrase(Obstacle { reason, earlier, is_foreign, payload }: &Obstacle) 
         State::Applied => "took effect, as a person confirmed.",
         State::RepliedStillRunning => "had not finished when the tool answered, and may take effect.",
         State::Running => "is still running, and may take effect.",
+        // "Task" is MCP's word for a background job.
         State::BackgroundTask if record.has_dead_background_task(now()) => {
             "started a task that has expired, and may have taken effect."
         }

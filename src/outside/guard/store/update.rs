@@ -20,7 +20,7 @@ pub(super) fn apply(journal: &mut (impl Table + ?Sized), update: &Update) -> Res
     }
 
     // Step 1 applies even if the call's own record has expired or ignores this change. `TaskLost` is an end too: the
-    // server no longer knows the call's background task.
+    // server no longer knows the call's background task. Both changes select at most one record.
     if matches!(update.change, Change::SendEnded { .. } | Change::TaskLost) {
         journal.mark_results_outdated_except(records.first().map(|record| record.id))?;
     }
@@ -29,6 +29,7 @@ pub(super) fn apply(journal: &mut (impl Table + ?Sized), update: &Update) -> Res
 }
 
 fn apply_to_record(journal: &mut (impl Table + ?Sized), mut record: Record, update: &Update) -> Result<()> {
+    // Step 2.
     let had_confirmed_effect = record.state.has_confirmed_effect();
     let is_change_accepted = record.apply(&update.change);
     if !is_change_accepted {
@@ -39,6 +40,7 @@ fn apply_to_record(journal: &mut (impl Table + ?Sized), mut record: Record, upda
     match &update.change {
         Change::SendEnded { outcome, .. } if outcome.state().is_success() => {
             journal.set_response(record.id, update.response.as_deref())?;
+            // Step 3.
             journal.update(&Update::after_successful_write(record.directory, record.started_at))
         }
         Change::SendEnded { .. } | Change::TaskLost => journal.set_response(record.id, update.response.as_deref()),

@@ -25,12 +25,13 @@ impl<M> Admission<'_, M> {
         Ok(Step::Reply(Answer::Refused(Box::new(obstacle)), ClientLearns::NothingToRecord))
     }
 
-    /// Answers with a warning about the calls that the request may repeat, from the latest.
+    /// Answers with a warning about the calls that the request may repeat, latest first.
     pub(super) fn withhold(&mut self, reasons: Vec<WithholdReason>, earlier_calls: &[EarlierCall]) -> Result<Step> {
         let has_client_timed_out = self.now >= self.request.deadline;
         let mut obstacles = Vec::new();
         for mut reason in reasons.iter().rev().copied() {
-            // A warning after the client's timeout does not count as read, so the repeat will get another.
+            // A warning after the client's timeout does not count as read, so the text must announce another. The
+            // journal gets the unchanged `reasons`, because lateness is checked again when the reply is written.
             if has_client_timed_out && reason.withheld_until == WithheldUntil::Warned {
                 reason.withheld_until = WithheldUntil::WarnedAgain;
             }
@@ -45,12 +46,13 @@ impl<M> Admission<'_, M> {
     }
 
     fn obstacle(&self, reason: WithholdReason, earlier: &EarlierCall) -> Obstacle {
+        // A *foreign* call had other environment variables, and may belong to another account.
         let is_foreign = !earlier.record.has_environment(&self.settings.client.environment);
         Obstacle { reason, earlier: earlier.clone(), is_foreign, payload: Payload::default() }
     }
 
-    /// Adds the earlier call's arguments and response, and records in the journal if that shows a result. A *foreign*
-    /// call had other environment variables, and may belong to another account, so its response is left out.
+    /// Adds the earlier call's arguments and, unless it is foreign, its response. If the client will thus see a result,
+    /// the journal notes that.
     fn add_quotation(&mut self, obstacle: &mut Obstacle) -> Result<()> {
         let record = &obstacle.earlier.record;
         obstacle.payload = self.journal.payload(record.id)?;

@@ -30,6 +30,7 @@ pub(super) enum Defect {
 
 #[test]
 fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
+    // `STATED_TIMEOUT` is `DEFAULT` with `--client-timeout`, and `STRICT` adds `--strict` to that.
     for (promised, actual, problem) in [
         // The guard resends under the first key, but the server ignores keys.
         (DEFAULT, TRUSTING_KEYS, "an operation was repeated"),
@@ -54,7 +55,9 @@ fn the_exploration_finds_a_guard_that_replays_a_result_after_another_write() {
         for arguments in [0, 1] {
             world.apply(Event::Request { guard: 0, arguments }).unwrap();
         }
-        let violation = explore(&world, &mut Vec::new(), &mut HashSet::new()).unwrap_err();
+        let mut path = Vec::new();
+        let mut visited = HashSet::new();
+        let violation = explore(&world, &mut path, &mut visited).unwrap_err();
         assert!(violation.starts_with("a write was lost"), "{violation}");
     }
 }
@@ -65,7 +68,7 @@ fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
     let mut world = World::new(Setup { has_two_environments: true, ..actual }, actual);
     world.apply(Event::Request { guard: 0, arguments: 0 }).unwrap();
     // The second request is not sent. It waits for the first one's message to the server (`flight` 0), and gets its
-    // success.
+    // success. That breaks two promises, and the world can go on after the first.
     let delay = world.apply(Event::Request { guard: 1, arguments: 0 }).unwrap_err();
     assert!(delay.starts_with("a call was delayed"), "{delay}");
     world.apply(Event::Respond { flight: 0, response: Response::Success }).unwrap();
@@ -92,20 +95,20 @@ fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
 }
 
 #[test]
-fn a_warning_to_other_arguments_must_not_let_a_repeat_through() {
+fn the_exploration_finds_a_guard_that_counts_a_warning_to_other_arguments() {
     let setup = Setup { returns_timeouts_as_results: true, ..DEFAULT };
     assert_found(Defect::CountsWarningToOtherCall, setup, &POSSIBLE_TIMEOUT, "an operation was repeated");
 }
 
 #[test]
-fn a_warning_in_another_environment_must_not_let_a_repeat_through() {
+fn the_exploration_finds_a_guard_that_counts_a_warning_in_another_environment() {
     let setup = Setup { guards: 2, has_two_environments: true, ..DEFAULT };
     let start = [ORIGINAL, Event::PersonStops { request: 0 }, Event::Crash { guard: 0 }];
     assert_found(Defect::CountsForeignWarning, setup, &start, "an operation was repeated");
 }
 
 #[test]
-fn a_late_warning_must_not_let_a_repeat_through() {
+fn the_exploration_finds_a_guard_that_counts_a_late_warning() {
     let start = [
         ORIGINAL,
         // This write may undo the original, whose result must then no longer answer a retry.
@@ -121,6 +124,6 @@ fn a_late_warning_must_not_let_a_repeat_through() {
 }
 
 #[test]
-fn a_warning_that_was_read_must_let_the_next_try_through() {
+fn the_exploration_finds_a_guard_that_forgets_its_warnings() {
     assert_found(Defect::ForgetsWarnings, DEFAULT, &POSSIBLE_TIMEOUT, "a client was withheld again");
 }

@@ -1,7 +1,7 @@
 //! A client's MCP SDK throws if a tool's result does not fit the tool's JSON schema, and the model may then retry a
 //! call that succeeded. To predict that, the guard validates the result too. But each SDK reads a schema in its own
 //! way, its [`Dialect`]. So the guard makes a copy that says in draft 2020-12 what the schema means to that SDK. This
-//! file adds one keyword to the copy.
+//! file copies the keywords, one at a time.
 //!
 //! Most keywords are copied as they are. These examples, for the TypeScript SDK, show the copy's three parts:
 //!
@@ -42,7 +42,9 @@ impl<'a> Rewriter<'a> {
         // OpenAPI's `nullable` is not part of JSON Schema, and the Python SDK ignores it.
         let is_nullable = schema["nullable"] == true && !matches!(self.dialect, Dialect::Python(_));
 
+        // The validator must know whether the schema has a keyword like `not`.
         self.has_negation |= can_pass_because_part_fails(keyword);
+        // This adds limits such as the one for `multipleOf` in the table above.
         copy.decidable_if.extend(quirks::predictable_values(self.dialect, keyword, value));
 
         match keyword {
@@ -95,6 +97,7 @@ impl<'a> Rewriter<'a> {
     /// format that the SDK does not check is left out.
     fn copy_format(&mut self, name: &str, copy: &mut SchemaCopy) {
         if let Some(accepted) = formats::accepted_values(name) {
+            // This has the purpose of `decidable_if`, but all uses of the format share one definition.
             self.named_definitions.insert(name.to_owned(), undecidable_unless(&accepted));
             copy.all_of.push(reference(name));
         }

@@ -2,9 +2,11 @@
 //! tool's JSON schema. This file assembles that copy, with two additions that signal to our validator.
 //!
 //! - [`undecidable`] marks a value for which an SDK's verdict cannot be predicted.
-//! - The custom format [`TIME_CHECK`] fits every value until the validator's deadline, and none afterwards.
+//! - [`TIME_CHECK`] stops a slow validation. It is a custom format that fits every value until the validator's
+//!   deadline, and none afterwards.
 //!
-//! Each leaves a note for the validator, which then reports `Undecided` if its verdict cannot be trusted.
+//! When a value fails either of them, a flag is set. The validator then reports `Undecided` if its verdict cannot be
+//! trusted.
 
 use serde_json::{Map, Value, json};
 
@@ -35,6 +37,7 @@ impl SchemaCopy {
             keywords.insert("allOf".to_owned(), all_of.into());
         }
 
+        // A schema that only checks a type needs no deadline.
         let takes_constant_time = keywords.keys().all(|keyword| keyword == "type");
         let schema = if decidable_if.is_empty() {
             Value::Object(keywords)

@@ -1,11 +1,12 @@
 //! The guard's model checker, a test that tries every order of a few events, checks each reply against this promise: a
-//! new write is not mistaken for a retry, and answered with an old result.
+//! new write is never answered with an old result, as if it were a retry.
 //!
 //! For example, after `set_light(on)` and `set_light(off)`, the first result is *stale*. If it answered another
 //! `set_light(on)`, the light would stay off.
 //!
 //! Each client has its own guard, number 0 or 1. The two may differ in their working *directory*, as for two projects,
-//! or in their *environment* variables, as for two databases. A result from one must not reach the client of the other.
+//! or in their *environment* variables, as for two databases. A write is *identical* to a request only if these match,
+//! as well as the arguments.
 //!
 //! A *write* is one execution of the tool. Sets of writes are bit masks: `a & b` is the intersection, and `a & !b` the
 //! difference.
@@ -19,6 +20,7 @@ impl Observer {
     /// not stale when the request was made.
     pub(super) fn check_no_lost_write(&self, request_index: usize, answer: &Answer) -> Checked {
         let answering_call = match answer {
+            // The server's response to this request, to a running call that it waited for, or to a finished call.
             Answer::Response(text) | Answer::Joined(_, text) | Answer::Replay(_, Some(text)) => {
                 // The simulated server puts the number of the write into each response. A result that only reads like a
                 // timeout may be a success too, such as "Saved the note 'Request timed out'".
@@ -32,6 +34,7 @@ impl Observer {
             _ => return Ok(()),
         };
         let request = &self.requests[request_index];
+        // One call in the guard's journal has two writes if a person found that the first had no effect.
         let shareable =
             self.writes_of_call(answering_call) & self.writes_identical_to(request_index) & !request.stale_when_made;
         if request.has_executed || shareable != NO_WRITES {
@@ -73,7 +76,7 @@ impl Observer {
     }
 }
 
-/// The earlier calls that a warning or a refusal names as its reason for not sending the request.
+/// The earlier calls that a warning (`Withheld`) or a refusal names as its reason for not sending the request.
 fn obstacles(answer: &Answer) -> &[Obstacle] {
     match answer {
         Answer::Withheld(obstacles) => obstacles,

@@ -13,22 +13,26 @@ use super::{Checked, NO_WRITES, Observer, Status};
 impl Observer {
     /// Whether the guard would have no excuse for delaying a new request with these arguments.
     pub(in super::super) fn must_forward_at_once(&self, guard: usize, arguments: usize) -> bool {
+        // A person's Stop, or a result whose text merely mentions a timeout, justifies a warning. Neither counts as
+        // trouble, because neither justifies asking a person.
         let has_doubtful_write = self.stopped_by_person != NO_WRITES || self.results_mentioning_timeout != NO_WRITES;
         if self.has_had_trouble || has_doubtful_write || self.promised.policy.is_strict {
             return false;
         }
 
-        let can_join_identical_request = self.requests.iter().any(|request| {
+        // The guard may let two identical requests wait for one result.
+        let is_identical_request_waiting = self.requests.iter().any(|request| {
             request.status == Status::Waiting
                 && request.arguments == arguments
                 && self.directory(request.guard) == self.directory(guard)
                 && self.environment(request.guard) == self.environment(guard)
         });
-        if can_join_identical_request {
+        if is_identical_request_waiting {
             return false;
         }
 
-        // The repeat of a failed write may get one warning. The guard need not count a warning to another client.
+        // The repeat of a failed write may get one warning, unless a later successful write has possibly fixed the
+        // cause. The guard need not count a warning to another client.
         let repeated = self.writes_with_arguments(arguments) & self.writes_in_directory(guard);
         let failed = repeated & self.knowledge(guard).errors;
         let own_requests = self.requests.iter().filter(|request| request.guard == guard);
@@ -37,7 +41,7 @@ impl Observer {
         may_cause_warning == NO_WRITES
     }
 
-    /// No person is needed unless there has been trouble.
+    /// Called when the guard needs a person to check a write. Fails if nothing justifies that.
     pub(in super::super) const fn check_person_may_be_needed(&self) -> Checked {
         let is_excused = self.has_had_trouble || self.promised.policy.is_strict;
         if is_excused { Ok(()) } else { Err("a person was needed although nothing had gone wrong") }

@@ -32,8 +32,10 @@ impl World {
             self.add_resolve_commands(&mut events);
         } else {
             // Nothing more can be sent, so no duplicate can arise, and most events need not be tried. But a write can
-            // still be lost. After "light on" and "light off", a second "light on" may be in flight under the first
-            // one's key. The server replays its success with the light still off, and the guard must not pass that on.
+            // still be lost:
+            // 1. "Light on" times out, and "light off" follows.
+            // 2. With `--trust-keys`, the guard takes a second "light on" for a retry, and sends the first one's key.
+            // 3. The server replays its success, with the light still off. The guard must not pass that on.
             let resends = (0..self.flights.len()).filter(|flight| self.flights[*flight].is_resend);
             events.extend(resends.map(|flight| Event::Respond { flight, response: Response::Success }));
         }
@@ -57,7 +59,7 @@ impl World {
             if self.guards[guard].pending_count() > 0 {
                 events.push(Event::Poll { guard });
             }
-            // One such crash for each guard keeps the search finite.
+            // To keep the search finite, only a guard that has never restarted gets `Event::Crash`.
             let has_had_request = self.observer.requests.iter().any(|request| request.guard == guard);
             if has_had_request && !self.has_restarted(guard) {
                 events.push(Event::Crash { guard });

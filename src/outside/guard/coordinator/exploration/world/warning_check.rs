@@ -11,7 +11,7 @@ use crate::guard::decision::{NewCall, WithheldUntil};
 impl World {
     /// A client that reads a warning and repeats its call gets through. A warning after the client's timeout may
     /// have gone unread (`WarnedAgain`), so the first repeat is then warned too, and the second must get through.
-    pub(super) fn check_repeat_gets_through(&self, request: usize, answer: &Answer) -> Checked {
+    pub(super) fn check_repeat_gets_through(&self, request_index: usize, answer: &Answer) -> Checked {
         let Answer::Withheld(obstacles) = answer else { return Ok(()) };
         let all_withheld_until = |event| obstacles.iter().all(|obstacle| obstacle.reason.withheld_until == event);
         let repeats_needed = if all_withheld_until(WithheldUntil::Warned) {
@@ -19,11 +19,12 @@ impl World {
         } else if all_withheld_until(WithheldUntil::WarnedAgain) {
             2
         } else {
+            // Some obstacle needs a person, or the end of a call. One reply never mixes the two kinds above.
             return Ok(());
         };
 
         // The repeats run on copies, so that they do not become part of the explored world.
-        let request = &self.observer.requests[request];
+        let request = &self.observer.requests[request_index];
         let mut guard = self.guards[request.guard].clone();
         let mut journal = self.journal.clone();
         let call =
@@ -31,13 +32,14 @@ impl World {
         let mut still_blocking: Vec<_> = obstacles.iter().map(|obstacle| obstacle.reason.call).collect();
         for repeat in 1..=repeats_needed {
             let Some(Action::Reply { answer: Answer::Withheld(again), receipt, .. }) =
-                guard.submit(&mut journal, "repeat".into(), 0, call.clone(), self.now)
+                guard.submit(&mut journal, "repeat".into(), request_index, call.clone(), self.now)
             else {
+                // The repeat was not withheld.
                 return Ok(());
             };
             // A call that was made while the first request waited may be a new reason for a warning. So only the calls
             // that every warning so far has named count against the guard.
-            still_blocking.retain(|call| again.iter().any(|obstacle| obstacle.reason.call == *call));
+            still_blocking.retain(|id| again.iter().any(|obstacle| obstacle.reason.call == *id));
             if repeat == repeats_needed && !still_blocking.is_empty() {
                 return Err("a client was withheld again after it had read the warning");
             }
