@@ -38,6 +38,7 @@ mod merged_operations;
 mod misattribution;
 mod split_operations;
 mod tested;
+mod unfaulted_writers;
 
 // Answering the lab's other questions.
 mod advice;
@@ -120,7 +121,7 @@ pub struct Ledger {
     /// An endpoint is a route without its ids: `PUT /orders/ID`.
     endpoints_with_effect: HashSet<Fingerprint>,
     /// Whether a request with a list, such as `["book", "lamp"]`, has taken effect.
-    list_took_effect: bool,
+    any_bulk_request_took_effect: bool,
     /// The caller, key, route and payload of each task that took effect in an earlier run against the same service.
     earlier_run_tasks: HashSet<Fingerprint>,
 
@@ -243,11 +244,6 @@ impl Ledger {
     /// Whether the same request took effect in an earlier run against the same service.
     fn took_effect_in_earlier_run(&self, task: TaskId) -> bool {
         self.earlier_run_tasks.contains(&fingerprint_across_runs(self.identity(task)))
-    }
-
-    /// The length of the longest list in a task's payload. A bulk request may have that many effects.
-    fn longest_list_len(&self, task: TaskId) -> usize {
-        self.identity(task).outline.longest_list_len
     }
 
     /// Whether any request to a task's endpoint has been credited with an effect.

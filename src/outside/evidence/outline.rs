@@ -34,8 +34,8 @@ pub(super) struct Outline {
     pub shape: Option<Fingerprint>,
     /// The method and the last segment of the path.
     pub resource: Fingerprint,
-    /// The length of the payload's longest list. A bulk request may have that many effects.
-    pub longest_list_len: usize,
+    /// The length of the payload's longest array. A bulk request may have that many effects.
+    pub longest_array_len: usize,
 }
 
 impl Outline {
@@ -59,7 +59,7 @@ impl Outline {
             without_uuids,
             shape: shape(payload),
             resource: Fingerprint::of((method, last_segment)),
-            longest_list_len: hashers.longest_list,
+            longest_array_len: hashers.longest_array_len,
         }
     }
 }
@@ -77,7 +77,7 @@ struct Hashers {
     other_uuids: DefaultHasher,
     run_ids: DefaultHasher,
     other_values: DefaultHasher,
-    longest_list: usize,
+    longest_array_len: usize,
     now_unix_s: Option<u64>,
 }
 
@@ -97,7 +97,7 @@ impl Hashers {
         match value {
             Value::Object(object) => object.iter().for_each(|(name, field)| self.add_field(name, field)),
             Value::Array(items) => {
-                self.longest_list = self.longest_list.max(items.len());
+                self.longest_array_len = self.longest_array_len.max(items.len());
                 for item in items {
                     self.add(name, item);
                 }

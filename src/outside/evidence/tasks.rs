@@ -66,7 +66,7 @@ impl Task {
     }
 
     /// Whether its latest failure was a rejection.
-    pub(super) fn was_rejected(&self) -> bool {
+    pub(super) fn client_saw_rejection(&self) -> bool {
         self.latest_failure == Some(Failure::Rejected)
     }
 
@@ -83,9 +83,9 @@ pub(super) struct Call {
     pub deduplication_key: Option<Fingerprint>,
     pub bond: Bond,
     /// Whether it carries the idempotency key of its task's first call.
-    pub has_first_calls_key: bool,
+    pub has_original_key: bool,
     /// Whether its payload is the first call's, volatile fields aside.
-    pub has_first_calls_payload: bool,
+    pub has_original_payload: bool,
     /// Whether its route or its essential payload differs from the first call's.
     has_essential_change: bool,
     /// Whether the client had received a success for the task before it sent this call.
@@ -166,8 +166,8 @@ impl Tasks {
             task: index,
             deduplication_key: key,
             bond: Bond::between(task, identity),
-            has_first_calls_key: has_same_key,
-            has_first_calls_payload: has_same_payload,
+            has_original_key: has_same_key,
+            has_original_payload: has_same_payload,
             has_essential_change,
             follows_success: task.is_acknowledged(),
             has_ended: false,

@@ -102,7 +102,7 @@ impl Judge<'_> {
     fn was_resent_with_credentials_or_input(&self, task: usize) -> bool {
         // A client that has received a 401 may resend with a new token, so the caller may differ. If the 401
         // was lost, the client had no reason to change its token, so another token means another user.
-        let may_change_credentials = self.ledger.tasks.all[task].was_rejected();
+        let may_change_credentials = self.ledger.tasks.all[task].client_saw_rejection();
         let link = if may_change_credentials { Link::SameRouteAndWording } else { Link::SameCallerAndPayload };
         self.was_asked_for_credentials_or_input(task) && self.links.matches_later_task_with_effect(task, link)
     }

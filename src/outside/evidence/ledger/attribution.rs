@@ -9,16 +9,17 @@
 //! 2. When a batch ends, each remaining effect goes to the candidate with the best [`Claim`]. Roughly, a task without
 //!    an effect comes first, then a repeat, then a rejected request, and then one that seems to write nothing.
 //!
-//! So the lamp gets the effect. It could also be a second book, so it is marked as a guess. `misattribution` later
-//! makes the verdict unknown if a guess could hide a duplicate.
+//! So the lamp gets the effect. It could also be a second book, so the lamp's *account*, which holds the effects of
+//! that task, is marked as having a guess. Whether a guess matters is decided after the run.
 
 mod candidates;
+mod lone_request;
 
 use std::collections::HashSet;
 
 use self::candidates::{Candidates, Claim};
 use super::effects::Cause;
-use super::{Delivery, DeliveryId, Effect, Ledger, ReturnedObject};
+use super::{Delivery, DeliveryId, Effect, Ledger};
 use crate::evidence::{Doubt, Fingerprint, Outcome, Remark};
 
 /// The most effects taken from one count. A total that jumps further is not counting rows.
@@ -36,7 +37,8 @@ pub(super) struct Attribution {
     pub batch_has_several_tasks: bool,
     /// Whether the service has been seen to write after responding.
     pub service_writes_late: bool,
-    /// The endpoints, such as `PUT /orders/ID`, with an effect that is no guess. They are proven to write.
+    /// The endpoints, such as `PUT /orders/ID`, with an effect that is no guess. The ledger's own
+    /// `endpoints_with_effect` includes the guesses.
     pub endpoints_with_certain_effect: HashSet<Fingerprint>,
 }
 
@@ -99,67 +101,53 @@ impl Ledger {
     }
 
     fn is_clear_cause(&self, id: DeliveryId) -> bool {
-        let Delivery { task, call, response, returned_object, .. } = self.deliveries[id];
+        let Delivery { task, response, .. } = self.deliveries[id];
         if response.outcome != Outcome::Success {
             return false;
         }
 
-        let is_alone = self.attribution.is_task_alone();
         if self.claim(id) == Claim::FirstSuccess {
             // A login that runs beside an order also succeeds while the count rises. So unless the request ran alone,
             // its endpoint must have written before.
-            return is_alone || self.endpoint_has_effect(task);
+            self.attribution.is_task_alone() || self.endpoint_has_effect(task)
+        } else {
+            self.is_clear_duplicate(id)
         }
-
-        // The lamp timed out in an earlier batch without an effect, and now the book's retry raises the count to 2.
-        // Step 2 would give that effect to the lamp. Under `--expect 2`, a total of 2 can pass despite a guess, so the
-        // duplicate would go unnoticed. With that option, the retry therefore gets the effect at once, unless its
-        // response or its key suggests that the service deduplicated it.
-        let may_be_deduplicated = match returned_object {
-            ReturnedObject::New => false,
-            ReturnedObject::Unknown => self.tasks.calls[call].has_first_calls_key,
-            ReturnedObject::Same | ReturnedObject::OfOtherTask => true,
-        };
-        self.has_expect_option() && is_alone && !may_be_deduplicated
     }
 
     /// Step 2.
     fn close_batch(&mut self) {
         while self.attribution.unassigned_effects > 0 {
-            if let Some(candidate) = self.lone_bulk_write().or_else(|| self.take_best_candidate()) {
-                self.assign(candidate);
-                continue;
+            // A request for several items may cause several effects, so it comes before the candidates.
+            match self.lone_bulk_request().or_else(|| self.take_best_candidate()) {
+                Some(cause) => self.assign(cause),
+                None => self.assign_without_candidate(),
             }
-
-            let is_batch_empty = self.attribution.batch_start == self.deliveries.len();
-            if is_batch_empty {
-                self.remarks.insert(Remark::UnexplainedEffect);
-            }
-            // No candidate is left, so assume that the latest request with an effect had several. If none has an
-            // effect, take the latest request. One exists, because growth before the first delivery is ignored.
-            let last_with_effect = self.deliveries.iter().rposition(|delivery| delivery.effects > 0);
-            self.assign(last_with_effect.unwrap_or(self.deliveries.len() - 1));
         }
 
-        // Once the run is over, `misattribution` asks which deliveries overlapped, and `hidden_loss` asks which tasks
-        // succeeded without raising the count.
+        self.record_batch_for_verdict();
+        self.attribution.batch_start = self.deliveries.len();
+        self.attribution.batch_has_several_tasks = false;
+    }
+
+    /// There are more effects than candidates, so assume that the latest delivery with an effect had several.
+    fn assign_without_candidate(&mut self) {
+        let is_batch_empty = self.attribution.batch_start == self.deliveries.len();
+        if is_batch_empty {
+            self.remarks.insert(Remark::UnexplainedEffect);
+        }
+        let latest_with_effect = self.deliveries.iter().rposition(|delivery| delivery.effects > 0);
+        // There is a delivery, because growth before the first is ignored.
+        let latest = self.deliveries.len() - 1;
+        self.assign(latest_with_effect.unwrap_or(latest));
+    }
+
+    fn record_batch_for_verdict(&mut self) {
         for delivery in &mut self.deliveries[self.attribution.batch_start..] {
             delivery.overlaps_other_task = self.attribution.batch_has_several_tasks;
             let account = &mut self.accounts[delivery.task];
             account.had_success_without_effect |= account.effects == 0 && delivery.response.outcome == Outcome::Success;
         }
-        self.attribution.batch_start = self.deliveries.len();
-        self.attribution.batch_has_several_tasks = false;
-    }
-
-    /// The lamp was lost in an earlier batch, and now one request for two books runs alone and adds two rows. The lamp
-    /// is still a candidate, so it would get the second row, and `--expect 2` would wrongly pass. With that option, the
-    /// lone request therefore gets both rows, if the run has already shown a request that seems to write several.
-    fn lone_bulk_write(&self) -> Option<DeliveryId> {
-        let batch_start = self.attribution.batch_start;
-        let [only] = &self.deliveries[batch_start..] else { return None };
-        let may_be_bulk_write = only.effects > 0 && self.has_request_with_several_effects();
-        (self.has_expect_option() && may_be_bulk_write && !self.attribution.service_writes_late).then_some(batch_start)
     }
 
     /// Credits one counted effect to a delivery, and records how sure that is.
@@ -176,7 +164,7 @@ impl Ledger {
         } else {
             self.accounts[task].has_guessed_effect = true;
         }
-        // `misattribution` trusts the guess about the lamp more if the lamp got a 201 than if it got a 500.
+        // The guess about the lamp is more credible if the lamp got a 201 than if it got a 500.
         self.accounts[task].success_confirms_effect |= ran_while_count_rose && response.outcome == Outcome::Success;
 
         self.attribution.unassigned_effects -= 1;

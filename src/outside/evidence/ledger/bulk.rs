@@ -1,22 +1,19 @@
-//! Tells a further item of a bulk request from a duplicate.
+//! With `retryscope lab --count`, the lab counts the service's rows, and credits each new row to a *delivery*: an
+//! arrival of a request at the service. Task A has one row, and is about to be credited with a second. Is that a
+//! duplicate?
 //!
-//! A task has one row in the service's count, and is about to be credited with another. That is usually a duplicate.
-//! But one request with `{"items": ["book", "lamp"]}` may write two rows, and a count does not say which *delivery*
-//! (arrival of a request at the service) wrote which. The rules here are heuristics.
-//!
-//! If the row may be an item, the lab asks the user for the intended number of rows, `--expect N`. Each `has_weak_sign`
-//! below only serves to ask that question, so it is ignored once the user has answered.
-//!
-//! A *batch* is no bulk request, but a group of overlapping deliveries that the lab could only count together.
+//! It need not be, because a *bulk request* such as `{"items": ["book", "lamp"]}` may write one row for each item. If
+//! the heuristics here say that the row may be an item, the lab reports no duplicate. It reports "unknown", and asks
+//! the user to state the intended number of rows with `--expect N`. With that option, it compares the total instead.
 
-use super::{Counting, Delivery, DeliveryId, Ledger, ReturnedObject};
+use super::{Counting, Delivery, DeliveryId, Ledger, ReturnedObject, TaskId};
 use crate::evidence::{Expectation, Outcome};
 
 impl Ledger {
-    /// Whether the next row that is credited to a delivery may be a further item, rather than a duplicate.
+    /// `id` is the delivery of task A that is about to get the row.
     pub(super) fn may_be_further_bulk_item(&self, id: DeliveryId) -> bool {
-        // Only a count of the service's rows shows the items of a request one by one.
-        if self.counting != Counting::Total {
+        let lab_counts_rows = self.counting == Counting::Total;
+        if !lab_counts_rows {
             return false;
         }
         let delivery = &self.deliveries[id];
@@ -29,16 +26,11 @@ impl Ledger {
             return true;
         }
 
-        // The first attempt got order 1, and this retry got order 2, which points to a duplicate. But if this task has
-        // a list, a concurrent task may have one too, and the row may be an item of that list.
+        // Otherwise the row goes to a retry or a copy. If that got order 2 after order 1, a duplicate is very likely.
         if delivery.returned_object == ReturnedObject::New {
-            let has_weak_sign = self.has_list(task) && self.attribution.batch_has_several_tasks;
-            return has_weak_sign && !self.has_expect_option();
+            return self.should_ask_despite_new_object(task);
         }
-
-        // The count rose while another task could have written, and the ledger only guessed that the row is this
-        // task's. It may really be the other task's second item.
-        if self.accounts[task].has_guessed_effect && self.client_may_send_bulk_requests(task) {
+        if self.may_be_item_of_other_task(task) {
             return true;
         }
 
@@ -49,35 +41,54 @@ impl Ledger {
 
         // The retry came after the first attempt had ended. If that attempt failed after the book, the retry may add
         // the lamp.
-        first_write.response.outcome != Outcome::Success && self.has_items_left(task)
+        first_write.response.outcome != Outcome::Success && self.has_more_items_than_rows(task)
     }
 
-    fn client_may_send_bulk_requests(&self, task: usize) -> bool {
-        if self.has_list(task) || self.has_request_with_several_effects() {
+    /// If a bulk request runs beside another task, their rows are hard to tell apart. As a precaution, the lab then
+    /// asks for `--expect` before it reports a duplicate.
+    fn should_ask_despite_new_object(&self, task: TaskId) -> bool {
+        let ran_beside_other_task = self.attribution.batch_has_several_tasks;
+        self.is_bulk_request(task) && ran_beside_other_task && !self.has_expect_option()
+    }
+
+    /// Suppose that A's retry runs beside task B, and the count rises by two. The lab guesses one row for each. But if
+    /// B is a bulk request, both rows may be B's.
+    fn may_be_item_of_other_task(&self, task: TaskId) -> bool {
+        if !self.accounts[task].has_guessed_effect {
+            return false;
+        }
+        // The guess does not record which task B is. So any sign that this client sends bulk requests is enough, even
+        // A's own payload.
+        if self.is_bulk_request(task) || self.has_request_with_several_effects() {
             return true;
         }
-        // A service that writes after it responds may still be adding the items of an earlier request's list.
-        let has_weak_sign = self.attribution.service_writes_late && self.list_took_effect;
-        has_weak_sign && !self.has_expect_option()
+        // B may also have finished earlier, if the service writes after it responds. That is a weaker sign, so it is
+        // only a reason to ask for `--expect`.
+        self.attribution.service_writes_late && self.any_bulk_request_took_effect && !self.has_expect_option()
     }
 
-    /// Two copies of a request ran at once, and the count rose by two. Either each wrote a row, or one wrote both the
+    /// Two copies of A's request ran at once, and the count rose by two. Either each wrote a row, or one wrote both the
     /// book and the lamp. Any sign of the latter is enough.
     fn one_may_have_written_both_rows(&self, first: &Delivery, second: &Delivery) -> bool {
         let user_expects_more_rows =
             matches!(self.expectation, Some(Expectation::Stated(rows)) if self.total_effects < rows);
         let got_same_object = second.response.same_object(&first.response) == Some(true);
-        self.has_items_left(second.task)
+        self.has_more_items_than_rows(second.task)
             || user_expects_more_rows
             || got_same_object
             || self.has_request_with_several_effects()
     }
 
-    fn has_list(&self, task: usize) -> bool {
-        self.longest_list_len(task) > 1
+    pub(super) fn is_bulk_request(&self, task: TaskId) -> bool {
+        self.item_count(task) > 1
     }
 
-    fn has_items_left(&self, task: usize) -> bool {
-        (self.accounts[task].effects as usize) < self.longest_list_len(task)
+    fn has_more_items_than_rows(&self, task: TaskId) -> bool {
+        self.item_count(task) > self.accounts[task].effects as usize
+    }
+
+    /// The longest JSON array in a request's payload is taken for its items.
+    fn item_count(&self, task: TaskId) -> usize {
+        self.identity(task).outline.longest_array_len
     }
 }

@@ -55,7 +55,7 @@ impl Ledger {
             self.mark_duplicate_if_task_has_effect(call);
         }
 
-        self.list_took_effect |= self.longest_list_len(task) > 1;
+        self.any_bulk_request_took_effect |= self.is_bulk_request(task);
         self.deliveries[id].effects += 1;
         self.accounts[task].first_effect.get_or_insert(id);
         self.add_effect(call);

@@ -51,7 +51,7 @@ impl Judge<'_> {
         let accepted = &tasks.calls[success.call];
         // A service that requires a key rightly rejects a request without one, and then accepts it with one.
         let has_added_key = rejected.deduplication_key.is_none() && accepted.deduplication_key.is_some();
-        let is_unchanged = rejected.has_first_calls_payload && accepted.has_first_calls_payload && !has_added_key;
+        let is_unchanged = rejected.has_original_payload && accepted.has_original_payload && !has_added_key;
         is_invalid && first.call != success.call && is_unchanged
     }
 }

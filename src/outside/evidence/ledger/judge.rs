@@ -90,8 +90,8 @@ impl<'a> Judge<'a> {
         self.ledger.task_indices().any(|task| deliveries_with_effect(task) > 1)
     }
 
-    /// Whether two tasks with an effect share a rerun fingerprint.
-    pub(super) fn request_and_rerun_took_effect(&self) -> bool {
+    /// Whether two tasks took effect whose requests are equal, apart from their keys and times.
+    pub(super) fn equal_requests_took_effect(&self) -> bool {
         self.rerun_fingerprints_with_effect.len() < self.tasks_with_effect().count()
     }
 

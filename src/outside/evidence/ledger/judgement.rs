@@ -87,13 +87,13 @@ impl Judge<'_> {
             assessment.remarks.insert(Remark::RepeatAfterSuccess);
         }
 
-        if self.is_tested(index) {
+        if self.needs_test(index) {
+            assessment.untested.push(task.first_call);
+        } else {
             // A run passes only if a fault hit a real write. Suppose that the fault hit a login, and an order ran
             // beside it. If the login was credited with the order's effect by a guess, no write was tested.
             let faults_hit_every_possible_writer = self.unfaulted_possible_writers.is_empty();
             assessment.has_tested_effect |= !has_guessed_effect || faults_hit_every_possible_writer;
-        } else {
-            assessment.untested.push(task.first_call);
         }
     }
 
@@ -120,7 +120,7 @@ impl Judge<'_> {
         let still_needs_test = match absence {
             Absence::Retried => false,
             Absence::LikelyRead => self.unfaulted_possible_writers.contains(&task),
-            Absence::Missing | Absence::MistakenForOtherTask | Absence::Unknown(_) => !self.is_tested(task),
+            Absence::Missing | Absence::MistakenForOtherTask | Absence::Unknown(_) => self.needs_test(task),
         };
         if still_needs_test {
             assessment.untested.push(first_call);

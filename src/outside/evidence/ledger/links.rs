@@ -25,7 +25,7 @@ use crate::evidence::{Fingerprint, Identity};
 /// | `SameCallerAndPayload` | same | same | | | essential |
 /// | `SameExceptUuids` | same | same | | | stable, without UUIDs and the current time |
 /// | `SameKeyAndPayload` | | same | same | same, if any | essential |
-/// | `SameExceptRoute` | same | | same | | stable |
+/// | `SameKeyAndPayloadOnAnyRoute` | same | | same | | stable |
 /// | `SameCallerAndKey` | same | same endpoint, as in `PUT /orders/ID` | same | same, if any | |
 #[derive(Clone, Copy, Hash)]
 pub(super) enum Link {
@@ -37,7 +37,7 @@ pub(super) enum Link {
     SameCallerAndPayload,
     SameExceptUuids,
     SameKeyAndPayload,
-    SameExceptRoute,
+    SameKeyAndPayloadOnAnyRoute,
     SameCallerAndKey,
 }
 
@@ -51,7 +51,7 @@ impl Link {
         Self::SameCallerAndPayload,
         Self::SameExceptUuids,
         Self::SameKeyAndPayload,
-        Self::SameExceptRoute,
+        Self::SameKeyAndPayloadOnAnyRoute,
         Self::SameCallerAndKey,
     ];
 
@@ -65,12 +65,11 @@ impl Link {
             Self::SameCallerAndPayload => Fingerprint::of((identity.caller, identity.route_and_essential_payload())),
             // The outline covers both the route and the payload.
             Self::SameExceptUuids => Fingerprint::of((identity.caller, identity.outline.without_uuids)),
-            // In `SameKeyAndPayload` and `SameExceptRoute`, the value that `--key` selects stands in for a missing
-            // idempotency key.
+            // In the next two links, the value that `--key` selects stands in for a missing idempotency key.
             Self::SameKeyAndPayload => {
                 Fingerprint::of((identity.deduplication_key()?, identity.name, identity.route_and_essential_payload()))
             }
-            Self::SameExceptRoute => identity.keyed_payload()?,
+            Self::SameKeyAndPayloadOnAnyRoute => identity.keyed_payload()?,
             Self::SameCallerAndKey => {
                 Fingerprint::of((identity.caller, identity.endpoint, identity.name, identity.key?))
             }

@@ -1,11 +1,10 @@
-//! Examines a total of effects that matches the intended number: has a duplicate made up for a lost task?
+//! A client intends to order a book and a lamp, and `retryscope lab --expect 2` has counted two effects. That looks
+//! like a pass. But was the book ordered twice, and the lamp lost?
 //!
-//! For example, a client intends to order a book and a lamp, and the service counts two effects. But the book was
-//! ordered twice, and the request for the lamp had no effect.
-//!
-//! A task without an effect is not always lost. The lab groups requests into a task only if they look alike, so the
-//! retry "one book" becomes a task of its own, and has no effect if the service deduplicates it. Three modules tell
-//! such a retry from the lost lamp, by ever weaker evidence: `matches`, `rewordings` and `weak_signs`.
+//! The sign of that is a task without an effect. But such a task is not always lost. The lab groups requests into a
+//! task only if they look alike. If "a book" is retried as "one book", the retry becomes a task of its own, and has no
+//! effect if the service deduplicates it. Three modules tell such a retry from the lost lamp, by ever weaker evidence:
+//! `matches`, `rewordings` and `weak_signs`.
 
 mod duplicate;
 mod matches;
@@ -32,6 +31,7 @@ impl Judge<'_> {
         // The main rule: one operation may have taken effect twice, and another had no effect.
         let may_have_duplicate = self.may_have_duplicate();
         if may_have_duplicate {
+            // A write that the lab itself refused, as for its size, is lost although it never became a task.
             if self.ledger.lab_refused_write() {
                 return MatchingTotal::HidesLostTask;
             }
@@ -46,10 +46,11 @@ impl Judge<'_> {
             }
         }
 
-        // No task seems lost, so the remaining checks can only raise a doubt.
-        if self.may_hide_other_callers_loss() {
+        // No task seems lost, but what passed for a retry may have been another user's order.
+        if self.has_order_retried_only_by_other_caller() {
             return MatchingTotal::Doubtful(Doubt::IdenticalTasks);
         }
+        // Or the lab may have mistaken the lost lamp for a retry, or credited it with a second book that came late.
         match self.doubt_about_hidden_loss(may_have_duplicate) {
             Some(doubt) => MatchingTotal::Doubtful(doubt),
             None => MatchingTotal::Trusted,
@@ -82,21 +83,24 @@ impl Judge<'_> {
             .any(|other| other != task && ledger.identity(other).route_and_essential_payload() == request)
     }
 
-    /// For example, Ann's order fails and is not resent, and then Bob's equal order takes effect twice. Either Bob's
-    /// duplicate makes up for Ann's loss, or "Bob" is Ann after a new login, and she intends two orders.
-    fn may_hide_other_callers_loss(&self) -> bool {
-        let equal_orders_took_effect = self.request_and_rerun_took_effect();
-        if !equal_orders_took_effect {
+    /// The lab tells *callers* apart by their credentials. Suppose that Ann's order for a book fails without an effect,
+    /// and Bob then orders a book twice. Either Bob's duplicate makes up for Ann's loss, or "Bob" is Ann after a new
+    /// login, and she intends two books.
+    fn has_order_retried_only_by_other_caller(&self) -> bool {
+        // Bob's two orders.
+        if !self.equal_requests_took_effect() {
             return false;
         }
 
-        let has_key_per_effect = self.has_key_per_effect();
-        self.write_tasks_without_effect().any(|task| {
-            let has_failed = self.ledger.failed_for_client(task);
-            // If each order has a key of its own, the key identifies Ann's retry even after a new login.
-            let was_retried = self.links.matches_later_task_with_effect(task, Link::SameCallerAndPayload)
-                || (has_key_per_effect && self.links.matches_later_task_with_effect(task, Link::SameKeyAndPayload));
-            has_failed && !was_retried && self.links.matches_later_task_with_effect(task, Link::SameRouteAndPayload)
+        let each_order_has_own_key = self.has_key_per_effect();
+        let mut failed_orders = self.write_tasks_without_effect().filter(|task| self.ledger.failed_for_client(*task));
+        failed_orders.any(|order| {
+            let took_effect_later_with = |link| self.links.matches_later_task_with_effect(order, link);
+            let anyone_resent_it = took_effect_later_with(Link::SameRouteAndPayload);
+            let same_caller_resent_it = took_effect_later_with(Link::SameCallerAndPayload);
+            // Ann's idempotency key identifies her retry even after a new login.
+            let key_proves_retry = each_order_has_own_key && took_effect_later_with(Link::SameKeyAndPayload);
+            anyone_resent_it && !same_caller_resent_it && !key_proves_retry
         })
     }
 }

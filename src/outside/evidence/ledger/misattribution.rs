@@ -35,7 +35,7 @@ impl Judge<'_> {
     fn has_unprotected_repeat(&self) -> bool {
         self.suspect_repeats().any(|repeat| {
             let is_protected =
-                self.ledger.tasks.calls[repeat.call].has_first_calls_key && self.ledger.key_has_effect(repeat.call);
+                self.ledger.tasks.calls[repeat.call].has_original_key && self.ledger.key_has_effect(repeat.call);
             repeat.overlaps_other_task && repeat.response.outcome == Outcome::Success && !is_protected
         })
     }

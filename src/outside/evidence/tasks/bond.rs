@@ -44,7 +44,7 @@ impl Bond {
         if is_identical {
             // A new key suggests a second order, unless a name (the `--key` field or the customer) ties the calls
             // together. After a rejection, though, a new key is the right way to retry.
-            let retries_rejection = task.was_rejected() && task.awaits_retry();
+            let retries_rejection = task.client_saw_rejection() && task.awaits_retry();
             let may_be_second_order = key == Key::New && call.name.is_none() && !retries_rejection;
             return if may_be_second_order { Self::OnlyPayload } else { Self::Firm };
         }

@@ -77,7 +77,7 @@ impl Judge<'_> {
 
         // If effects are inferred from responses, an order for `["book", "lamp"]` counts as one, but may be two.
         if ledger.counting == Counting::Responses {
-            let may_miss_items = is_too_low && self.tasks_with_effect().any(|task| ledger.longest_list_len(task) > 1);
+            let may_miss_items = is_too_low && self.tasks_with_effect().any(|task| ledger.is_bulk_request(task));
             return may_miss_items.then_some(Doubt::Uncounted);
         }
 

@@ -1,29 +1,36 @@
-//! A lab run has the intended number of effects. Could two of them belong to one operation?
+//! A client intends to order a book and a lamp, and `retryscope lab --expect 2` has counted two effects. Could both be
+//! the book?
 //!
-//! The lab may have listed them under two tasks. For example, "book" takes effect but *fails*: its client receives no
-//! success. The retry "one book" looks like a new task, and takes effect too.
+//! The lab does not understand the requests, and lists each new wording as a task of its own. Suppose that "a book"
+//! takes effect but *fails*: its client receives no success. Any later task with an effect may then be its reworded
+//! retry, so even the lamp is suspected. The suspicion is cleared if the real retry can be seen, and had no effect:
+//!
+//! | Task | Request | The client saw | Effect |
+//! |---|---|---|---|
+//! | 0 | "a book" | A timeout | Yes |
+//! | 1 | "one book" | A success | No: the service deduplicated it |
+//! | 2 | "a lamp" | A success | Yes |
 
 use crate::evidence::ledger::judge::Judge;
 
 impl Judge<'_> {
     pub(super) fn may_have_duplicate(&self) -> bool {
-        if self.has_task_that_wrote_twice() {
-            return true;
-        }
-        if self.doubt_if_two_tasks_are_one().is_none() {
-            return false;
-        }
-        // A job ran again, and its request took effect both times. That takes no failure and no retry.
-        if self.request_and_rerun_took_effect() {
+        // The simple cases, without any rewording.
+        if self.has_task_that_wrote_twice() || self.equal_requests_took_effect() {
             return true;
         }
 
-        // After "book" has failed, even "lamp" is suspected of being its retry. That suspicion is cleared if the real
-        // retry can be seen, and had no effect.
-        let has_failed_task = self.failed_tasks_with_effect().next().is_some();
-        let is_cleared =
-            has_failed_task && self.failed_tasks_with_effect().all(|task| self.has_deduplicated_retry(task));
-        !is_cleared
+        // This suspects tasks 0 and 2 above. It also suspects two tasks that differ only in their route or a `run_id`.
+        let two_tasks_may_be_one = self.doubt_if_two_tasks_are_one().is_some();
+        two_tasks_may_be_one && !self.retries_clear_suspicion()
+    }
+
+    fn retries_clear_suspicion(&self) -> bool {
+        // Without a task like 0, the suspicion comes from the route or the `run_id`, and no retry can clear it.
+        if self.failed_tasks_with_effect().next().is_none() {
+            return false;
+        }
+        self.failed_tasks_with_effect().all(|task| self.has_deduplicated_retry(task))
     }
 
     /// Whether the task right after a failed task, which is taken for its retry, succeeded without an effect.

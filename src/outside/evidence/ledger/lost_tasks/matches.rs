@@ -41,12 +41,12 @@ impl Judge<'_> {
     fn its_retry_took_effect(&self, task: usize) -> bool {
         self.ledger.failed_for_client(task)
             && (self.links.matches_later_task_with_effect(task, Link::SameRouteAndPayload)
-                || self.links.matches_later_task_with_effect(task, Link::SameExceptRoute))
+                || self.links.matches_later_task_with_effect(task, Link::SameKeyAndPayloadOnAnyRoute))
     }
 
     fn its_first_attempt_took_effect(&self, task: usize, trusts_ids: bool) -> bool {
         // Each of these includes the key, or a name such as the order number.
-        let strong_links = [Link::SameKeyAndPayload, Link::SameExceptRoute, Link::SameName];
+        let strong_links = [Link::SameKeyAndPayload, Link::SameKeyAndPayloadOnAnyRoute, Link::SameName];
         if strong_links.into_iter().any(|link| self.links.matches_failed_task_with_effect(task, link)) {
             return true;
         }

@@ -1,20 +1,20 @@
-//! A run of `retryscope lab --expect 2` has two effects, but they may be a duplicate, and one task has no effect. Is
-//! that task lost, or is it only another task's retry in other words?
+//! A client intends to order a book and a lamp, and `retryscope lab --expect 2` has counted two effects. But it has
+//! seen three different payloads, and lists each as a task. Is the task without an effect lost, or only reworded?
 //!
-//! | Task | Payload | Effect | The client saw |
-//! |---|---|---|---|
-//! | 0 | `{"item": "a book"}` | Yes | A timeout, so this is a *failed* task |
-//! | 1 | Something else | No | A success |
+//! | Task | The client saw | Effect | If all is well | If the lamp is lost |
+//! |---|---|---|---|---|
+//! | 0 | A timeout | Yes | "a book" | "a book" |
+//! | 1 | An error | No | The retry "one book" | "a lamp" |
+//! | 2 | A success | Yes | "a lamp" | The retry "one book", a duplicate |
 //!
-//! Task 1 may be the retry "one book", which the service deduplicated, or a lost order for a lamp. The lab does not
-//! understand the words, so these rules are heuristics. They first ask how much the run's other repeats have changed,
-//! and then whether task 1 came when a retry was due.
+//! The lab does not understand the words, so these rules are heuristics. The more alike tasks 0 and 2 are, the likelier
+//! the last column is, and the more evidence task 1 needs to count as a retry.
 //!
+//! A task has *failed* if its client received no success.
 //! A [`Link`] names what two tasks must have in common to be taken for attempts at one operation.
 
 use std::collections::HashSet;
 
-use crate::evidence::Ledger;
 use crate::evidence::ledger::judge::Judge;
 use crate::evidence::ledger::links::Link;
 
@@ -22,41 +22,41 @@ impl Judge<'_> {
     /// Takes tasks without an effect, and returns those that still seem lost.
     pub(super) fn without_rewordings(&self, mut tasks: Vec<usize>) -> Vec<usize> {
         // If the same words took effect twice, the duplicate is plain to see. The total is right all the same, so
-        // something else must be lost, and no task gets the benefit of the doubt.
+        // something else must be lost.
         if self.same_words_took_effect_twice() {
             return tasks;
         }
 
-        // If the client's retries change only slightly, a request that differs by more is probably another order. It
-        // then also needs an earlier task's key to count as a retry.
+        // If task 2 is nearly equal to task 0, task 2 is the likelier retry. To count as a retry too, task 1 must then
+        // have an earlier task's idempotency key.
         let must_reuse_key = self.slightly_changed_retry_took_effect();
         let has_constant_key = self.has_constant_key();
-        tasks.retain(|&task| {
+        let may_be_rewording = |task| {
             if must_reuse_key && !self.ledger.tasks.reuses_earlier_key(task) {
-                return true;
+                return false;
             }
-            let may_be_rewording = self.may_be_first_wording(task)
+            self.may_be_first_wording(task)
                 || self.key_suggests_retry(task, has_constant_key)
-                || self.order_or_response_suggests_retry(task);
-            !may_be_rewording
-        });
+                || self.position_or_response_suggests_retry(task)
+        };
+        tasks.retain(|task| !may_be_rewording(*task));
         tasks
     }
 
-    /// A job ran again, the network copied a request, or the client resent a request to a backup route.
     fn same_words_took_effect_twice(&self) -> bool {
-        self.request_and_rerun_took_effect() || self.has_call_that_wrote_twice() || self.took_effect_on_two_routes()
+        self.equal_requests_took_effect() || self.has_call_that_wrote_twice() || self.took_effect_on_two_routes()
     }
 
     /// Whether a failed task took effect, and so did a later one that differs only in a `note` or a UUID, say.
     fn slightly_changed_retry_took_effect(&self) -> bool {
         self.failed_tasks_with_effect().any(|task| {
+            // The first link compares payloads without free-text fields such as `note`.
             self.links.matches_later_task_with_effect(task, Link::SameCallerAndPayload)
                 || self.links.matches_later_task_with_effect(task, Link::SameExceptUuids)
         })
     }
 
-    /// The example in reverse: "a book" timed out without an effect, and "one book" then took effect.
+    /// Task 1 may also be a first attempt: "a lamp" fails without an effect, and "one lamp" then takes effect.
     fn may_be_first_wording(&self, task: usize) -> bool {
         self.ledger.failed_for_client(task) && self.links.may_have_been_retried(task)
     }
@@ -68,7 +68,7 @@ impl Judge<'_> {
         key_counts && self.links.matches_failed_task_with_effect(task, Link::SameCallerAndKey)
     }
 
-    fn order_or_response_suggests_retry(&self, index: usize) -> bool {
+    fn position_or_response_suggests_retry(&self, index: usize) -> bool {
         let task = &self.ledger.tasks.all[index];
         // A name, such as the order number under `--key order_id`, marks the task as an operation of its own.
         if task.identity.name.is_some() {
@@ -94,19 +94,19 @@ impl Judge<'_> {
         let mut writes = ledger.deliveries.iter().filter(|delivery| delivery.effects > 0);
         // If a request can write several rows, both effects may have come from one copy.
         let are_single_rows =
-            writes.clone().all(|delivery| delivery.effects == 1 && ledger.longest_list_len(delivery.task) <= 1);
+            writes.clone().all(|delivery| delivery.effects == 1 && !ledger.is_bulk_request(delivery.task));
         are_single_rows && writes.any(|delivery| !calls.insert(delivery.call))
     }
 
     /// Whether a failed task took effect, and so did the next request, which had its key and payload but another route.
     fn took_effect_on_two_routes(&self) -> bool {
-        let Ledger { tasks, accounts, .. } = self.ledger;
+        let tasks = &self.ledger.tasks;
         self.failed_tasks_with_effect().any(|task| {
             let Some(next) = tasks.all.get(task + 1) else { return false };
             let keyed_payload = tasks.all[task].identity.keyed_payload();
             let is_retry =
                 keyed_payload.is_some() && keyed_payload == next.identity.keyed_payload() && next.follows_failure;
-            is_retry && accounts[task + 1].effects > 0
+            is_retry && self.ledger.has_effect(task + 1)
         })
     }
 }

@@ -35,7 +35,7 @@ impl Judge<'_> {
             // All three share a key. A service that stores a key only on success has stored it for "lamp", and so
             // rejects "one book".
             let is_rejected_for_key = first_failure.is_some_and(|failed| failed < task)
-                && tasks.all[task].was_rejected()
+                && tasks.all[task].client_saw_rejection()
                 && tasks.reuses_earlier_key(task);
             // A replay without a shared key means that the service has recognised the request by its content.
             let is_recognised = self.has_outcome(task, Outcome::Replay) && !tasks.shares_key(task);

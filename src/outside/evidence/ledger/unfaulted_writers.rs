@@ -1,0 +1,44 @@
+//! A run of `retryscope lab` proves something only if its injected fault hit a write. Suppose that the fault hits a
+//! login while an order runs beside it, and the service's count of effects rises by one. The lab may credit that effect
+//! to the login. A write then seems to be tested, although none was.
+//!
+//! This file finds the tasks like that order. If there are any, an effect whose cause the lab had to guess does not
+//! count as tested. A *delivery* is one arrival of a request at the service.
+
+use std::collections::HashSet;
+
+use super::Ledger;
+use crate::evidence::{Fingerprint, Outcome};
+
+impl Ledger {
+    /// The tasks that have neither a fault nor a credited effect, but may have written.
+    pub(super) fn unfaulted_possible_writers(&self) -> HashSet<usize> {
+        let late_endpoints = self.unfaulted_late_endpoints();
+        let candidates =
+            self.task_indices().filter(|task| !self.tasks.all[*task].was_faulted && !self.has_effect(*task));
+        let possible_writers = candidates.filter(|&task| {
+            // An effect can go to another task if their requests overlap, or if it comes after its own response.
+            let may_write_late = late_endpoints.contains(&self.endpoint(task));
+            self.deliveries_of(task).any(|delivery| {
+                (delivery.overlaps_other_task || may_write_late) && delivery.may_have_uncredited_effect()
+            })
+        });
+        possible_writers.collect()
+    }
+
+    /// The endpoints, such as `PUT /orders/ID`, that no fault touched, and that may have written after they responded.
+    fn unfaulted_late_endpoints(&self) -> HashSet<Fingerprint> {
+        // A response such as 202 shows which request writes late, so no other is suspected.
+        let is_late_writer_known =
+            self.deliveries.iter().any(|delivery| delivery.response.outcome == Outcome::Accepted);
+        if !self.attribution.service_writes_late || is_late_writer_known {
+            return HashSet::new();
+        }
+
+        let mut endpoints: HashSet<_> = self.task_indices().map(|task| self.endpoint(task)).collect();
+        for task in self.task_indices().filter(|task| self.tasks.all[*task].was_faulted) {
+            endpoints.remove(&self.endpoint(task));
+        }
+        endpoints
+    }
+}
