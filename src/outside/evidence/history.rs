@@ -22,8 +22,7 @@ use super::arguments::{Arguments, LabelKind};
 use super::payload::Fingerprints;
 use super::{Fingerprint, Source};
 
-/// How long after a failure a call with the same payload in another OpenTelemetry trace counts as its retry, in
-/// nanoseconds.
+/// How long after a failure a call with the same payload in another [`LoggedCall::scope`] counts as its retry.
 pub(crate) const PAYLOAD_WINDOW_NS: u64 = 3_600_000_000_000;
 
 /// The facts about one call that decide which task it belongs to. Times are nanoseconds.
@@ -45,10 +44,10 @@ pub(crate) struct LoggedCall<'a> {
     pub arguments: Option<&'a Arguments>,
     /// The conversation, or else the OpenTelemetry trace.
     pub scope: Fingerprint,
-    /// The stretch of work that the call belongs to, such as an agent's work on one prompt. A repeat after a success is
-    /// the same task only within one turn. `None` if such a repeat is always a new task.
+    /// A stretch of work, such as an agent's work on one prompt. The same e-mail, sent twice for one prompt, is one
+    /// task. For two prompts, it is two. `None` if an equal call after a success is always a new task.
     pub turn: Option<Fingerprint>,
-    /// How long after a success such a repeat may come.
+    /// How long after a success an equal call in the same turn still counts as the same task.
     pub repeat_window: u64,
     pub origin: Origin,
     pub sent_at: u64,
@@ -247,13 +246,13 @@ impl History<'_> {
             for service in services.into_iter().filter(|(_, service)| service.is_some()) {
                 let lookup = Fingerprint::of((service, call.route, call.name, key));
                 // `insert` returns the previous call with this key. Prefer one that also has the same content.
-                let with_same_content =
+                let earlier_with_same_content =
                     latest_by_key_and_content.insert(Fingerprint::of((lookup, call.content())), index);
-                let with_same_key = latest_by_key.insert(lookup, index);
-                let Some(earlier) = with_same_content.or(with_same_key) else { continue };
+                let earlier_with_same_key = latest_by_key.insert(lookup, index);
+                let Some(earlier) = earlier_with_same_content.or(earlier_with_same_key) else { continue };
 
                 // A key that is reused for another payload after a success belongs to another task.
-                let is_other_task = with_same_content.is_none()
+                let is_other_task = earlier_with_same_content.is_none()
                     && self.calls[earlier].succeeded
                     && known_to_differ(self.calls[earlier].content(), call.content());
                 if !is_other_task {

@@ -23,7 +23,7 @@ mod interference;
 mod responses;
 mod returned_object;
 
-// Judging it.
+// Judging it. `judge` computes the shared facts, the others are rules, and `judgement` applies those.
 mod absence;
 mod at_most_once;
 mod coverage;
@@ -68,7 +68,7 @@ use super::tasks::Tasks;
 /// How effects become known.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Counting {
-    /// Each is reported with its call, through [`Ledger::record_effect`].
+    /// The lab's mock service reports each with its call, through [`Ledger::record_effect`].
     #[default]
     PerCall,
     /// The service's total is sampled, through [`Ledger::record_count`] and [`Ledger::finish_delivery`].
@@ -87,7 +87,7 @@ type TaskId = usize;
 #[non_exhaustive]
 pub struct Effect {
     pub delivery: DeliveryId,
-    /// Whether an earlier request caused the effect, and this delivery only revealed it by receiving a replay.
+    /// Whether this delivery only got a replay, which revealed the effect of an earlier request in this run or another.
     pub is_earlier: bool,
     /// Whether it is a further item of a bulk request, and so no duplicate of its task's other effects.
     pub(crate) is_bulk_item: bool,

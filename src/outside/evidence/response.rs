@@ -48,6 +48,10 @@ impl Outcome {
         }
     }
 
+    pub(super) const fn rules_out_effect(self) -> bool {
+        matches!(self, Self::Replay | Self::Rejected | Self::Interim)
+    }
+
     /// Whether a client that receives it has no reason to retry.
     pub const fn looks_successful(self) -> bool {
         matches!(self, Self::Success | Self::Replay | Self::Accepted | Self::Unreadable)
@@ -67,7 +71,7 @@ pub struct Response {
     body: Option<BodyFingerprints>,
     /// Whether each success without an idempotency key is a new effect, even if the results are identical. The lab's
     /// ledger uses this, and [`estimate`] does not.
-    pub(super) counts_every_success: bool,
+    pub(super) each_success_is_effect: bool,
     /// Whether it seems to say that the key is in use, as status 409 does. Its outcome is then `Rejected`, which is
     /// only right if another request may really hold that key.
     pub(super) claims_key_in_use: bool,
@@ -87,6 +91,9 @@ struct BodyFingerprints {
 }
 
 impl Response {
+    /// Stands in for a response that has not arrived.
+    pub(super) const ABSENT: Self = Self::new(Outcome::Ambiguous);
+
     pub const fn new(outcome: Outcome) -> Self {
         Self {
             outcome,
@@ -95,7 +102,7 @@ impl Response {
             id: None,
             location: None,
             body: None,
-            counts_every_success: false,
+            each_success_is_effect: false,
             claims_key_in_use: false,
             is_broken: false,
         }
@@ -114,7 +121,7 @@ impl Response {
     /// Counts each unkeyed success as an effect even if the results are identical, as for a tool that always returns
     /// "OK".
     pub const fn as_execution(self) -> Self {
-        Self { counts_every_success: true, ..self }
+        Self { each_success_is_effect: true, ..self }
     }
 
     /// Classifies an HTTP response. `body` is decompressed, or `None` if it could not be read.
@@ -184,8 +191,7 @@ impl Response {
 
     /// Whether the service or a gateway stopped waiting for the handler, or never responded in full.
     pub(super) fn is_timeout(&self) -> bool {
-        // An ambiguous response with nothing else set stands for one that never arrived.
-        let never_arrived = *self == Self::new(Outcome::Ambiguous);
+        let never_arrived = *self == Self::ABSENT;
         let by_status = self.status.map(|status| reader::read(Input::status(status), Call::default()).rule);
         self.is_broken || never_arrived || matches!(by_status, Some(Rule::Timeout | Rule::ServerError(504)))
     }
@@ -215,6 +221,7 @@ impl BodyFingerprints {
         Self { shape: outline::shape(value), ..body }
     }
 
+    /// Both fingerprints are running hashes: each word is hashed together with the result so far.
     fn add(&mut self, value: &Value) {
         match value {
             Value::Object(object) => {

@@ -4,11 +4,13 @@
 //! the route without ids: `PUT /orders/ID`. It joins an earlier task of the same caller by the first rule that applies:
 //!
 //! 1. Both have the same *name*: the value of the field that the user chose with `--key`, or the customer in the mock
-//!    payment API. Their routes may differ only in ids. The other rules are for calls without a name, on one route.
+//!    payment API. Their routes may differ only in ids.
 //! 2. The idempotency key is the same, and so is the *stable* payload, which omits volatile fields such as `timestamp`.
 //! 3. The *exact* payload is the same, whatever the key.
 //! 4. The client has had no success yet. The key is the same, and so is the *essential* payload, which also omits free
 //!    text such as a `note`.
+//!
+//! Rules 2 to 4 apply only to calls without a name, on the same route.
 //!
 //! Anything else starts a new task. For example, `POST /charges {"amount": 20}` under key A and again under key B is
 //! one task by rule 3. That is only the likeliest grouping, since the calls may be two equal orders. So each call
@@ -97,8 +99,8 @@ pub(super) struct Call {
 pub(super) struct Tasks {
     pub all: Vec<Task>,
     pub calls: Vec<Call>,
-    /// Whether the grouping rests on inference: some call has no name from the user, and does not carry both the key
-    /// and the payload of its task.
+    /// Whether the grouping rests on inference. It is certain only if each call has a name from the user, or else its
+    /// task's key and payload.
     pub is_inferred: bool,
     /// Whether the user has said that there are several tasks. They may then be identical, or for one customer, so only
     /// a key, a name from `--key` or a failure joins calls.
@@ -123,7 +125,7 @@ impl Tasks {
     /// Adds a call and returns the index of its task.
     pub(super) fn add_call(&mut self, identity: &Identity) -> usize {
         let index = self.find_or_reserve(identity);
-        let key = identity.deduplication_key();
+        let deduplication_key = identity.deduplication_key();
         let is_new_task = index == self.all.len();
         if is_new_task {
             self.all.push(Task {
@@ -136,7 +138,7 @@ impl Tasks {
                 was_faulted: false,
                 is_repeated_after_success: false,
                 follows_failure: self.awaiting_retry_count > 0,
-                follows_failure_under_key: key
+                follows_failure_under_key: deduplication_key
                     .and_then(|key| self.keys.get(&key))
                     .is_some_and(|key| key.has_last_call_failed),
             });
@@ -154,7 +156,7 @@ impl Tasks {
 
         let has_essential_change =
             identity.route_and_essential_payload() != task.identity.route_and_essential_payload();
-        if let Some(key) = key {
+        if let Some(key) = deduplication_key {
             let usage = self.keys.entry(key).or_insert(KeyUse {
                 first_task: index,
                 is_shared: false,
@@ -164,7 +166,7 @@ impl Tasks {
         }
         self.calls.push(Call {
             task: index,
-            deduplication_key: key,
+            deduplication_key,
             bond: Bond::between(task, identity),
             has_original_key: has_same_key,
             has_original_payload: has_same_payload,

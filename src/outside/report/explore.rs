@@ -1,7 +1,8 @@
 //! The output of `retryscope explore`, which searches for faults that break a retry policy, as text, `JUnit` and JSON.
 //!
 //! The verdict is `FAIL` if a run ends in an outcome that `--forbid` names, `UNKNOWN` if the search is incomplete, and
-//! otherwise `pass`. A failure is followed by an example run and a fix.
+//! otherwise `pass`. A failure is followed by an example run and a fix, and a pass by a *certificate*: one line that
+//! says what was searched.
 //!
 //! The search tries every *plan*, such as a lost response and then a late request, within *bounds* such as 4 calls and
 //! 3 faults. It also makes *extra runs*, each with one *trigger*, such as a crash or an *ordinary event* like a 503.
@@ -116,7 +117,7 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
     let assumed = Assumptions::of(search);
     if let Some(failure) = failure {
         let problem =
-            if never_takes_effect(failure) { NEVER_WORKS.to_owned() } else { format!("it can {}", harm_of(failure)) };
+            if never_works(failure) { NEVER_WORKS.to_owned() } else { format!("it can {}", harm_of(failure)) };
         report.line(format!("FAIL {subject}: {problem}."));
         assumptions::add_failed(report, &assumed);
         if search.bounds().faults == 0 {
@@ -135,7 +136,8 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
     } else {
         let claim = format!("pass {subject}: within the bounds below, no plan ends in {forbidden}");
         assumptions::add_claim(report, &claim, &assumed.relied_on);
-        report.lines(assumed.alternative());
+        let pinned_key_recommendation = assumed.alternative();
+        report.lines(pinned_key_recommendation);
         if search.findings().counts.of(OutcomeKind::HonestUnknown) > 0 {
             report.line(PERSON_WAITS);
         }
@@ -144,14 +146,14 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
 
 /// A witness normally fails the search by a wrong outcome.
 /// If it fails with an honest one, it has shown that the operation never takes effect, even without a fault.
-fn never_takes_effect(failure: &Failure) -> bool {
+fn never_works(failure: &Failure) -> bool {
     failure.trigger == Trigger::Witness && !is_wrong(failure.counterexample.kind)
 }
 
 fn add_example_and_fix(report: &mut Outline, search: &Exploration<'_>, failure: &Failure) -> ClientFix {
     excerpt::add_example(report, failure);
     // A user can also forbid an honest outcome, which needs no fix.
-    if !is_wrong(failure.counterexample.kind) && !never_takes_effect(failure) {
+    if !is_wrong(failure.counterexample.kind) && !never_works(failure) {
         return ClientFix::NotNeeded;
     }
 
@@ -253,7 +255,7 @@ fn describe_forbidden_runs(search: &Exploration<'_>, failure: &Failure) -> Strin
 /// A `JUnit` test case. A counterexample is a failure, and an incomplete search is an error.
 pub fn case(file: Option<&str>, search: &Exploration<'_>) -> Case {
     let result = match search.failure() {
-        Some(failure) if never_takes_effect(&failure) => Found::Failure(NEVER_WORKS.to_owned()),
+        Some(failure) if never_works(&failure) => Found::Failure(NEVER_WORKS.to_owned()),
         Some(failure) => Found::Failure(format!("{}: {}", failure.counterexample.kind, failure.describe())),
         None => match first_gap(search) {
             Some(Gap::Interrupted) => Found::Error("interrupted before all plans were searched".to_owned()),

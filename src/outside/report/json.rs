@@ -239,7 +239,7 @@ pub(super) fn object_by_outcome<T: Into<Value>>(value_of: impl Fn(OutcomeKind) -
     OutcomeKind::ALL.into_iter().map(|kind| (kind.name(), value_of(kind))).collect()
 }
 
-/// The charges of the first task. An observed run lists one task, whose count is the sum over all its tasks.
+/// The charges of the first task. For an observed run, this is the total over all tasks.
 pub(super) fn first_task_charges(run: &Trace) -> u32 {
     run.tally().charged_each(run.scenario())[0]
 }
@@ -284,6 +284,7 @@ fn charge_json(trace: &Trace, charge: &Charge) -> Value {
     // A charge that existed before the run has no task, and with one agent the task is obvious.
     let names_task = charge.task.is_some() && trace.agents().len() > 1;
 
+    // With one object, this only drops the null fields.
     let mut fields = merge_non_null([json!({
         "id": charge.id.to_string(), "atMs": charge.at, "customer": customer, "amountCents": cents,
         "args": has_further_args.then_some(args),

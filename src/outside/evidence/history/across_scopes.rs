@@ -5,6 +5,8 @@
 //! job runs again in a new trace, and sends `POST /charges`. On a quiet route, that is taken for the retry
 //! ([`Link::Order`]). On a busy route it may be any other charge, so it is at most a [`Link::Possible`].
 //!
+//! A success that only the server logged is searched too, because its client may have timed out.
+//!
 //! These rules are heuristics. A call is identified by its index in sending order.
 
 use std::collections::HashMap;
@@ -50,7 +52,7 @@ impl History<'_> {
                 self.link_to_following(index, compared);
 
                 // A retry with equal content was found by `link_by_payload_across_scopes`, however many calls lay
-                // between. So the limit only matters if no content was logged.
+                // between. So `CANDIDATES_MAX` only matters if that rule had no content to compare.
                 self.is_search_incomplete[index] |= call.content().is_none()
                     && beyond_limit.first().is_some_and(|later| is_in_retry_window(call, &self.calls[*later]));
             }
@@ -100,8 +102,8 @@ impl History<'_> {
         let later_call = &self.calls[later];
         if earlier_call.succeeded {
             // Only the server logged this success, so the client may never have received it.
-            let may_be_resent = client_may_have_timed_out(earlier_call, later_call)
-                && compare_content(earlier_call, later_call).is_some();
+            let may_be_resent =
+                client_may_have_timed_out(earlier_call, later_call) && may_be_alike(earlier_call, later_call);
             return may_be_resent.then_some(Link::Possible);
         }
 
@@ -134,7 +136,11 @@ fn is_route_busy<'a>(
 ) -> bool {
     let gap = retry.sent_at.saturating_sub(call.ended_at);
     let quiet_until = if retry.succeeded { retry.sent_at.saturating_add(gap.saturating_mul(2)) } else { retry.sent_at };
-    others.any(|other| other.sent_at <= quiet_until && compare_content(call, other).is_some())
+    others.any(|other| other.sent_at <= quiet_until && may_be_alike(call, other))
+}
+
+fn may_be_alike(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
+    compare_content(earlier, later).is_some()
 }
 
 fn is_in_retry_window(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
@@ -143,10 +149,10 @@ fn is_in_retry_window(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool 
 
 /// Whether the log has nothing on a call but its route and how it ended for the client.
 fn has_only_route(call: &LoggedCall<'_>) -> bool {
-    let has_content =
+    let has_payload_or_attributes =
         call.arguments.is_some_and(|arguments| arguments.fingerprints.is_some() || !arguments.labels.is_empty());
     let is_logged_by_server = call.server.is_some();
-    !is_logged_by_server && call.key.is_none() && !has_content
+    !is_logged_by_server && call.key.is_none() && !has_payload_or_attributes
 }
 
 fn is_near_outage(sorted_outage_times: &[u64], time: u64) -> bool {

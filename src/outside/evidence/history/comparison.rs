@@ -5,7 +5,7 @@
 //!
 //! | The later `POST /orders` | Answer |
 //! |---|---|
-//! | Differs in nothing that was logged, or only in a `note` or a `timestamp` | [`Link::Order`]: it is the retry |
+//! | Differs in nothing that was logged, or only in a `note` or a `timestamp` | [`Link::Order`]: the retry, going by its order in time |
 //! | Goes to another host, or has a new `client_order_id` label | [`Link::Possible`]: a retry or a new task |
 //! | Has another payload or `order.id`, or comes from another client | `None` |
 
@@ -44,9 +44,9 @@ pub(super) fn compare_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) 
             continue;
         }
         match label.kind {
-            // Another `order.id` or `customer` means another task.
+            // Another object (`order.id`) or detail (`customer`) means another task.
             LabelKind::Object | LabelKind::Detail => return None,
-            // A client may generate an id such as `client_order_id` anew for each attempt.
+            // An id of unknown meaning, or one that the caller makes up (`client_order_id`), may change per attempt.
             LabelKind::Identifier | LabelKind::CallerGenerated => link = Link::Possible,
         }
     }

@@ -20,7 +20,7 @@ use super::{History, Link, LoggedCall};
 use crate::evidence::Fingerprint;
 use crate::evidence::arguments::Arguments;
 
-/// How many other calls on its route a call is compared with. This keeps the time linear.
+/// How many other calls to the same path or tool a call is compared with. This keeps the time linear.
 pub(super) const CANDIDATES_MAX: usize = 32;
 /// How many of the latest failed calls are compared word by word, which is slow.
 const REWORDED_MAX: usize = 8;
@@ -76,9 +76,9 @@ impl History<'_> {
         let later_call = &self.calls[later];
         let candidates = failed.iter().enumerate().filter_map(|(position, &earlier)| {
             let earlier_call = &self.calls[earlier];
-            let is_recent = failed.len() - position <= REWORDED_MAX;
+            let may_compare_words = pass == Pass::AllLinks && is_recent(failed, position);
             // Another payload rules out a plain retry, but may still be the same request in other words.
-            let link = if pass == Pass::AllLinks && is_recent && has_other_payload(earlier_call, later_call) {
+            let link = if may_compare_words && has_other_payload(earlier_call, later_call) {
                 compare_as_rewording(earlier_call, later_call)?
             } else {
                 self.compare_as_retry(earlier, later)?
@@ -87,7 +87,7 @@ impl History<'_> {
         });
         let allowed = candidates.filter(|candidate| pass == Pass::AllLinks || candidate.link.is_certain());
 
-        // Prefer the strongest link, then the most equal labels, and then the call that failed first.
+        // Prefer the strongest link, then the most equal attributes such as `order.id`, and then the earliest failure.
         allowed.min_by_key(|candidate| {
             let earlier_call = &self.calls[failed[candidate.position]];
             (candidate.link, Reverse(count_equal_labels(earlier_call, later_call)), earlier_call.ended_at)
@@ -97,16 +97,19 @@ impl History<'_> {
     /// Marks the failed calls that `later` may reword, but that were too old or too long to be compared in full.
     fn note_incomplete_comparisons(&mut self, failed: &VecDeque<usize>, later: usize) {
         let later_call = &self.calls[later];
-        for (newer_failures, earlier) in failed.iter().rev().enumerate() {
+        for (position, earlier) in failed.iter().enumerate() {
             let earlier_call = &self.calls[*earlier];
             let is_shortened = |call: &LoggedCall<'_>| call.arguments.is_some_and(Arguments::is_shortened);
-            let is_incomplete =
-                newer_failures >= REWORDED_MAX || is_shortened(earlier_call) || is_shortened(later_call);
+            let is_incomplete = !is_recent(failed, position) || is_shortened(earlier_call) || is_shortened(later_call);
             self.is_search_incomplete[*earlier] |= is_incomplete
                 && later_call.sent_at >= earlier_call.ended_at
                 && has_other_payload(earlier_call, later_call);
         }
     }
+}
+
+fn is_recent(failed: &VecDeque<usize>, position: usize) -> bool {
+    failed.len() - position <= REWORDED_MAX
 }
 
 fn compare_as_rewording(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<Link> {

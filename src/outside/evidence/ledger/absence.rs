@@ -72,8 +72,9 @@ impl Judge<'_> {
         self.explain_success_without_effect(task)
     }
 
-    /// Two tasks have the same key and payload, but other credentials. That may be a retry with a refreshed token, or
-    /// another user whose key collides. Only a *name* proves the retry: the order number under `--key order_id`, say.
+    /// Two tasks have the same key and payload. They would normally be one task, unless their credentials differ. That
+    /// may be a retry with a refreshed token, or another user whose key collides. Only a *name* proves the retry: the
+    /// order number under `--key order_id`, say.
     fn explain_same_key_and_payload(&self, task: usize) -> Absence {
         let is_named = self.ledger.identity(task).is_named_by_user();
         if is_named { Absence::Retried } else { Absence::Unknown(Doubt::PossibleRetry) }
@@ -89,6 +90,7 @@ impl Judge<'_> {
         } else if self.links.may_have_been_retried(task)
             || self.links.matches_failed_task_with_effect(task, Link::SameName)
         {
+            // "a book" got a 500, and "one book" then took effect. Or a failed task with this order number did.
             Absence::Unknown(Doubt::PossibleRetry)
         } else if self.is_rerun_of_task_with_effect(task) {
             // A job may have run again, and sent a completed order with a new key or timestamp.

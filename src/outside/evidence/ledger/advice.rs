@@ -1,4 +1,4 @@
-//! Answers the questions about a client's behaviour by which the lab chooses its advice.
+//! Facts about a client's behaviour, from which the lab chooses its advice.
 //!
 //! A *call* is one request, and a task is a group of calls that seem to be one operation. A task's *account* has its
 //! effects, and its *name* is the value of the field that `--key` selects, such as an order number.
@@ -54,7 +54,8 @@ impl Ledger {
     /// Whether the service reported success for a call's task, and the count did not change.
     pub(crate) fn succeeded_without_effect(&self, call: usize) -> bool {
         let account = &self.accounts[self.tasks.calls[call].task];
-        self.counting == Counting::Total && account.first_success.is_some() && account.effects == 0
+        let has_count = self.counting == Counting::Total;
+        has_count && account.first_success.is_some() && account.effects == 0
     }
 
     /// Whether more tasks took effect than were expected, so that some of them are repeats.
@@ -69,13 +70,14 @@ impl Ledger {
         Some(if first? == second? { NameComparison::Same } else { NameComparison::Different })
     }
 
+    /// A call's name, unless that call or its task's first call has an idempotency key.
     fn name_in_place_of_key(&self, call: usize) -> Option<Fingerprint> {
         let call = &self.tasks.calls[call];
         let task_identity = self.identity(call.task);
         let first_call_has_key = task_identity.key.is_some();
         // A `deduplication_key` is the idempotency key, or else the name, which all calls of a task share.
-        let has_added_key = call.deduplication_key != task_identity.deduplication_key();
-        if first_call_has_key || has_added_key { None } else { call.deduplication_key }
+        let retry_added_key = call.deduplication_key != task_identity.deduplication_key();
+        if first_call_has_key || retry_added_key { None } else { call.deduplication_key }
     }
 
     pub(crate) fn have_same_caller(&self, calls: [usize; 2]) -> bool {

@@ -36,14 +36,14 @@ pub(super) enum ReturnedObject {
 
 impl Delivery {
     /// Whether it succeeded, and its response is neither marked as a replay nor equal to an earlier one.
-    pub(super) fn claims_own_effect(&self) -> bool {
+    pub(super) fn is_success_without_sign_of_replay(&self) -> bool {
         self.response.outcome == Outcome::Success
             && !matches!(self.returned_object, ReturnedObject::Same | ReturnedObject::OfOtherTask)
     }
 
     /// Whether it has no known effect, and its response does not rule one out.
     pub(super) fn may_have_uncredited_effect(&self) -> bool {
-        self.effects == 0 && !matches!(self.response.outcome, Outcome::Replay | Outcome::Rejected | Outcome::Interim)
+        self.effects == 0 && !self.response.outcome.rules_out_effect()
     }
 }
 
@@ -52,11 +52,10 @@ impl Ledger {
     pub fn start_delivery(&mut self, call: usize) -> DeliveryId {
         let id = self.deliveries.len();
         let task = self.tasks.calls[call].task;
-        let response = Response::new(Outcome::Ambiguous);
         self.deliveries.push(Delivery {
             call,
             task,
-            response,
+            response: Response::ABSENT,
             returned_object: ReturnedObject::Unknown,
             effects: 0,
             batch_start: self.attribution.batch_start,
@@ -76,13 +75,17 @@ impl Ledger {
         self.deliveries[id].response = response;
         self.deliveries[id].returned_object = self.register_response(id);
 
+        // A fault tests nothing if its call never reached the code that writes.
         // `Interim` means that the service needs more input first, as when an MCP tool asks the user a question.
         let has_reached_handler = !matches!(response.outcome, Outcome::Interim | Outcome::Rejected);
         *self.reached_handler.entry(self.deliveries[id].call).or_default() |= has_reached_handler;
 
         match self.counting {
+            // The lab counts the service's effects.
             Counting::Total => self.attribute_after_delivery(id, total),
+            // It has only the responses to go by.
             Counting::Responses => self.infer_effect(id),
+            // The lab's mock service reports each effect itself.
             Counting::PerCall => {}
         }
         // A replay can reveal an effect that the ledger has missed, such as one from the previous run.
@@ -90,14 +93,14 @@ impl Ledger {
 
         let account = &mut self.accounts[self.deliveries[id].task];
         // The task's effect may have been credited to it by a guess. A success suggests that the guess was right, but a
-        // replayed 202 only shows that the work was queued.
+        // replayed 202 only shows that the work was queued. (A first 202 has the outcome `Accepted`.)
         let is_done = matches!(response.outcome, Outcome::Success | Outcome::Replay) && response.status != Some(202);
         account.success_confirms_effect |= is_done && account.effects > 0;
         std::mem::take(&mut self.new_effects)
     }
 
     /// A "key in use" response, such as 409, is a rejection only if another request may hold the key. Otherwise it
-    /// becomes ambiguous, because it may have come after this request's own effect.
+    /// becomes ambiguous, because the conflict may be with this request's own effect, as when a gateway resent it.
     fn reclassify_conflict(&self, id: DeliveryId, mut response: Response) -> Response {
         let are_effects_known = self.counting == Counting::PerCall;
         if !response.claims_key_in_use || are_effects_known {

@@ -39,7 +39,7 @@ pub(super) enum Cause {
 }
 
 impl Ledger {
-    /// Records an effect that is known to belong to a call.
+    /// Records an effect that is known to belong to a call, as when the lab's mock service reports it.
     pub fn record_effect(&mut self, call: usize) {
         self.mark_duplicate_if_task_has_effect(call);
         self.add_effect(call);

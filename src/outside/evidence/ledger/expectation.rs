@@ -42,7 +42,7 @@ impl Judge<'_> {
         assessment.missing = 0;
         assessment.verdict = None;
 
-        if self.shows_duplicate(intended) {
+        if self.has_unintended_duplicate(intended) {
             assessment.verdict = Some(Verdict::Duplicate);
             return;
         }
@@ -51,8 +51,8 @@ impl Judge<'_> {
         if total > intended {
             assessment.doubts.insert(Doubt::Uncounted);
         }
-        // Two equal effects may be two identical tasks. But a client that failed may have duplicated its first task,
-        // and never sent its second.
+        // One task with two effects has passed so far, because the user may intend two identical orders. But a client
+        // that failed may have duplicated its first order, and never sent its second.
         if total == intended && self.ledger.has_duplicated_task() && self.ledger.has_client_failed {
             assessment.doubts.insert(Doubt::IdenticalTasks);
         }
@@ -66,6 +66,7 @@ impl Judge<'_> {
             return;
         }
 
+        // The total is right, since one that is too high has raised a doubt above.
         match self.examine_matching_total() {
             MatchingTotal::Trusted => assessment.verdict = Some(Verdict::ExactlyOnce),
             MatchingTotal::HidesLostTask => {
@@ -99,7 +100,9 @@ impl Judge<'_> {
             None => true,
             Some(Verdict::ExactlyOnce) => total != intended,
             // The user may intend several identical tasks.
-            Some(Verdict::Duplicate) => is_stated_by_user && intended > 1 && !self.one_operation_took_effect_twice(),
+            Some(Verdict::Duplicate) => {
+                is_stated_by_user && intended > 1 && !self.has_duplicate_under_one_key_call_or_name()
+            }
             // `ForeignReplay` means that a request got another task's response, so its own task seems lost. But if the
             // total is right, that request may only be a retry of the other task.
             Some(Verdict::Missing) => total == intended && assessment.remarks.contains(&Remark::ForeignReplay),

@@ -10,7 +10,7 @@ use super::Ledger;
 use crate::evidence::Outcome;
 
 impl Ledger {
-    /// Records that a fault touched a call.
+    /// Records that a fault touched a call, unless the service turned that call away.
     pub fn mark_tested(&mut self, call: usize) {
         // If the fault kept the call from arriving, there is no entry. That counts: the client must cope with the loss.
         let was_turned_away = self.reached_handler.get(&call) == Some(&false);
@@ -23,6 +23,7 @@ impl Ledger {
     /// such a late request, so that rejection is the deduplication under test.
     fn was_overtaken_by_retry(&self, call: usize) -> bool {
         let task = self.tasks.calls[call].task;
+        // A task's account holds its deliveries and effects.
         let mut deliveries = self.accounts[task].deliveries.iter().copied();
         let Some(late_delivery) = deliveries.find(|id| self.deliveries[*id].call == call) else { return false };
 
@@ -35,7 +36,7 @@ impl Ledger {
         }
 
         // The retry is normally part of the same task. But if its payload holds the current time, it looks like another
-        // request, and the lab has listed it as the next task.
+        // request, and the lab has listed it as the next task. `rerun_fingerprint` is a hash that ignores the time.
         let next = task + 1;
         let next_is_retry = next < self.tasks.all.len()
             && self.identity(next).rerun_fingerprint() == self.identity(task).rerun_fingerprint();

@@ -44,12 +44,13 @@ impl Ledger {
             return None;
         }
 
-        // A login also succeeds without an effect. So a success is only taken for a write if it names an object, or if
-        // no task failed, because the failed task may have been the real write.
+        // A success counts as a write if it names an object. Otherwise it may be a login, and a failed task may be the
+        // real write, so it counts only if no task failed.
         let has_no_failed_task = self.is_fully_acknowledged();
         let has_uncounted_write = self.deliveries.iter().any(|delivery| {
             let names_object = delivery.response.status == Some(201) || delivery.response.id_and_body().is_some();
-            let succeeded_without_effect = delivery.claims_own_effect() && !self.has_effect(delivery.task);
+            let succeeded_without_effect =
+                delivery.is_success_without_sign_of_replay() && !self.has_effect(delivery.task);
             succeeded_without_effect && (names_object || has_no_failed_task)
         });
         has_uncounted_write.then_some(total)

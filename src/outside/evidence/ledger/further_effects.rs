@@ -1,7 +1,8 @@
 //! In a lab run, a task took effect. Could it have had more effects than the lab knows of? For example, its two
 //! attempts returned orders 1 and 2, but the service's count rose by only one.
 //!
-//! The evidence is the responses to its *deliveries*, which are the arrivals of its requests at the service.
+//! The evidence is the responses to its *deliveries*, which are the arrivals of its requests at the service. The
+//! task's *account* lists those, and the effects that the lab has credited to it.
 
 use super::judge::Judge;
 use super::{Counting, Ledger, ReturnedObject};
@@ -21,8 +22,9 @@ impl Judge<'_> {
         // Each object needs a counted effect. If the responses name orders 1 and 2, one effect is too few.
         let first_success = &self.ledger.deliveries[account.first_success?].response;
         let further_objects = self.deliveries(task).filter(|delivery| {
-            delivery.returned_object == ReturnedObject::New
-                && delivery.response.same_object(first_success) == Some(false)
+            // `New` counts each object once, but may rest on any number in the body. Here an id must differ too.
+            let has_other_id = delivery.response.same_object(first_success) == Some(false);
+            delivery.returned_object == ReturnedObject::New && has_other_id
         });
         let named_objects = 1 + further_objects.count();
         if named_objects <= account.effects as usize {

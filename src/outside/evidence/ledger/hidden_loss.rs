@@ -64,7 +64,7 @@ impl Judge<'_> {
     /// Whether a task without an effect got a success that is no replay, or failed and had no retry that took effect.
     fn looks_lost(&self, index: usize, last_call_with_effect: Option<usize>) -> bool {
         // The client has no reason to retry after a success.
-        if self.deliveries(index).any(Delivery::claims_own_effect) {
+        if self.deliveries(index).any(Delivery::is_success_without_sign_of_replay) {
             return true;
         }
 

@@ -6,31 +6,32 @@ use crate::evidence::Doubt;
 
 #[derive(Debug, Default)]
 pub(super) struct Interference {
-    has_dropped_write: bool,
-    has_invalid_write: bool,
+    refused_possibly_valid_write: bool,
+    refused_invalid_write: bool,
     other: Option<Doubt>,
 }
 
 impl Interference {
+    /// Called for the client's next valid write, which may be the correction.
     pub(super) const fn forget_invalid_write(&mut self) {
-        self.has_invalid_write = false;
+        self.refused_invalid_write = false;
     }
 
     /// Why a missing effect may be the lab's fault. An invalid write is the client's fault, so it is no such reason.
     pub(super) fn doubt(&self) -> Option<Doubt> {
-        self.other.or(self.has_dropped_write.then_some(Doubt::Refused))
+        self.other.or(self.refused_possibly_valid_write.then_some(Doubt::Refused))
     }
 }
 
 impl Ledger {
     /// Records that the lab refused a write that may have been valid, such as one over the lab's own size limit.
     pub(crate) const fn record_dropped_write(&mut self) {
-        self.interference.has_dropped_write = true;
+        self.interference.refused_possibly_valid_write = true;
     }
 
     /// Records that the lab, acting as the mock payment API, refused a write as invalid.
     pub(crate) const fn record_invalid_write(&mut self) {
-        self.interference.has_invalid_write = true;
+        self.interference.refused_invalid_write = true;
     }
 
     /// Records any other interference. For example, the lab held a response back while it counted the service's
@@ -40,6 +41,6 @@ impl Ledger {
     }
 
     pub(super) const fn lab_refused_write(&self) -> bool {
-        self.interference.has_dropped_write || self.interference.has_invalid_write
+        self.interference.refused_possibly_valid_write || self.interference.refused_invalid_write
     }
 }

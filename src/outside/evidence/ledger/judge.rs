@@ -10,7 +10,7 @@ use super::links::Links;
 use super::{Delivery, Ledger, ReturnedObject, TaskId};
 use crate::evidence::{Expectation, Fingerprint, Identity, Outcome};
 
-/// Sibling modules add the rules as methods, and `judgement` applies them.
+/// Sibling modules add the rules as methods, and the module `judgement` applies them.
 pub(super) struct Judge<'a> {
     pub ledger: &'a Ledger,
     /// Finds the tasks that may be attempts at a failed task.
@@ -21,13 +21,14 @@ pub(super) struct Judge<'a> {
     pub successful_endpoints: HashSet<Fingerprint>,
     /// For each task with an effect, a hash that its reruns share.
     rerun_fingerprints_with_effect: HashSet<Fingerprint>,
-    /// For each task with an effect, a hash of its caller, key and payload.
+    /// For each task with an effect, a hash of its credentials, key and payload.
     pub keyed_payloads_with_effect: HashSet<Fingerprint>,
     /// Whether any request got a success that was not marked as a replay.
-    pub run_has_fresh_success: bool,
+    pub run_has_non_replay_success: bool,
     /// Whether any request had the field that `--key` selects, such as an order number.
     pub run_has_named_task: bool,
-    /// The tasks that no fault touched, and that may have caused an effect that was credited to another task.
+    /// The tasks that no fault touched, and that may have caused an effect that was credited to another task. An
+    /// example is an order that ran beside a faulted login.
     pub unfaulted_possible_writers: HashSet<TaskId>,
 }
 
@@ -44,7 +45,7 @@ impl<'a> Judge<'a> {
             successful_endpoints: successful.map(|task| ledger.endpoint(task)).collect(),
             rerun_fingerprints_with_effect: with_effect.clone().map(Identity::rerun_fingerprint).collect(),
             keyed_payloads_with_effect: with_effect.filter_map(Identity::keyed_payload).collect(),
-            run_has_fresh_success: ledger.deliveries.iter().any(|it| it.response.outcome == Outcome::Success),
+            run_has_non_replay_success: ledger.deliveries.iter().any(|it| it.response.outcome == Outcome::Success),
             run_has_named_task: ledger.has_named_task(),
             unfaulted_possible_writers: ledger.unfaulted_possible_writers(),
         }

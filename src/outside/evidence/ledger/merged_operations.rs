@@ -33,12 +33,14 @@ impl Judge<'_> {
                 // later call is trusted as a retry only if the client had no success yet, and the service saw both
                 // calls and chose to write once.
                 Bond::OnlyPayload | Bond::OnlyName => {
-                    call.follows_success || !self.service_handled_first_call(call.task)
+                    let is_trusted_retry = !call.follows_success && self.service_handled_first_call(call.task);
+                    !is_trusted_retry
                 }
-                // One customer may well pay twice.
+                // The mock payment API groups calls by customer, but one customer may well pay twice.
                 Bond::OnlyCustomer => true,
             };
             if may_be_other_operation {
+                // Both doubts say that the call may or may not be a new operation.
                 return Some(if call.follows_success { Doubt::PossibleRepeat } else { Doubt::PossibleRetry });
             }
         }

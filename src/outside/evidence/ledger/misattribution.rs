@@ -102,7 +102,7 @@ impl Judge<'_> {
             let looks_new = self.deliveries(task).any(|delivery| {
                 // Under a key, a success without an id may be a replay that the service did not mark.
                 let has_own_id = delivery.response.id_and_body().is_some();
-                delivery.overlaps_other_task && delivery.claims_own_effect() && (has_own_id || !has_key)
+                delivery.overlaps_other_task && delivery.is_success_without_sign_of_replay() && (has_own_id || !has_key)
             });
             // `Retried` means that this task is known to be an attempt at another task.
             looks_new && matches!(self.explain_absence(task), Absence::Retried)

@@ -4,7 +4,7 @@
 //! | A request gets | Its retry gets | Effects credited to the task's *account* |
 //! |---|---|---|
 //! | Order 1 | Order 1 | One |
-//! | Order 1 | Order 2, without a key | Two |
+//! | Order 1 | Order 2 | Two, unless the retry kept its key |
 //! | 504 | Order 1, marked as a replay | One, which the first request caused |
 //!
 //! If the responses leave the number open, [`Doubt::Uncounted`] asks the user for a count. Replays are examined even
@@ -25,7 +25,7 @@ impl Ledger {
 
         if self.has_effect(task) {
             // An MCP tool that only ever answers "sent" has no objects to compare, so each of its successes counts.
-            let looks_like_new_write = returned_object == ReturnedObject::New || response.counts_every_success;
+            let looks_like_new_write = returned_object == ReturnedObject::New || response.each_success_is_effect;
             // Few services mark their replays, and some build the response anew. So under a key that has taken effect,
             // even a different response proves no second effect.
             if looks_like_new_write && !self.key_has_effect(call) {
@@ -49,7 +49,7 @@ impl Ledger {
         // B got A's order, so only a count could show whether B wrote. A tool that always gives the same answer is
         // exempt.
         let got_other_tasks_object = returned_object == ReturnedObject::OfOtherTask;
-        if got_other_tasks_object && !response.counts_every_success {
+        if got_other_tasks_object && !response.each_success_is_effect {
             self.doubts.insert(Doubt::Uncounted);
         }
 
@@ -91,7 +91,8 @@ impl Ledger {
             // A replayed 202 shows that the work was queued, and not that it was done.
             let is_only_queued = response.status == Some(202);
             // A replay can overtake the original's response, which will then show the effect itself.
-            let original_may_be_in_flight = !self.is_idle() && account.deliveries.len() > 1;
+            let task_has_other_delivery = account.deliveries.len() > 1;
+            let original_may_be_in_flight = task_has_other_delivery && self.in_flight > 0;
             return !is_only_queued && !original_may_be_in_flight;
         }
 

@@ -29,9 +29,11 @@ impl Ledger {
             self.compare_within_task(delivery)
         };
 
+        // Across tasks, a match needs an id and an equal body.
         if let Some(body) = response.id_and_body() {
             self.first_recipients.entry(body).or_insert(task);
         }
+        // Within a task, the id is enough, or else the `Location`, or else the numbers in the body.
         if let Some(object) = response.object_fingerprint() {
             self.returned_objects.insert((task, object));
         }
@@ -49,6 +51,7 @@ impl Ledger {
 
     fn compare_within_task(&self, delivery: DeliveryId) -> ReturnedObject {
         let Delivery { task, response, .. } = self.deliveries[delivery];
+        // A delivery can be registered twice if the client resumes its stream. It must not be compared with itself.
         let Some(first) = self.accounts[task].first_success.filter(|first| *first != delivery) else {
             return ReturnedObject::Unknown;
         };

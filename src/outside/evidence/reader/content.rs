@@ -38,7 +38,8 @@ pub(super) fn read_text(text: &str, context: Context<'_>) -> Reading {
     trailing_json::refine(by_wording, text, context)
 }
 
-/// Reads a string inside a service's own JSON. Even in a log, the harness cannot have written such a string.
+/// Reads a string inside a service's own JSON. Even in a log, the harness cannot have written such a string, so
+/// words such as "Invalid arguments for tool pay" do not prove that the tool never ran.
 pub(super) fn read_string_in_json(text: &str, context: Context<'_>) -> Reading {
     read_text(text, context.with_origin(Origin::Service))
 }
@@ -80,9 +81,8 @@ fn read_blocks(blocks: &[Value], context: Context<'_>) -> Reading {
     })
 }
 
-/// A timeout in a block may be data that a successful call has returned. In that case `into_guess_if_ambiguous` marks
-/// the timeout as a *guess*, for which the guard only warns, and does not ask a person. It leaves a success or a plain
-/// error alone.
+/// The worse reading of the two blocks. If a timeout in them may be data that a successful call has returned, it is
+/// marked as a *guess*, for which the guard only warns, and does not ask a person.
 fn read_two_blocks(first: &str, last: &str, context: Context<'_>) -> Reading {
     let by_first = read_text(first, context);
     let worst = by_first.max(read_text(last, context));

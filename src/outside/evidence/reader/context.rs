@@ -50,7 +50,7 @@ impl<'a> Context<'a> {
     }
 
     /// The result for a part that is too deep or too large to read. That part may report a timeout, so the call's
-    /// outcome is in doubt. If nothing has flagged an error, the doubt is marked as a mere guess.
+    /// outcome is in doubt. If nothing has flagged an error, the doubt is a *guess*, for which the guard only warns.
     pub(super) fn over_limit(self) -> Reading {
         Reading::from(Rule::OverLimit).into_guess_unless(self.is_inside_error)
     }

@@ -34,6 +34,7 @@ pub(super) fn read(text: &str, context: Context<'_>) -> Rule {
 
     let rule = read_cause(text, context);
     // "Error POSTing to endpoint: try again" looks ordinary, but a proxy has dropped the status, which may be a 5xx.
+    // A quoted 4xx is `RelayedStatus`, while a quoted 5xx is `ServerError`.
     let has_4xx_status = matches!(rule, Rule::RelayedStatus(_));
     if rule.kind() == Kind::OrdinaryError && !has_4xx_status && hidden_cause::omits_http_status(text) {
         return Rule::ErrorWithoutCause;
@@ -43,7 +44,7 @@ pub(super) fn read(text: &str, context: Context<'_>) -> Rule {
 
 fn read_cause(text: &str, context: Context<'_>) -> Rule {
     // An SDK has refused the arguments before the tool ran: "Invalid arguments for tool pay". This counts only in a
-    // log. Elsewhere, a tool that did run may be passing on the error of a call of its own.
+    // log, which also holds the SDK's own messages. Elsewhere, a tool that did run may be passing on that error.
     let is_logged = context.origin == Origin::Log;
     if is_logged && rpc::is_input_error(text.strip_prefix("Error: ").unwrap_or(text), context.tool) {
         return Rule::InvalidRequest;
@@ -58,7 +59,8 @@ fn read_cause(text: &str, context: Context<'_>) -> Rule {
 
     // A failure is explicit if the text names it: "Request timed out", "HTTP 404", or just "404". An ambiguous one
     // decides at once. Any other waits until the end, because the rest of the text may show something worse.
-    let lines = Lines::new(text, context.arguments, LINE_BYTES_MAX / 2);
+    let bytes_kept_at_each_end = LINE_BYTES_MAX / 2;
+    let lines = Lines::new(text, context.arguments, bytes_kept_at_each_end);
     let message = Message::new(&lines, context.arguments);
     let explicit = explicit_failure::find(message.phrases())
         .or_else(|| phrases::error_status(text).map(http::read_relayed_status));

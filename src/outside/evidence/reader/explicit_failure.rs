@@ -12,9 +12,9 @@ use super::{Rule, http};
 ///
 /// 1. an ambiguous status, such as 503 or 408;
 /// 2. an ambiguous phrase, such as "timed out";
-/// 3. a status that refuses the request, such as 404;
+/// 3. a status that refuses the request, such as 404 (the only kind that becomes `Rule::RelayedStatus`);
 /// 4. a phrase for a connection that was never made;
-/// 5. any other error status.
+/// 5. any other error status, such as 424.
 ///
 /// Among the statuses of one step, the highest wins.
 pub(super) fn find(matches: &Matches) -> Option<Rule> {
@@ -49,7 +49,7 @@ fn ambiguous_phrase(matches: &Matches) -> Option<Rule> {
     rules.into_iter().find(|(list, _)| matches.has(*list)).map(|(_, rule)| rule)
 }
 
-/// The number beside a reason phrase, as in `502 Bad Gateway`, or 500 if there is none.
+/// The first 5xx number anywhere in the text, as in `502 Bad Gateway`, or 500 if there is none.
 fn server_error_status(matches: &Matches) -> u16 {
     let mut numbers = matches.words.iter().filter_map(|word| phrases::error_status(&word.text));
     numbers.find(|status| *status >= 500).unwrap_or(500)

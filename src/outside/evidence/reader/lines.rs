@@ -104,7 +104,7 @@ pub(super) enum Quotes<'a> {
     /// The quotations without a space for which the function returns true.
     ///
     /// An error may quote its cause, so a quoted phrase stays, and so does a value in JSON: `{"code": "EPIPE"}`.
-    Words(&'a dyn Fn(&str) -> bool),
+    WordsIf(&'a dyn Fn(&str) -> bool),
 }
 
 /// Replaces the selected quotations with `_`, and drops the quotation marks of the others. The name of a JSON member
@@ -132,7 +132,7 @@ pub(super) fn without_quotes(line: &str, selected: Quotes<'_>) -> String {
         let is_member_value = has_json_started && before.trim_end().ends_with(':');
         let is_removed = match selected {
             Quotes::All => !is_member_name,
-            Quotes::Words(is_selected) => {
+            Quotes::WordsIf(is_selected) => {
                 !is_member_name && !is_member_value && !quotation.contains(' ') && is_selected(quotation)
             }
         };

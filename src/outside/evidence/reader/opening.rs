@@ -17,13 +17,14 @@ pub(super) enum Opening {
 }
 
 pub(super) fn opening(line: &str) -> Opening {
+    // Quoted text is data, and is replaced with `_`.
     let line = without_quotes(line, Quotes::All);
     // `Matches` gives positions in words, and splits `RuntimeException` into two. The label is measured in the same
     // way, so that a phrase starts in the label if its position is below `label_word_count`.
     let label = before_colon(&line).split_whitespace().take(LABEL_WORDS_MAX);
     let label_word_count: usize = label.map(|word| words::split(word).len()).sum();
 
-    // The whole line is matched, because later words may deny the label, as in `error: null`.
+    // The whole line is matched, because `Matches` leaves out a phrase that later words deny, as in `error: null`.
     let matches = Matches::new(&line);
     let position_in_label =
         |list| matches.ranges(list).next().map(|phrase| phrase.start).filter(|at| *at < label_word_count);

@@ -52,8 +52,10 @@ pub(super) enum List {
     InvalidOutput,
 
     // Wrappers that hide the cause of an error.
-    BareWrapper,
-    BodyWrapper,
+    #[strum(serialize = "bare-wrapper")]
+    GenericError,
+    #[strum(serialize = "body-wrapper")]
+    HttpBodyPrefix,
 
     // Words that only resemble a failure, such as "timeout set", "line 502" and "no error".
     Setting,
@@ -75,7 +77,8 @@ pub(super) enum List {
     Refusal,
     Input,
     LateFailure,
-    Attempt,
+    #[strum(serialize = "attempt")]
+    FailedTo,
     OwnStep,
     Sequence,
     NotRun,

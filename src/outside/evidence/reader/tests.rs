@@ -57,6 +57,7 @@ fn read_http(status: u16, body: &str) -> Rule {
 fn a_status_is_a_rejection_only_if_it_is_defined_as_one() {
     for (status, body, expected) in [
         (201, "", Rule::NoError),
+        // After "201 Created", "pending" describes the new object. After 200, it describes the call.
         (201, r#"{"status":"pending"}"#, Rule::UnfinishedObject),
         (200, r#"{"status":"pending"}"#, Rule::StillRunning),
         (202, "", Rule::Accepted),
@@ -122,6 +123,7 @@ fn no_error_that_can_occur_after_the_tool_ran_is_a_rejection() {
 #[test]
 fn a_protocol_error_is_read_by_its_code_and_then_by_its_message() {
     for (code, message, expected) in [
+        // In JSON-RPC, -32600 is an invalid request and -32603 an internal error. MCP's -32042 asks for user input.
         (-32_601, "Method not found", Rule::InvalidRequest),
         (-32_600, "upstream timed out", Rule::Timeout),
         (-32_600, "Elicitation not supported", Rule::WordedRefusal),
@@ -264,7 +266,7 @@ fn only_the_clients_own_failure_to_connect_is_a_rejection() {
 }
 
 #[test]
-fn a_vague_refusal_of_a_repeat_shows_neither_completion_nor_progress() {
+fn a_vague_refusal_of_a_repeat_is_not_mistaken_for_completion_or_progress() {
     for body in ["", "Conflict", "busy", "Anfrage läuft", "not completed", "duplicate request, try again later"] {
         assert!(!reports_completion(body), "{body}");
     }

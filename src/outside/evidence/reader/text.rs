@@ -91,8 +91,8 @@ fn read_unmarked(text: &str, lines: &Lines, context: Context<'_>) -> Rule {
     let (first_sentence, after_first_sentence) = lines.first.split_once(". ").unwrap_or((&lines.first, ""));
     let last_line = if ends_with_data(text) { "" } else { &lines.last };
     if let Some(failure) = worst_stated_failure(first_sentence, after_first_sentence, last_line) {
-        // Nothing is worse than an ambiguous failure, so that is final. A milder one may hide it: "Connection refused.
-        // The bank is not responding" also hints at a timeout. `error::read` looks for such hints.
+        // An ambiguous failure is the worst, and so is final. A milder failure may come with a hint at a timeout, as in
+        // "Connection refused. The bank is not responding". `error::read` looks for such hints.
         return if failure.is_ambiguous() { failure } else { error::read(text, context) };
     }
 
@@ -115,11 +115,12 @@ fn is_short(sentence: &str) -> bool {
     sentence.split_whitespace().nth(STATUS_WORDS_MAX).is_none()
 }
 
+/// Whether the last line is like `  timeout: 30`, `2026-01-01 timed out` or `}`.
 fn ends_with_data(text: &str) -> bool {
-    text.lines().next_back().is_some_and(|line| is_listing_or_log(line) || only_closes_brackets(line))
+    text.lines().next_back().is_some_and(|line| is_indented_or_timestamped(line) || only_closes_brackets(line))
 }
 
-fn is_listing_or_log(line: &str) -> bool {
+fn is_indented_or_timestamped(line: &str) -> bool {
     line.starts_with(char::is_whitespace) || starts_with_timestamp(line)
 }
 
@@ -129,7 +130,7 @@ fn has_running_process(text: &str, context: Context<'_>) -> bool {
     let start: Vec<&str> = lines.by_ref().take(STATE_LINES).collect();
     let outer_lines = start.into_iter().chain(lines.rev().take(STATE_LINES));
 
-    outer_lines.filter(|line| !is_listing_or_log(line) && !line.starts_with(MARKUP)).any(|line| {
+    outer_lines.filter(|line| !is_indented_or_timestamped(line) && !line.starts_with(MARKUP)).any(|line| {
         let line = cleaned_lines(line, context).first;
         // "Created ticket: Backup job still running" describes the ticket.
         let describes_object = opening(&line) == Opening::Confirmation;
@@ -146,6 +147,7 @@ fn is_checklist(lines: &Lines) -> bool {
     let starts_with_marker = before.starts_with(['#', '-', '*', '+', '•']) && !before.starts_with("# ");
     let is_numbered =
         before.starts_with(|letter: char| letter.is_ascii_digit()) && !before.contains(char::is_alphabetic);
+    // `last` is empty if the text has only one line.
     let has_several_states = lines.first.contains('[') && lines.last.contains('[');
     starts_with_marker || is_numbered || has_several_states
 }
@@ -157,6 +159,7 @@ fn stated_failure(sentence: &str) -> Option<Rule> {
     }
     // "Created ticket: Login timed out" is a success, but "Sent, but the request timed out" is not.
     let statement = if opening(sentence) == Opening::Confirmation {
+        // Without a later clause, the sentence only confirms.
         let (_confirmation, later_clauses) = before_colon(sentence).split_once([',', ';'])?;
         later_clauses
     } else {

@@ -20,6 +20,7 @@ pub(super) fn refine(by_wording: Reading, message: &str, context: Context<'_>) -
     };
 
     // In `Error POSTing to endpoint: {"status": 422}`, the body reveals the cause, and it was no timeout.
+    // A 5xx would be `ServerError` instead.
     let has_4xx_status = matches!(by_body.rule, Rule::RelayedStatus(_));
     if is_cause_hidden && has_4xx_status {
         return by_body;
@@ -30,6 +31,6 @@ pub(super) fn refine(by_wording: Reading, message: &str, context: Context<'_>) -
     let is_about_this_call = text::reports_error(message, context);
     let by_body = if is_about_this_call { by_body } else { by_body.into_guess_if_ambiguous() };
 
-    // Keep the worse of the two.
+    // Keep the worse of the two: an unknown outcome outranks an ordinary error.
     by_wording.max(by_body)
 }

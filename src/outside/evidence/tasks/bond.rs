@@ -1,5 +1,7 @@
 //! The lab has grouped a request (a *call*) into an earlier task. How sure is it that the two are one operation? The
 //! same order under the same key is a retry, but under a new key it may be a second order.
+//!
+//! Despite its name, the option `--key` selects no idempotency key, but any field that *names* the operation.
 
 use super::Task;
 use crate::evidence::Identity;
@@ -53,17 +55,17 @@ impl Bond {
             (Some(TaskName::Field(_)), Key::Same) => Self::Firm,
             (Some(TaskName::Field(_)), Key::Absent) if has_only_incidental_changes(call, first) => Self::Firm,
             (Some(TaskName::Field(_)), Key::Absent | Key::New) => Self::OnlyName,
-            (_, Key::Same) => Self::OnlyKey,
-            // Changed requests are grouped only by a key, the `--key` field or the customer, so only the last is left.
-            (_, Key::Absent | Key::New) => Self::OnlyCustomer,
+            (Some(TaskName::Customer(_)) | None, Key::Same) => Self::OnlyKey,
+            // Changed requests are grouped only by a key, the `--key` field or the customer, so `None` cannot occur.
+            (Some(TaskName::Customer(_)) | None, Key::Absent | Key::New) => Self::OnlyCustomer,
         }
     }
 }
 
 /// Whether two requests differ only in what changes with every attempt.
 fn has_only_incidental_changes(one: &Identity, other: &Identity) -> bool {
-    // `stable` omits fields with names such as `timestamp`. `outline.content` covers the route and the payload, and
-    // omits those fields, except for `card_token`, and any value that is the time of sending.
+    // Both hashes ignore fields with names such as `timestamp`. Only `stable` also ignores a new `card_token`. Only
+    // `outline.content`, which includes the route, also ignores the time of sending in a field of any name.
     let has_same_stable_payload = one.route == other.route && one.payload.stable == other.payload.stable;
     has_same_stable_payload || one.outline.content == other.outline.content
 }

@@ -1,6 +1,6 @@
 //! In a lab run, the service answered a task with a success, but the lab found no effect for it. This file says why.
 //!
-//! There are four explanations, which are tried in this order:
+//! With the lab's own mock service, that task is simply lost. A real service allows four explanations, tried in order:
 //!
 //! 1. The request writes nothing that the lab counts, like a login.
 //! 2. The service took it for another task of this run, as when a lamp is ordered under the book's key.
@@ -16,7 +16,7 @@ impl Judge<'_> {
     pub(super) fn explain_success_without_effect(&self, task: usize) -> Absence {
         let shares_key = self.ledger.tasks.shares_key(task);
 
-        // If the lab is told of every effect directly, it has overlooked none, so the task is certainly lost.
+        // The mock reports every effect with its call, so the lab has overlooked none.
         if self.ledger.counting == Counting::PerCall {
             return if shares_key { Absence::MistakenForOtherTask } else { Absence::Missing };
         }
@@ -50,11 +50,13 @@ impl Judge<'_> {
     /// A task that the service took for another one is lost, unless the service was right. The lab may have listed one
     /// operation as two tasks, because its request changed.
     fn explain_confusion_with_other_task(&self, task: usize) -> Absence {
-        // A name, such as an order number, identifies the operation. Without one, any other task may be the same one.
+        // The link selects the tasks that may be the same operation. If this task has a name, such as an order number,
+        // they must share it.
         let identity = self.ledger.identity(task);
         let link = if identity.name.is_some() { Link::SameName } else { Link::AnyTask };
 
-        // Another task timed out, say, and this task may be its retry.
+        // This task may be a retry. Either it began while another was waiting for one, even if that task succeeded
+        // later, or another task took effect and never succeeded for its client.
         let is_unnamed_after_failure = identity.name.is_none() && self.ledger.tasks.all[task].follows_failure;
         if is_unnamed_after_failure || self.links.matches_failed_task_with_effect(task, link) {
             return Absence::Unknown(Doubt::PossibleRetry);
@@ -77,7 +79,7 @@ impl Judge<'_> {
             return Doubt::PossibleRepeat;
         }
         // Another task with this key may have received the original, and the count has missed that task's effect.
-        if self.ledger.tasks.shares_key(task) && self.run_has_fresh_success {
+        if self.ledger.tasks.shares_key(task) && self.run_has_non_replay_success {
             return Doubt::CountIncomplete;
         }
         // Nothing in this run can be the original, so an earlier run used the key.

@@ -21,7 +21,7 @@ pub(super) enum Claim {
     AmbiguousError,
     /// Its task has an effect, but its response names a second object.
     NewObject,
-    /// Its task has an effect, and it ran while the count grew or the service has queued it.
+    /// Its task has an effect. Either it ran while the count grew, or the service has queued it.
     Repeat,
     /// It ran while the count grew, although its response denies an effect.
     DeniedByResponse,
@@ -101,7 +101,7 @@ impl Ledger {
         // If task B reuses task A's key and receives A's response, the service has only replayed that response.
         let got_other_tasks_replay =
             delivery.returned_object == ReturnedObject::OfOtherTask && self.tasks.shares_key(delivery.task);
-        let response_denies_effect = !delivery.may_have_uncredited_effect() || got_other_tasks_replay;
+        let response_denies_effect = outcome.rules_out_effect() || got_other_tasks_replay;
         if response_denies_effect {
             return if is_in_current_batch { Claim::DeniedByResponse } else { Claim::RuledOut };
         }

@@ -41,11 +41,11 @@ impl Judge<'_> {
             Doubt::PossibleRetry | Doubt::PossibleRepeat | Doubt::ChangedPayload | Doubt::SeveralEffects => false,
             // `doubt_about_total` raises this one again if the count cannot be trusted.
             Doubt::CountIncomplete => false,
-            // The comparison with the intended number replaces this one.
+            // The total differs from a fault-free run's. The comparison with the intended number replaces that.
             Doubt::CountDiffers => false,
             // An effect may belong to either of two tasks. With `--expect`, checking the total is normally enough.
             Doubt::Attribution => !is_stated_by_user || self.has_repeat_queued_as_new_job(),
-            // Only the user can say that the intended number leaves out a write that the lab did not count or refused.
+            // Only the user can say that the intended number leaves out a write that the lab refused or did not count.
             Doubt::UncountedWrite | Doubt::Refused => !is_stated_by_user,
             // Queued work may still add a missing effect or, until `--settle` has passed, a duplicate.
             Doubt::Unsettled => !(is_total_reached && self.ledger.is_settled),
@@ -64,9 +64,8 @@ impl Judge<'_> {
     /// Whether the service queued a repeat as another job, whose effect may have been credited to another task.
     fn has_repeat_queued_as_new_job(&self) -> bool {
         self.ledger.deliveries.iter().any(|delivery| {
-            delivery.response.outcome == Outcome::Accepted
-                && delivery.returned_object == ReturnedObject::New
-                && delivery.effects == 0
+            let task_got_another_id_before = delivery.returned_object == ReturnedObject::New;
+            delivery.response.outcome == Outcome::Accepted && task_got_another_id_before && delivery.effects == 0
         })
     }
 

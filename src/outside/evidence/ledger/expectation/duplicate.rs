@@ -22,13 +22,13 @@ use crate::evidence::ledger::judge::Judge;
 use crate::evidence::{Counting, Ledger};
 
 impl Judge<'_> {
-    pub(super) fn shows_duplicate(&self, intended: usize) -> bool {
+    pub(super) fn has_unintended_duplicate(&self, intended: usize) -> bool {
         let has_duplicated_task = self.ledger.has_duplicated_task();
         // Without `--expect`, nobody has said that equal orders may be intended.
         if has_duplicated_task && !self.ledger.has_expect_option() {
             return true;
         }
-        if self.one_operation_took_effect_twice() {
+        if self.has_duplicate_under_one_key_call_or_name() {
             return true;
         }
         match self.ledger.total_effects.cmp(&intended) {
@@ -40,7 +40,7 @@ impl Judge<'_> {
 
     /// Whether two effects, neither of them guessed, share one request, one idempotency key or one *name*. A name is
     /// the value by which the user identifies an operation, such as the order number under `--key order_id`.
-    pub(super) fn one_operation_took_effect_twice(&self) -> bool {
+    pub(super) fn has_duplicate_under_one_key_call_or_name(&self) -> bool {
         let Ledger { tasks, accounts, .. } = self.ledger;
         tasks.all.iter().zip(accounts).any(|(task, account)| {
             let is_one_operation = account.has_duplicate_under_one_call_or_key || task.identity.is_named_by_user();
@@ -49,8 +49,7 @@ impl Judge<'_> {
     }
 
     fn duplicate_replaced_other_operation(&self) -> bool {
-        // If one request can write several rows, a row that was guessed to be the second book may belong to another
-        // task's request. So guesses count only if the run shows no such request.
+        // A bulk request has several effects. If the run has one, a guessed second book may be an item of another task.
         let trusts_guesses = !self.ledger.has_request_with_several_effects();
         let mut duplicated = self.ledger.accounts.iter().filter(|account| account.is_duplicated);
         duplicated.any(|account| trusts_guesses || !account.has_guessed_effect) && self.has_operation_without_effect()
@@ -82,8 +81,8 @@ impl Judge<'_> {
         // Two successes that both return order 1 may be one effect, so only distinct objects are proof. The exception
         // is an MCP tool that returns no id, but only "sent", say. Each of its executions is taken for an effect.
         let writes = self.ledger.deliveries.iter().filter(|delivery| delivery.effects > 0);
-        let executions = writes.clone().filter(|delivery| delivery.response.counts_every_success).count();
-        let others = writes.filter(|delivery| !delivery.response.counts_every_success);
+        let executions = writes.clone().filter(|delivery| delivery.response.each_success_is_effect).count();
+        let others = writes.filter(|delivery| !delivery.response.each_success_is_effect);
         let objects: HashSet<_> = others.filter_map(|delivery| delivery.response.object_fingerprint()).collect();
         executions + objects.len() > intended
     }

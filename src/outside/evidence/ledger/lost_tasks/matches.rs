@@ -13,20 +13,15 @@ use crate::evidence::ledger::links::Link;
 impl Judge<'_> {
     /// The tasks that should have written, but have neither an effect nor a match.
     pub(super) fn unmatched_writes_without_effect(&self) -> Vec<usize> {
-        // Normally, each task that got an id got a different one. If any task received another task's object, that no
-        // longer holds. As a heuristic, no id in the run then proves a separate order.
-        let trusts_ids =
-            self.ledger.deliveries.iter().all(|delivery| delivery.returned_object != ReturnedObject::OfOtherTask);
-
-        self.write_tasks_without_effect().filter(|task| !self.has_match(*task, trusts_ids)).collect()
-    }
-
-    fn has_match(&self, task: usize, trusts_ids: bool) -> bool {
-        self.effect_may_be_credited_elsewhere(task)
-            // A rerun needs no failure: a job runs again, and sends its request with a new key and time.
-            || self.is_rerun_of_task_with_effect(task)
-            || self.its_retry_took_effect(task)
-            || self.its_first_attempt_took_effect(task, trusts_ids)
+        let trusts_ids = self.do_ids_separate_orders();
+        let is_accounted_for = |task| {
+            self.effect_may_be_credited_elsewhere(task)
+                // A rerun needs no failure: a job runs again, and sends its request with a new key and time.
+                || self.is_rerun_of_task_with_effect(task)
+                || self.its_retry_took_effect(task)
+                || self.its_first_attempt_took_effect(task, trusts_ids)
+        };
+        self.write_tasks_without_effect().filter(|task| !is_accounted_for(*task)).collect()
     }
 
     /// If a request ran beside another task's, or was queued, the lab may have credited its effect to the wrong task.
@@ -44,6 +39,7 @@ impl Judge<'_> {
                 || self.links.matches_later_task_with_effect(task, Link::SameKeyAndPayloadOnAnyRoute))
     }
 
+    /// This task is the retry in the example at the top.
     fn its_first_attempt_took_effect(&self, task: usize, trusts_ids: bool) -> bool {
         // Each of these includes the key, or a name such as the order number.
         let strong_links = [Link::SameKeyAndPayload, Link::SameKeyAndPayloadOnAnyRoute, Link::SameName];
@@ -55,6 +51,12 @@ impl Judge<'_> {
         // would get order 1 too. So a task that got an id of its own is no retry.
         let has_own_id = trusts_ids && self.succeeded_with_id(task);
         !has_own_id && self.links.matches_failed_task_with_effect(task, Link::SameCallerAndPayload)
+    }
+
+    /// Normally, each task that got an id got a different one. If any task received another task's object, that no
+    /// longer holds. As a heuristic, no id in the run then proves a separate order.
+    fn do_ids_separate_orders(&self) -> bool {
+        self.ledger.deliveries.iter().all(|delivery| delivery.returned_object != ReturnedObject::OfOtherTask)
     }
 
     fn succeeded_with_id(&self, task: usize) -> bool {

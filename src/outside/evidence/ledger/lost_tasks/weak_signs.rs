@@ -25,15 +25,15 @@ impl Judge<'_> {
             if has_key_per_effect && self.has_key_of_failed_request(task) {
                 return true;
             }
-            // If `--key` names the tasks, as by their order numbers, that outweighs the remaining signs.
+            // If the user has chosen a field that names each task, such as `order_id`, it outweighs the other signs.
             if self.run_has_named_task {
                 return false;
             }
 
             // The client runs its operations side by side, so "lamp" can come between a failure and its retry.
             let follows_concurrent_failure = first_concurrent_failure.is_some_and(|failed| failed < task);
-            // All three share a key. A service that stores a key only on success has stored it for "lamp", and so
-            // rejects "one book".
+            // The client uses one key for everything, and the service stores a key only on success. It answered "book"
+            // with an error, so it stored the key for "lamp", and now rejects "one book" as another payload.
             let is_rejected_for_key = first_failure.is_some_and(|failed| failed < task)
                 && tasks.all[task].client_saw_rejection()
                 && tasks.reuses_earlier_key(task);

@@ -31,12 +31,12 @@ pub(super) fn blames_later_step(matches: &Matches, tool: Option<&str>) -> bool {
     // Otherwise the words after "could not" or "failed to" name the step. A clause such as "could not connect" is about
     // the tool's own step, and is skipped. So is a clause that has been read already.
     let mut clauses_to_skip: HashSet<_> = matches.clauses(List::OwnStep).collect();
-    for attempt in matches.ranges(List::Attempt) {
-        let clause = matches.words[attempt.start].clause;
+    for failed_to in matches.ranges(List::FailedTo) {
+        let clause = matches.words[failed_to.start].clause;
         if !clauses_to_skip.insert(clause) {
             continue;
         }
-        let mut step_words = matches.words[attempt.end..].iter().take_while(|word| word.clause == clause);
+        let mut step_words = matches.words[failed_to.end..].iter().take_while(|word| word.clause == clause);
         // It is another step if it shares no word with the tool's name. A lone verb, as in "failed to save", is taken
         // for the tool's own work.
         let has_several_words = step_words.clone().count() > 1;

@@ -6,6 +6,8 @@
 use crate::evidence::reader::phrases::{self, List, Matches};
 use crate::evidence::reader::{lines, page};
 
+const GENERIC_ERROR_BYTES_MAX: usize = lines::END_BYTES;
+
 /// If a text ends with a generic error such as "Error executing tool pay", returns the text before it.
 ///
 /// For "Request timed out: Error executing tool pay", that is "Request timed out". It may also be empty.
@@ -13,7 +15,7 @@ pub(super) fn text_before_generic_error(text: &str) -> Option<&str> {
     let text = text.trim_end_matches([':', '.', ' ']);
     let (prefix, ending) = text.rsplit_once(": ").unwrap_or(("", text));
     // A generic error is one short line.
-    if ending.len() > lines::END_BYTES || ending.contains('\n') {
+    if ending.len() > GENERIC_ERROR_BYTES_MAX || ending.contains('\n') {
         return None;
     }
     let (without_tool_name, _) = ending.rsplit_once(' ').unwrap_or_default();
@@ -23,16 +25,17 @@ pub(super) fn text_before_generic_error(text: &str) -> Option<&str> {
 fn is_generic_error(text: &str) -> bool {
     let matches = Matches::new(text);
     let whole_text = 0..matches.words.len();
-    matches.ranges(List::BareWrapper).any(|phrase| phrase == whole_text)
+    matches.ranges(List::GenericError).any(|phrase| phrase == whole_text)
 }
 
 /// Whether a proxy passes on only the body of an HTTP error, as in `Error POSTing to endpoint: try again`.
 pub(super) fn omits_http_status(text: &str) -> bool {
     let first_line = lines::without_long_middle(text.lines().next().unwrap_or_default());
-    if !Matches::new(&first_line).has(List::BodyWrapper) {
+    if !Matches::new(&first_line).has(List::HttpBodyPrefix) {
         return false;
     }
     // An HTML body may show a 4xx status after all, as in `<title>413 Request Entity Too Large</title>`.
+    // Only a 4xx matters, because a 5xx would leave the outcome unknown anyway.
     let headlines = page::headlines(text);
     let mut statuses = headlines.iter().flat_map(|headline| headline.split(' ')).filter_map(phrases::error_status);
     !statuses.any(|status| status < 500)

@@ -59,7 +59,7 @@ fn rejects_timeout_setting(message: &Message<'_>) -> bool {
     signs.into_iter().filter(|sign| *sign).count() >= 2
 }
 
-/// A 5xx status that is only a number, as in "Error 502 from upstream".
+/// A 5xx status without a clear label such as "HTTP". `StatusNumber` has phrases like "502", "error 5xx" or "5xx from".
 fn hinted_status(message: &Message<'_>) -> Option<u16> {
     let matches = message.phrases();
     if !matches.has(List::StatusNumber) {
@@ -87,15 +87,16 @@ fn hinted_status(message: &Message<'_>) -> Option<u16> {
 /// Whether the number at the word index `at`, which looks like a 5xx status, is rather an amount or an id.
 fn is_amount_or_id(message: &Message<'_>, number: u16, at: usize, phrase: &Range<usize>) -> bool {
     let matches = message.phrases();
-    let word = &matches.words[at].text;
+    let was_sent_by_call = || message.arguments.contain_words_of(&matches.words[at].text);
     let is_refused = message.is_refusal || matches.has(List::RateLimit);
+    // 500 is a common amount or limit, while 502 to 504 are rarely anything but a status.
     let is_gateway_status = (502..=504).contains(&number);
 
     if matches.starts_clause(at) {
         // The number follows punctuation, as in "Invalid amount: 500", which refuses an amount. But "Error: 503 model
         // is not available" is worded like a refusal too, so 502 to 504 count as amounts only if the call sent that
         // number.
-        return is_refused && (!is_gateway_status || message.arguments.contain_words_of(word));
+        return is_refused && (!is_gateway_status || was_sent_by_call());
     }
     // In "Error 502", the first word of the phrase labels the number as a status.
     let has_status_label = at != phrase.start;
@@ -103,5 +104,5 @@ fn is_amount_or_id(message: &Message<'_>, number: u16, at: usize, phrase: &Range
         return false;
     }
     // "Cannot close issue 502" repeats an argument, and "must be under 500" gives a limit.
-    message.arguments.contain_words_of(word) || (is_refused && !is_gateway_status)
+    was_sent_by_call() || (is_refused && !is_gateway_status)
 }

@@ -18,21 +18,22 @@ pub(super) struct Message<'a> {
     pub(super) is_refusal: bool,
     /// The phrases that remain if every quoted word is left out.
     pub(super) unquoted_phrases: Matches,
-    /// The phrases if only quoted data is left out. `None` if that is the same text, which saves a second search.
+    /// The phrases if only quoted data is left out. `None` if they would equal `unquoted_phrases`, to save a search.
     phrases_with_quoted_cause: Option<Matches>,
 }
 
 impl<'a> Message<'a> {
     pub(super) fn new(lines: &Lines, arguments: &'a Arguments<'a>) -> Self {
         let text = format!("{}\n{}", lines.first, lines.last);
-        let every_word = |_: &str| true;
-        let unquoted_text = without_quotes(&text, Quotes::Words(&every_word));
+        let drop_every_word = |_: &str| true;
+        let unquoted_text = without_quotes(&text, Quotes::WordsIf(&drop_every_word));
         let unquoted_phrases = Matches::new(&unquoted_text);
+        // `LateFailure` has phrases such as "invalid response", which come after the work.
         let is_refusal = unquoted_phrases.has(List::Refusal) && !unquoted_phrases.has(List::LateFailure);
 
         // A refusal quotes the thing that it refuses, and any error may quote the call's own arguments.
         let is_data = |word: &str| is_refusal || arguments.contain_words_of(word);
-        let text_without_data = without_quotes(&text, Quotes::Words(&is_data));
+        let text_without_data = without_quotes(&text, Quotes::WordsIf(&is_data));
         let may_quote_cause = text_without_data != unquoted_text;
         let phrases_with_quoted_cause = may_quote_cause.then(|| Matches::new(&text_without_data));
         Self { text, arguments, is_refusal, unquoted_phrases, phrases_with_quoted_cause }

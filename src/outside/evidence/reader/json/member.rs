@@ -3,6 +3,7 @@
 //! A member is recognised by its name, through a [`List`] in `assets/phrases.txt`: `error` is in
 //! [`List::ErrorMember`], and `ok` is in [`List::SuccessFlag`]. Its value then gives a [`Reading`], made from a
 //! [`Rule`] such as `Timeout`. Readings sort from a success to an unknown outcome, so `max` keeps the worst.
+//! A [`Context`] carries facts about the enclosing JSON, such as whether it is an error.
 
 use serde_json::Value;
 
@@ -120,10 +121,12 @@ pub(super) fn read_error_value(value: &Value, context: Context<'_>) -> Reading {
 /// `None` for a number that says nothing about the outcome, as in `{"error": {"line": 502}}`.
 fn read_member_of_error(member: &Member<'_>, context: Context<'_>) -> Option<Reading> {
     match member.value {
+        // In `"timed_out": true`, the name is the message.
         Value::Bool(true) => Some(content::read_text(member.name, context)),
         Value::Number(_) if member.is_numeric_code() => http::read_status_in_json(member.value).map(Reading::from),
         Value::Number(_) => read_member(member, context),
         Value::String(_) if member.is(List::StatusMember) => {
+            // `{"error": {"status": "queued"}}` is still an error, so such a status is read as its message.
             let failure = read_status_word(member.value, context).filter(|reading| reading.kind.is_error());
             Some(failure.unwrap_or_else(|| read_error_value(member.value, context)))
         }

@@ -27,7 +27,7 @@ fn every_phrase_occurs_in_its_example_which_is_read_as_its_list_promises() {
 
 fn occurs_in(phrase: &phrases::Phrase, text: &str) -> bool {
     // The reader matches each name and string of JSON by itself. To separate them here too, `{"ok":false}` becomes
-    // `{:ok::false}`.
+    // `{:ok::false}`, because `split` starts a new clause at each colon.
     let words = phrases::split(&text.replace('"', ":"));
     (0..words.len()).any(|start| phrase.find_at(&words, start).is_some())
 }
@@ -57,13 +57,12 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         List::RateLimit => flagged == Rule::RateLimit,
         List::NotStarted => flagged == Rule::NotStarted,
         // "Error executing tool pay" gives no cause.
-        List::BareWrapper | List::BodyWrapper => flagged == Rule::ErrorWithoutCause,
-        // "Could not connect to the bank: connection refused" is about the tool's own step, so the tool relays that the
-        // payment was not sent.
+        List::GenericError | List::HttpBodyPrefix => flagged == Rule::ErrorWithoutCause,
+        // "Could not connect to the bank: connection refused" says that the payment itself was not sent.
         List::ConnectTimeout | List::NotConnected | List::OwnStep => flagged == Rule::RelayedNotSent,
-        // "Could not send the receipt" (`Attempt`) and "after charging" (`Sequence`) place a refusal in a later step.
+        // "Could not send the receipt" (`FailedTo`) and "after charging" (`Sequence`) place a refusal in a later step.
         // The payment may have been made, so the error is only worded like a refusal.
-        List::Refusal | List::Attempt | List::Sequence => flagged == Rule::WordedRefusal,
+        List::Refusal | List::FailedTo | List::Sequence => flagged == Rule::WordedRefusal,
         // Only a log can show that the harness did not run a call.
         List::NotRun => read_logged(example, Flagged) == Rule::NotRun && flagged.kind() == Kind::OrdinaryError,
 
@@ -80,7 +79,7 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         List::Confirmation => unflagged == Rule::Confirmed,
         List::Running | List::RunningProcess | List::RunningFlag => unflagged == Rule::StillRunning,
 
-        // Responses to a repeated request. `EitherState` is "already processed or in progress".
+        // Responses to a repeated request. `EitherState` is "already processed or in progress", which proves neither.
         List::InProgress => says_in_progress(example),
         List::EitherState => !says_in_progress(example),
         List::Unfinished => read_http(409, example) == Rule::KeyInUse && !reports_completion(example),
