@@ -47,5 +47,5 @@ pub(super) fn spec_from_presets(
     let fault = fault.or_else(|| Fault::preset("late-commit")).expect("a preset");
     let scenario = Scenario { contract: contract.cloned().unwrap_or_default(), ..Scenario::new(strategy, fault) };
     scenario.check().map_err(|errors| errors.to_string())?;
-    Ok(RunSpec::from_scenario_restoring_key(scenario))
+    Ok(RunSpec::from_command_line(scenario))
 }

@@ -85,33 +85,29 @@ fn columns(selected: &SetOptions, base: &RunSpec) -> Vec<RunSpec> {
     columns
 }
 
-/// `base` with another strategy.
+/// `base` with another strategy, and with that strategy's kind of key.
 ///
-/// One strategy has two forms. By itself, `pinned-intent-key` repeats its key, but saves no record. The summary on
-/// screen gives it a record, so that it behaves like `pinned-key`.
+/// The two branches differ only for `pinned-intent-key`, which by itself repeats its key but saves no record.
 fn column(base: &RunSpec, strategy: &Strategy) -> RunSpec {
-    if fits_earlier_releases(base) {
-        // Add no record, so that the table stays as those releases printed it.
+    if base.is_bare_scenario() {
+        // The base has no circumstance, and no hashed or pinned key. Earlier releases printed such a table with no
+        // record, and that output is kept for compatibility.
         base.with_strategy_restoring_key(strategy)
     } else {
-        // Add the record, as on screen. A circumstance may need it: after a rewording, it has the first arguments.
+        // This gives `pinned-intent-key` a record, as the summary on screen does. If the model rewords its retry, for
+        // example, the harness needs the record to resend the first arguments.
         base.with_summary_strategy(strategy)
     }
 }
 
-/// Earlier releases could only simulate a bare `Scenario`: a run with no circumstance, and no hashed or pinned key.
-const fn fits_earlier_releases(run: &RunSpec) -> bool {
-    run.is_bare_scenario()
-}
-
 /// The base if the user gave no file. It is a cell of the first row, so it adds no extra column or row.
-///
-/// With `--strategies hashed-key,pinned-intent-key`, the first cell has a hashed key. With that cell as the base,
-/// [`column()`] would give `pinned-intent-key` a record, only because of the order of the two names. So this prefers
-/// the first cell whose key is neither hashed nor pinned.
 pub(super) fn default_base(selected: &SetOptions, contract: Option<Contract>) -> RunSpec {
-    let first_cell = RunSpec::from_scenario_restoring_key(selected.first_scenario(contract));
+    let first_cell = RunSpec::from_command_line(selected.first_scenario(contract));
     let mut first_row =
         selected.strategies().into_iter().map(|strategy| first_cell.with_strategy_restoring_key(&strategy));
-    first_row.find(fits_earlier_releases).unwrap_or(first_cell)
+
+    // The order of `--strategies` must not change a cell. If the first cell were always the base, `column` would add a
+    // record for `hashed-key,pinned-intent-key`, but not for the reverse order. So prefer a cell whose key is neither
+    // hashed nor pinned, wherever it is in the row.
+    first_row.find(RunSpec::is_bare_scenario).unwrap_or(first_cell)
 }

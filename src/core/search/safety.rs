@@ -205,11 +205,13 @@ impl ExtraRuns {
     }
 
     pub(super) fn all(spec: &RunSpec, bounds: &Bounds) -> Self {
-        Self::crashes_and_exhaustion(spec, bounds).with_ordinary_events(spec, bounds).with_witnesses(spec, bounds)
+        Self::crashes_and_exhaustion(spec, bounds)
+            .with_ordinary_events(spec, bounds)
+            .with_tests_of_assumptions(spec, bounds)
     }
 
     /// Adds the policy's assumptions, and runs their witnesses.
-    fn with_witnesses(mut self, spec: &RunSpec, bounds: &Bounds) -> Self {
+    fn with_tests_of_assumptions(mut self, spec: &RunSpec, bounds: &Bounds) -> Self {
         self.assumptions = assumption::of(spec);
         for (index, assumption) in self.assumptions.iter().enumerate() {
             for witness in assumption.witnesses() {

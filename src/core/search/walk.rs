@@ -159,10 +159,10 @@ impl<'a> Walk<'a> {
 
         if node.plan.len() < self.bounds.faults as usize {
             self.branch_on_faults(node, end_index, children);
-            self.branch_on_outage_start(node, end_index, children);
+            self.branch_on_outage_start(node, pause, children);
         }
         let mut found_all_delays = self.branch_on_late_arrivals(node, pause, children);
-        self.branch_on_outage_end(node, end_index, children);
+        self.branch_on_outage_end(node, pause, children);
         if let Some(pause) = pause {
             found_all_delays &= self.branch_on_pause(node, pause, children);
         }

@@ -88,7 +88,7 @@ fn smallest_safe_policy(scenario: &Scenario, bounds: &Bounds, stop: &AtomicBool)
     let mut starting_points = vec![current.clone(), escalating(current)];
     starting_points.dedup();
     let safe = starting_points.into_iter().flat_map(|strategy| {
-        safety::variants::safe_policies(
+        safety::variants::passing_safety_check(
             &Scenario { strategy, ..with_time_for_requests_to_overlap(scenario) },
             bounds,
             is_wrong,

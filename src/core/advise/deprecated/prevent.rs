@@ -1,4 +1,12 @@
-//! Finds the smallest change that would have prevented a run's bad outcome.
+//! Deprecated: a run has gone wrong. Which small change would have prevented that?
+//!
+//! For example, a naive retry charged twice after a lost response. [`prevent`] tries variants of that policy, such as
+//! one that sends the same key on every attempt. Each variant is put to two tests:
+//!
+//! 1. A *search* simulates it under many other faults. The policy and these results together are a [`Fix`].
+//! 2. A *rerun* simulates it under the original fault, here the lost response.
+//!
+//! The rerun must always end without a duplicate or a false report. The search decides which variant is preferred.
 
 #![expect(clippy::disallowed_methods, reason = "released items take plain scenarios")]
 
@@ -11,7 +19,9 @@ use crate::advise::{Answer, Remedy, bounds, changes, is_affordable};
 use crate::model::number::thousands;
 use crate::model::spec::RunSpec;
 use crate::model::{AgentId, Scenario};
-use crate::search::fix::{Fix, SweepResult, all_right as policies_without_failure, is_unsafe, is_wrong};
+use crate::search::fix::{
+    Fix, SweepResult, all_right as variants_passing_search, is_unsafe, is_wrong as is_duplicate_or_false_report,
+};
 use crate::search::{Bounds, safety};
 use crate::sim::simulate;
 use crate::trace::{OutcomeKind, Trace};
@@ -22,62 +32,80 @@ pub struct Prevention {
     pub changes: Vec<String>,
     /// The same run with the changes applied.
     pub run: Trace,
-    /// The outcomes of the changed policy under other faults.
+    /// The results of the search, which tried the changed policy under other faults.
     pub swept: SweepResult,
 }
 
-/// Finds a change after which `run` has no duplicate and no false report.
+/// Finds a change after which the scenario `run` has no duplicate and no false report.
 ///
 /// It prefers the smallest change to the retry policy that also holds under other faults. Next it tries other answers
 /// to the questions of `retryscope advise`, such as a service that supports keys. The last resort is the policy that
 /// fails least often.
 #[deprecated(note = "use `advise`")]
 pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
-    let by_policy = safe_policies_smallest_first(run, stop).into_iter().find_map(|fix| try_fix(run, fix, Vec::new()));
-    if by_policy.is_some() || !is_affordable(run) {
-        return by_policy;
+    for fix in policy_fixes_smallest_first(run, stop) {
+        if let Some(prevention) = rerun(run, fix, Vec::new()) {
+            return Some(prevention);
+        }
+    }
+    // The remaining steps need a full search, which takes too long for a policy with very many attempts.
+    if !is_affordable(run) {
+        return None;
     }
 
     let by_wider_search = match policy_search::find(run, stop) {
-        Remedy::Policy(fix) => try_fix(run, fix, Vec::new()),
+        Remedy::Policy(fix) => rerun(run, fix, Vec::new()),
         Remedy::Answers { answers, scenario, mend: fix } => {
-            try_fix(&scenario, fix, required_actions(&answers, &scenario))
+            rerun(&scenario, fix, required_actions(&answers, &scenario))
         }
         Remedy::Unneeded | Remedy::None => None,
     };
-    by_wider_search.or_else(|| try_fix(run, policy_search::least_harmful(run, stop)?, Vec::new()))
+    by_wider_search.or_else(|| rerun(run, policy_search::least_harmful(run, stop)?, Vec::new()))
 }
 
-fn safe_policies_smallest_first(run: &Scenario, stop: &AtomicBool) -> Vec<Fix> {
-    // The fix has to rule out the kind of harm that this run shows. After a duplicate or a false success, forbidding
-    // those two (`is_unsafe`) is enough. Otherwise the run's harm may be a false "failed", so that is forbidden too
-    // (`is_wrong`).
-    let was_unsafe = simulate(run).is_ok_and(|trace| trace.kinds().into_iter().any(is_unsafe));
-    let is_forbidden = if was_unsafe { is_unsafe } else { is_wrong };
-    let mut safe = if is_affordable(run) {
-        safety::variants::safe_policies(&with_time_for_requests_to_overlap(run), &bounds(run), is_forbidden, stop)
+/// Test 1: the variants of the scenario's policy that pass the search.
+fn policy_fixes_smallest_first(scenario: &Scenario, stop: &AtomicBool) -> Vec<Fix> {
+    let is_forbidden = forbidden_in_search(scenario);
+    // A service that does not lock its keys fails if two requests overlap. If its work took no time, they never would,
+    // and the search would miss that.
+    let searched = with_time_for_requests_to_overlap(scenario);
+    let mut fixes = if is_affordable(scenario) {
+        safety::variants::passing_safety_check(&searched, &bounds(scenario), is_forbidden, stop)
     } else {
         // The full search would take too long, so try no other faults. A fix for this one run is still useful.
-        policies_without_failure(
-            &with_time_for_requests_to_overlap(run),
-            &Bounds { faults: 0, ..bounds(run) },
-            is_forbidden,
-            stop,
-        )
+        variants_passing_search(&searched, &Bounds { faults: 0, ..bounds(scenario) }, is_forbidden, stop)
     };
 
-    // Never introduce a lookup that compares arguments: it can match another task's charge of the same amount.
-    safe.retain(|fix| !fix.strategy.verify.looks_alike() || fix.strategy.verify == run.strategy.verify);
-    safe.sort_by_cached_key(|fix| fix.size(&run.strategy));
-    safe
+    // A lookup that compares arguments can match another task's charge of the same amount, so never introduce one.
+    fixes.retain(|fix| {
+        let lookup = fix.strategy.verify;
+        let compares_arguments = lookup.looks_alike();
+        lookup == scenario.strategy.verify || !compares_arguments
+    });
+    fixes.sort_by_cached_key(|fix| fix.size(&scenario.strategy));
+    fixes
 }
 
-/// Simulates the run with the policy of `fix`. `None` if it still goes wrong.
+/// The outcomes that make a variant fail the search.
+///
+/// If the original run charged twice, a variant that stops duplicates is worth having, even if it wrongly reports
+/// "failed" under some other fault. But if a false "failed" was itself the problem, the search has to forbid that too.
+fn forbidden_in_search(scenario: &Scenario) -> fn(OutcomeKind) -> bool {
+    let is_duplicate_or_false_success = is_unsafe;
+    let original_outcomes = simulate(scenario).map(|trace| trace.kinds()).unwrap_or_default();
+    if original_outcomes.into_iter().any(is_duplicate_or_false_success) {
+        is_duplicate_or_false_success
+    } else {
+        is_duplicate_or_false_report
+    }
+}
+
+/// Test 2: simulates the scenario with the policy of `fix`. `None` if it still goes wrong.
 ///
 /// `earlier_changes` describes the changes that `scenario` already has, such as a service that supports keys.
-fn try_fix(scenario: &Scenario, fix: Fix, earlier_changes: Vec<String>) -> Option<Prevention> {
+fn rerun(scenario: &Scenario, fix: Fix, earlier_changes: Vec<String>) -> Option<Prevention> {
     let trace = simulate(&Scenario { strategy: fix.strategy.clone(), ..scenario.clone() }).ok()?;
-    if trace.kinds().into_iter().any(is_wrong) {
+    if trace.kinds().into_iter().any(is_duplicate_or_false_report) {
         return None;
     }
 
@@ -98,10 +126,13 @@ fn uses_first_policy(scenario: &Scenario, agent: AgentId) -> bool {
 }
 
 impl Prevention {
-    /// Whether the change also passed the search of other faults. A count of one plan means that no fault was tried.
-    /// A fix for a duplicate can pass although it may wrongly report "failed".
+    /// Whether other faults were searched, and the change passed that search. If the original run had a duplicate or a
+    /// false success, the search tolerates a false report of "failed".
     pub const fn is_safe(&self) -> bool {
-        self.swept.is_right() && self.swept.plans > 1
+        let passed_search = self.swept.is_right();
+        // The first plan of every search has no fault.
+        let tried_other_faults = self.swept.plans > 1;
+        passed_search && tried_other_faults
     }
 
     /// The new outcome of the run, and the result under other faults.
@@ -117,15 +148,15 @@ impl Prevention {
     }
 
     fn describe_other_faults(&self, scenario: &Scenario) -> String {
-        if let Some(harm) =
-            describe_remaining_harm(&RunSpec::from_scenario(with_time_for_requests_to_overlap(scenario)), &self.swept)
-        {
+        let searched = RunSpec::from_scenario(with_time_for_requests_to_overlap(scenario));
+        if let Some(harm) = describe_remaining_harm(&searched, &self.swept) {
             return harm;
         }
         if self.is_safe() {
             return describe_pass(&self.swept);
         }
         let not_searched = "Other faults were not tried, because the search would take too long.";
+        // For example, "It escalates to a person even without faults."
         let problem_without_faults = self.swept.baseline_problem();
         problem_without_faults.unwrap_or(not_searched).to_owned()
     }

@@ -73,7 +73,7 @@ impl Policy {
 
 impl RunSpec {
     /// The run of a scenario that was put together from the command line.
-    pub fn from_scenario_restoring_key(scenario: Scenario) -> Self {
+    pub fn from_command_line(scenario: Scenario) -> Self {
         let policy = Policy::restored_from(&scenario.strategy);
         Self::from_scenario(scenario).with(|parts| parts.set_key(parts.key_for_this_run(&policy)))
     }

@@ -35,7 +35,7 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
         Rank::of(spec.settings(), plan, kind)
     });
     if !stop.load(Ordering::Relaxed) {
-        ExtraRuns::of(spec, bounds).add_to(&mut result, spec.settings(), bounds, is_wrong);
+        ExtraRuns::of(spec, bounds).merge_outcomes_into(&mut result, spec.settings(), bounds, is_wrong);
     }
     result
 }
@@ -56,7 +56,7 @@ pub(crate) fn rebuild_failure(spec: &RunSpec, bounds: &Bounds, result: &SweepRes
 
 impl ExtraRuns {
     /// Adds these runs to the result of a bounded search.
-    pub(super) fn add_to(
+    pub(super) fn merge_outcomes_into(
         &self,
         result: &mut SweepResult,
         settings: &Scenario,

@@ -1,7 +1,11 @@
-//! Finds the safe variants of a retry policy. Only deprecated functions use this.
+//! The user's retry policy is unsafe. Which *variants* of it, with another key, lookup, number of attempts or final
+//! report, would be safe? Only deprecated functions ask this.
 //!
-//! A *variant* has another key, lookup, number of attempts or final report. It has to pass the search of all faults
-//! within the bounds, and then some of the [`ExtraRuns`], such as an agent crash.
+//! A variant has to pass two rounds. Take a naive retry that is given one random key, which it holds in memory:
+//!
+//! 1. The search tries every plan within the `bounds`, such as two faults in three calls. This variant passes.
+//! 2. The [`ExtraRuns`] try what those plans leave out, such as an agent crash. This variant restarts with a new key
+//!    and charges twice, so it is dropped.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -9,32 +13,41 @@ use super::{ExtraRuns, Trigger};
 use crate::model::Scenario;
 use crate::model::spec::RunSpec;
 use crate::search::bounds::Bounds;
-use crate::search::fix::{self, Fix};
+use crate::search::fix::{Fix, all_right as variants_passing_search};
 use crate::trace::OutcomeKind;
 
-pub(crate) fn safe_policies(
+/// The variants that pass both rounds. Each [`Fix`] holds one variant's strategy, and the results of its runs.
+pub(crate) fn passing_safety_check(
     scenario: &Scenario,
     bounds: &Bounds,
     is_forbidden: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> Vec<Fix> {
-    let mut policies = fix::all_right(scenario, bounds, is_forbidden, stop);
-    policies.retain_mut(|policy| {
+    let mut passed = Vec::new();
+    for Fix { strategy, swept: mut results } in variants_passing_search(scenario, bounds, is_forbidden, stop) {
         if stop.load(Ordering::Relaxed) {
-            return false;
+            break;
         }
-        let variant = RunSpec::from_scenario(Scenario { strategy: policy.strategy.clone(), ..scenario.clone() });
-        extra_runs_for(&variant, bounds).add_to(&mut policy.swept, scenario, bounds, is_forbidden);
-        policy.swept.is_right()
-    });
-    policies
+        let variant = RunSpec::from_scenario(Scenario { strategy: strategy.clone(), ..scenario.clone() });
+        let extra_runs = simulate_extra_runs(&variant, bounds);
+        extra_runs.merge_outcomes_into(&mut results, variant.settings(), bounds, is_forbidden);
+
+        let still_passes = results.is_right();
+        if still_passes {
+            passed.push(Fix { strategy, swept: results });
+        }
+    }
+    passed
 }
 
-/// A crash, every attempt failing, and some *witnesses*, which are runs that test an assumption of the policy.
-fn extra_runs_for(variant: &RunSpec, bounds: &Bounds) -> ExtraRuns {
-    let mut extra = ExtraRuns::crashes_and_exhaustion(variant, bounds).with_witnesses(variant, bounds);
-    // Some witnesses have a trigger of their own, such as `Rewording`, and those stay. `Trigger::Witness` labels all
-    // the others, which test settings that the variants do not change.
-    extra.runs.retain(|run| run.trigger != Trigger::Witness);
+/// Round 2: the agent crashes, every attempt fails (*exhaustion*), or one of the variant's assumptions is false.
+fn simulate_extra_runs(variant: &RunSpec, bounds: &Bounds) -> ExtraRuns {
+    let mut extra = ExtraRuns::crashes_and_exhaustion(variant, bounds).with_tests_of_assumptions(variant, bounds);
+
+    // A run's `trigger` is its category. The main tests of assumptions, such as a reworded retry, have one each.
+    // The miscellaneous tests include some that no variant can influence, such as a lock that expires while the service
+    // is still working. Those could reject every variant, so that whole category is left out.
+    let miscellaneous = Trigger::Witness;
+    extra.runs.retain(|run| run.trigger != miscellaneous);
     extra
 }

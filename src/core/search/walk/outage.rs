@@ -1,23 +1,39 @@
-//! Chooses the times that a search tries for the start and the end of an *outage*, during which the service is down.
+//! `explore` is to try an *outage*, a period in which the service is down. When should it start and end?
 //!
-//! If requests arrive at 1 s and 32 s, an outage can cover the first, the second, or both.
+//! All that matters is which messages the outage hits. So it starts just as one reaches the service, and ends 1 ms
+//! after the same or a later one. The search is a tree in which each child [`Node`] adds one decision to its parent's
+//! plan, and the start and the end are two decisions:
 //!
-//! The search is a tree. A [`Node`] is a partly decided list of faults, and each child adds the next decision in time.
-//! `self.events` is the node's own run. Its children may decide what happens between its `frontier`, which marks its
-//! latest decision, and event `end_index`, at which the next backoff of undecided length starts.
+//! ```text
+//! no fault                         request 1 arrives at 2 s
+//! └─ down from 2 s, for ever       the agent now retries, so requests arrive at 2 s and 33 s
+//!    ├─ down until 2.001 s         only request 1 is hit
+//!    └─ down until 33.001 s        both are hit
+//! ```
+//!
+//! The search simulates a node's plan before it calls these methods, and `self.events` holds that run.
+
+use std::ops::RangeInclusive;
 
 use super::{Node, Target, UNDECIDED, Walk};
 use crate::model::fault::Outage;
 use crate::model::{SimDuration, Time};
+use crate::sim::JitteredPause;
 use crate::trace::EventKind;
 
 impl Walk<'_> {
-    /// Adds children that start an outage at each arrival, unless the plan already has an outage.
-    pub(super) fn branch_on_outage_start(&self, node: &Node, end_index: usize, children: &mut Vec<Node>) {
+    /// Adds children that start an outage at each arrival, unless the plan already has an outage. Its end is
+    /// `UNDECIDED`, a time beyond the end of any run.
+    pub(super) fn branch_on_outage_start(
+        &self,
+        node: &Node,
+        next_pause: Option<JitteredPause>,
+        children: &mut Vec<Node>,
+    ) {
         if self.bounds.outages.is_empty() || !node.plan.outages.is_empty() {
             return;
         }
-        for at in self.arrivals_at_service(node, end_index) {
+        for at in self.arrivals_at_service(&self.period_to_decide(node, next_pause)) {
             // Each kind of outage is stated by what the client sees, such as a 503.
             for &response in &self.bounds.outages {
                 let mut child = node.child(node.frontier.after_outage_change(at, &self.events));
@@ -28,26 +44,38 @@ impl Walk<'_> {
     }
 
     /// Adds children that end the outage just after each arrival.
-    pub(super) fn branch_on_outage_end(&self, node: &Node, end_index: usize, children: &mut Vec<Node>) {
+    pub(super) fn branch_on_outage_end(
+        &self,
+        node: &Node,
+        next_pause: Option<JitteredPause>,
+        children: &mut Vec<Node>,
+    ) {
         if !node.has_unfinished_outage() {
             return;
         }
-        for at in self.arrivals_at_service(node, end_index) {
+        for at in self.arrivals_at_service(&self.period_to_decide(node, next_pause)) {
             let mut child = node.child(node.frontier.after_outage_change(at, &self.events));
             child.plan.outages[0].until = at.since(Time::ZERO) + SimDuration::ms(1);
             children.push(child);
         }
     }
 
-    /// The distinct times, from the last decision to event `end_index`, at which a message reaches the service or the
-    /// service resumes a held request. An outage makes no difference at any other time.
-    fn arrivals_at_service(&self, node: &Node, end_index: usize) -> Vec<Time> {
-        let from = node.frontier.earliest_outage_change(&self.events);
-        let until = self.events.get(end_index).or(self.events.last()).map_or(Time::ZERO, |event| event.at);
+    /// The period in which a child of `node` may start or end the outage.
+    fn period_to_decide(&self, node: &Node, next_pause: Option<JitteredPause>) -> RangeInclusive<Time> {
+        // Decisions are made in the order of time, so that no plan is reached twice. The `frontier` is the latest one.
+        let start = node.frontier.earliest_outage_change(&self.events);
 
-        // A `Target` is a numbered call or lookup, and only the first `bounds.calls` of each can get a fault.
-        // Messages are numbered in sending order, so their IDs index this list. The service's own get `None`.
-        let mut targets = Vec::new();
+        // A *pause* is a backoff with jitter, and the search decides its length too. Until it has done so, the times of
+        // all later arrivals are unknown. So the period ends at the next such pause, or else with the run.
+        let start_of_pause = next_pause.and_then(|pause| self.events.get(pause.event_index as usize));
+        let end = start_of_pause.or(self.events.last()).map_or(Time::ZERO, |event| event.at);
+        start..=end
+    }
+
+    /// The distinct times at which a message reaches the service, or the service resumes a request that had to wait.
+    fn arrivals_at_service(&self, period: &RangeInclusive<Time>) -> Vec<Time> {
+        // For each message ID, this says which call or lookup it is, such as call 2. A response has `None`.
+        let mut targets: Vec<Option<Target>> = Vec::new();
         let mut arrivals = Vec::new();
         for event in &self.events {
             let (message, arrival) = match event.what {
@@ -55,13 +83,14 @@ impl Walk<'_> {
                     targets.push(Target::of_message(&message));
                     (message.id, message.arrives_at())
                 }
-                EventKind::Held { request, until } => (request, until),
+                EventKind::Held { request, until: resumes_at } => (request, resumes_at),
                 _ => continue,
             };
+            // The search injects faults only into the first `bounds.calls` calls and lookups.
             if let Some(at) = arrival
                 && let Some(target) = targets[message.index()]
                 && target.number() <= self.bounds.calls
-                && (from..=until).contains(&at)
+                && period.contains(&at)
             {
                 arrivals.push(at);
             }

@@ -11,8 +11,10 @@
 //! those runs, each a [`Witness`], from the [`Profile`] (the settings) of the user's agent and service. A *call* is one
 //! request, even a resend by an SDK, and calls count from 1.
 //!
-//! A duplicate or a false report in a witness makes the verdict "Not safe". The exception is a run with a second
-//! worker. Not every system has one, so that run is only offered to the user as an illustration.
+//! A duplicate or a false report in a witness makes the verdict "Not safe". But not every system has a second worker,
+//! so a run with one is only shown as an illustration. Assumption 1 therefore never changes the verdict.
+//!
+//! The examples below are for an agent that makes 2 attempts, with an SDK that sends up to 3 requests in each.
 
 use super::{
     FAULTS_THAT_HIDE_AN_EFFECT, ONE_MS, ONE_SECOND, longest_run_duration, processing_within_timeout, slow_service,
@@ -25,8 +27,12 @@ use crate::search::assumption::witness::Witness;
 
 /// Breaks assumption 1: the agent is refused until it reports "failed", and a second worker then succeeds.
 pub(super) fn workers_after_failure(profile: &Profile) -> Vec<Witness> {
-    // All of the agent's calls must be refused, but not the worker's. The agent may give up after one attempt or after
-    // all, and its SDK may or may not resend after a refusal, so try each number of calls.
+    // All of the agent's calls must be refused, but not the worker's, which come next. So try each number of calls that
+    // the agent may make:
+    //
+    //                                     the SDK stops at a refusal    the SDK resends
+    //   it gives up after one attempt     1                             3
+    //   it uses both attempts             2                             6
     let counts = [1, profile.client.requests_per_attempt(), profile.client.attempts, calls_in_all_attempts(profile)];
     let mut all = Vec::new();
     for &refusal in proofs_of_no_effect(profile) {
@@ -64,32 +70,35 @@ fn then_false_failure(run: &Witness, refusal: Injection) -> Witness {
     run.clone().on_calls_from(2, refusal).with_lost_lookups()
 }
 
-/// The rest of attempt 1 is refused. If the next call has other arguments, the ready record may give it a new key.
-fn then_new_key(
-    run: &Witness,
-    refusal: Injection,
-    rewording: &Circumstance,
-    profile: &Profile,
-) -> impl Iterator<Item = Witness> {
-    // The SDK either stops at the first refusal, which is call 2, or uses all its resends.
-    range_ends(2, profile.client.requests_per_attempt()).flat_map(move |last_call| {
+/// The rest of attempt 1 is refused. If the next call has other arguments, the ready record may give it a new key,
+/// which charges again.
+fn then_new_key(run: &Witness, refusal: Injection, rewording: &Circumstance, profile: &Profile) -> Vec<Witness> {
+    let mut all = Vec::new();
+    // Attempt 1 ends with call 2 if the SDK stops at a refusal, and with call 3 if it resends.
+    for last_call in fewest_and_most(2, profile.client.requests_per_attempt()) {
+        // The other arguments have three possible sources. The strategy may change them itself, as with a timestamp.
         let refused = run.clone().on_calls(2..=last_call, refusal);
+        // The model may reword its retry.
         let reworded = refused.clone().with(rewording.clone());
-        let reworded_with_worker = with_second_worker_at(reworded.clone(), profile.client.timeout + ONE_MS);
-        [refused, reworded, reworded_with_worker]
-    })
+        // Even if the agent never retries, a second worker may use other words. It starts once attempt 1 is over.
+        let reworded_by_worker = with_second_worker_at(reworded.clone(), profile.client.timeout + ONE_MS);
+        all.extend([refused, reworded, reworded_by_worker]);
+    }
+    all
 }
 
 /// All attempts end in a refusal, so the record is left ready, and treats its key as unused. A much later worker
-/// therefore sends that key, although the service has forgotten it by then.
+/// therefore sends that key. The service keeps keys only for its `retention`, so it charges again.
 fn then_expired_key(run: &Witness, refusal: Injection, profile: &Profile) -> Vec<Witness> {
     let Some(retention) = profile.service.retention else { return Vec::new() };
-    // If the SDK stops at a refusal, attempt 1 makes calls 1 and 2, attempt 2 makes call 3, and so on.
-    let fewest_calls = profile.client.attempts + 1;
-    range_ends(fewest_calls, calls_in_all_attempts(profile))
-        .map(|last_call| {
-            with_second_worker_at(run.clone().on_calls(2..=last_call, refusal), retention + profile.client.timeout)
-        })
+    let after_expiry = retention + profile.client.timeout;
+
+    //                                attempt 1    attempt 2    calls to refuse
+    //   the SDK stops at a refusal   calls 1-2    call 3       2-3
+    //   the SDK resends              calls 1-3    calls 4-6    2-6
+    let calls_if_sdk_stops = profile.client.attempts + 1;
+    fewest_and_most(calls_if_sdk_stops, calls_in_all_attempts(profile))
+        .map(|last_call| with_second_worker_at(run.clone().on_calls(2..=last_call, refusal), after_expiry))
         .collect()
 }
 
@@ -103,7 +112,7 @@ fn calls_in_all_attempts(profile: &Profile) -> u32 {
     profile.client.attempts * profile.client.requests_per_attempt()
 }
 
-/// The two ends of a range, or only `first` if `last` is not above it.
-fn range_ends(first: u32, last: u32) -> impl Iterator<Item = u32> {
-    std::iter::once(first).chain((last > first).then_some(last))
+/// Both numbers of calls, or only `fewest` if `most` is no larger.
+fn fewest_and_most(fewest: u32, most: u32) -> impl Iterator<Item = u32> {
+    std::iter::once(fewest).chain((most > fewest).then_some(most))
 }
