@@ -1,4 +1,4 @@
-//! Counts a task's effects from the writes that the service logged for it, or else from the responses.
+//! Counts a task's effects from the database writes that the service logged for it, or else from the responses.
 //!
 //! A *delivery* is one arrival of a call at the service. Suppose that `POST /charges` without a key times out, and its
 //! retry succeeds:
@@ -29,7 +29,8 @@ use crate::evidence::Source;
 pub(super) struct Coverage {
     /// Whether every effect is in the log, as in a run that retryscope exported.
     pub is_complete: bool,
-    /// Whether all calls were sampled together, so that a call without a server span did not arrive.
+    /// Whether all calls are in one trace. Sampling keeps or drops a trace as a whole, so a call without a server span
+    /// then did not arrive.
     pub has_one_trace: bool,
 }
 
@@ -55,7 +56,7 @@ pub(super) fn count_effects_unless_read_only(task: &mut Task, coverage: Coverage
         client::count_from_client(task);
     } else {
         task.effect_source = Some(source);
-        writes::review_writes(task);
+        writes::discount_writes_of_replays(task);
         service::count_from_service(task, source, coverage);
     }
     doubt_effects_of_other_parts(task);

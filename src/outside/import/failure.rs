@@ -5,7 +5,8 @@
 //! the rule `Timeout`, and becomes `Outcome::TimedOut`.
 //!
 //! Agents meet ordinary errors all the time, and correct their calls. So the first three outcomes below count as no
-//! effect at first. Two of them may later be revised to `AmbiguousError`:
+//! effect at first. Two of them may later be revised to `AmbiguousError`, by `count::repeated_errors` or
+//! `transcript::conversation::repeats`:
 //!
 //! | Outcome | Example message | May the call have had an effect? |
 //! |---|---|---|
@@ -39,6 +40,7 @@ pub(super) const fn to_outcome(reading: Reading) -> Outcome {
         // A rate limit is not `Declined`, which is revised if the same call later succeeds. Rate limits expire, so a
         // later success is expected, and does not suggest that the first call took effect.
         (Kind::Rejection, _) | (_, Rule::RateLimit) => Outcome::REJECTED,
+        // "Template not found", or a program that the tool could not start. The tool itself did run.
         (_, Rule::WordedRefusal | Rule::NotStarted) => Outcome::Declined,
         // A partial failure says that some work was done, whatever the agent does next.
         (Kind::AmbiguousError, _) | (_, Rule::PartialFailure) => Outcome::AmbiguousError,
@@ -74,8 +76,8 @@ pub(super) fn of_span_error(message: &str) -> Option<Outcome> {
     }
 
     // No specific rule matched, so a heuristic guesses whether a response arrived. Several words, as in "something went
-    // wrong", probably come from the code that handled the call. A single word, such as "Error", shows nothing. Nor
-    // does a message that mentions the connection, or only says that the tool failed.
+    // wrong" or `something_broke`, probably come from the code that handled the call. A single word, such as "Error",
+    // shows nothing. Nor does a message that mentions the connection, or only says that the tool failed.
     let message = message.to_lowercase();
     let has_several_words = message.contains([' ', '_']);
     let may_lack_response = message.contains("connect") || message.contains("error running tool");
@@ -88,7 +90,7 @@ pub(super) fn of_tool_result(result: &str, is_flagged: bool) -> Outcome {
 }
 
 /// The outcome of a tool call, from the text of its result alone.
-pub(super) fn of_result_text(result: &str) -> Outcome {
+pub(super) fn outcome_of_text(result: &str) -> Outcome {
     to_outcome(read_result(result))
 }
 

@@ -20,7 +20,7 @@ use serde_json::{Map, Value};
 
 use super::error::ImportError;
 use super::format::Format;
-use super::input::decode::{DecodeError, open_text, with_line_feeds};
+use super::input::decode::{DecodeError, open_text, rejoin_with_line_feeds};
 use super::input::kind::RecordKind;
 use super::input::time::LATEST_NS;
 use super::input::unsupported::{self, UnsupportedFormat};
@@ -88,7 +88,8 @@ pub(super) fn read(
         saw_message_or_run: false,
         saw_log_structure: false,
     };
-    let problems = walk(with_line_feeds(&head, text), &mut sink).map_err(|error| sink.read_error(error, &head))?;
+    let problems =
+        walk(rejoin_with_line_feeds(&head, text), &mut sink).map_err(|error| sink.read_error(error, &head))?;
     // A Datadog trace, for example, is a log although no reader supports it.
     if problems.unsupported_format.is_some_and(UnsupportedFormat::can_hold_calls) {
         sink.note_log_structure();
@@ -116,7 +117,7 @@ impl FileSink<'_> {
     fn require_understood(&self, problems: FormatProblems) -> Result<(), ImportError> {
         // If all tool calls have an unknown shape, the import would pass without having checked any.
         let transcripts = &self.contents.transcripts;
-        let unread_calls = self.unread_calls();
+        let unread_calls = self.calls_not_understood();
         if unread_calls > 0 && !transcripts.has_calls() {
             return Err(ImportError::UnreadToolCalls(unread_calls));
         }
@@ -156,7 +157,7 @@ impl FileSink<'_> {
             error.message = secrets::mask_text(&error.message);
         }
 
-        let mentions_calls = unsupported::mentions_calls(head) || self.unread_calls() > 0;
+        let mentions_calls = unsupported::mentions_calls(head) || self.calls_not_understood() > 0;
         match error {
             // The file only seemed empty, because no reader understands its format.
             ImportError::Empty if mentions_calls => {
@@ -178,9 +179,9 @@ impl FileSink<'_> {
     }
 
     /// How many tool calls no reader understood, judging by the calls themselves or by their results.
-    fn unread_calls(&self) -> usize {
+    fn calls_not_understood(&self) -> usize {
         let transcripts = &self.contents.transcripts;
-        transcripts.unread_calls().max(transcripts.calls_with_only_results())
+        transcripts.calls_in_unknown_shape().max(transcripts.calls_with_only_results())
     }
 
     fn add_span(&mut self, mut record: SpanRecord, format: Format, line: usize) -> Result<(), ImportError> {
@@ -262,7 +263,8 @@ impl Sink for FileSink<'_> {
         self.contents.spans.len()
     }
 
-    /// A *container* is a JSON object around records. Its `metadata` may name their service or session.
+    /// A *container* is a JSON object around records. Its `metadata` may name their service or session. `first_span` is
+    /// the index of the first span that was read inside it.
     fn end_container(
         &mut self,
         container: usize,
@@ -295,7 +297,7 @@ impl Sink for FileSink<'_> {
     }
 
     fn skip_damaged(&mut self, lines: Range<usize>, first_span: usize) {
-        // The spans from the damaged lines may lack their service names.
+        // The spans from index `first_span` on came from the damaged lines, and may lack their service names.
         self.contents.spans.truncate(first_span);
         match self.contents.damaged_lines.last_mut() {
             Some(previous) if previous.end >= lines.start => previous.end = lines.end,
@@ -361,7 +363,8 @@ mod tests {
 
     #[test]
     fn a_conversation_and_each_write_of_a_command_weigh_as_much_as_two_spans() {
-        for (writes, weight) in [(1, 4), (3, 8)] {
+        for writes in [1, 3] {
+            let weight = 2 + 2 * writes;
             let command: Vec<String> = (0..writes).map(|number| format!("curl -d a=1 shop.test/{number}")).collect();
             assert_eq!(usage_of(&tool_use("Bash", &json!({"command": command.join("; ")}))).weight, weight);
         }
@@ -375,6 +378,7 @@ mod tests {
         let times = |count| MemoryUsage { weight: request.weight * count, text_bytes: request.text_bytes * count };
         // 750,000 ordinary spans, and a little over 250,000 requests.
         assert!(MemoryUsage { weight: 750_000, text_bytes: 0 }.add(times(255_000)).is_ok());
+        // The requests alone reach the limit, so the text of their attributes exceeds it.
         assert!(MemoryUsage::default().add(times(1_200_000)).is_err());
     }
 }

@@ -3,7 +3,7 @@
 //! All files are read before any task is judged, because a call may be in one file and its retry in another.
 //!
 //! An *orphan* is a tool's result or a server's span whose call is in none of the files. The summary counts that call
-//! as unread, which makes the check incomplete.
+//! as *unread*, just like a call in a shape that no reader knows. Either makes the check incomplete.
 
 use std::collections::HashSet;
 use std::io::Read;
@@ -178,8 +178,8 @@ impl<'a> TaskSearch<'a> {
         }
         let mut warnings = Vec::from_iter(events.analyze(self.options, &mut add_task));
 
-        let is_only_input = self.file_count == 1 && span_count == 0;
-        warnings.extend(self.add_transcripts(index, transcripts, is_only_input));
+        let is_only_file_and_has_no_spans = self.file_count == 1 && span_count == 0;
+        warnings.extend(self.add_transcripts(index, transcripts, is_only_file_and_has_no_spans));
 
         self.builder.summary.unread_tool_calls += orphan_lines.len();
         self.builder.summary.damaged_lines += damaged_lines.iter().map(Range::len).sum::<usize>();
@@ -201,25 +201,31 @@ impl<'a> TaskSearch<'a> {
         if contents.span_formats.contains(&Format::Har) && self.options.given.selection.trace.is_some() {
             self.excluded.without_traces += 1;
         }
-        let has_no_http_requests = contents.transcripts.understood_any_record || contents.events.len() > 0;
-        if has_no_http_requests && self.options.selects_only_requests() {
+        let is_transcript_or_event_log = contents.transcripts.understood_any_record || contents.events.len() > 0;
+        if is_transcript_or_event_log && self.options.selects_only_requests() {
             self.excluded.without_requests += 1;
         }
     }
 
     fn orphan_lines(&self, FileContents { events, transcripts, .. }: &FileContents) -> Vec<usize> {
         let mut lines = events.lines_of_results_without_call(self.options);
-        // Each call in an unknown shape leaves one orphan, and already has its own warning. The log does not say which
-        // orphans those are, so skip that many. The count is then right, but the lines may not be.
+        // If 2 calls have an unknown shape, their 2 results look like orphans, and would be reported a second time. The
+        // log does not say which results those are, so skip the first 2. The count is then right, but the lines may not
+        // be.
         let in_transcripts = transcripts.lines_of_results_without_call(&self.calls, self.options);
-        lines.extend(in_transcripts.into_iter().skip(transcripts.unread_calls()));
+        lines.extend(in_transcripts.into_iter().skip(transcripts.calls_in_unknown_shape()));
         lines
     }
 
     /// Collects the tasks of a file's transcripts, and returns the warnings about them.
-    fn add_transcripts(&mut self, index: usize, transcripts: Transcripts, is_only_input: bool) -> Vec<String> {
+    fn add_transcripts(
+        &mut self,
+        index: usize,
+        transcripts: Transcripts,
+        is_only_file_and_has_no_spans: bool,
+    ) -> Vec<String> {
         let is_transcript = transcripts.understood_any_record;
-        let unread_calls = transcripts.unread_calls();
+        let unread_calls = transcripts.calls_in_unknown_shape();
         let rerun_commands = transcripts.rerun_commands(self.options);
         let mut collect = |task| self.transcript_tasks.push(Task { file: index, ..task });
         let tool_calls = transcripts.analyze(index, &self.owners, self.options, &mut self.limits, &mut collect);
@@ -231,7 +237,7 @@ impl<'a> TaskSearch<'a> {
         summary.rerun_commands += rerun_commands;
 
         let mut warnings = Vec::new();
-        if is_transcript && tool_calls == 0 && is_only_input {
+        if is_transcript && tool_calls == 0 && is_only_file_and_has_no_spans {
             warnings.push("The transcript has no tool calls.".to_owned());
         }
         if unread_calls > 0 {

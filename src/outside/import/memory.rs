@@ -37,6 +37,10 @@ pub(super) struct MemoryUsage {
 }
 
 impl MemoryUsage {
+    pub(super) const fn since(self, before: Self) -> Self {
+        Self { weight: self.weight - before.weight, text_bytes: self.text_bytes - before.text_bytes }
+    }
+
     pub(super) const fn add(&mut self, more: Self) -> Result<(), ImportError> {
         self.weight += more.weight;
         self.text_bytes += more.text_bytes;

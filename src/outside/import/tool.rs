@@ -51,7 +51,7 @@ pub(super) struct ToolUse {
     /// command or code.
     pub place_in_command: Option<PlaceInCommand>,
     /// Whether `--write-tool` or `--read-tool` decided its access.
-    pub is_access_from_user: bool,
+    pub is_declared_read_or_write: bool,
 }
 
 /// Everything that one tool call does.
@@ -96,7 +96,7 @@ impl ToolUses {
         if let Some(access) = declared {
             for tool_use in &mut uses {
                 tool_use.access = access;
-                tool_use.is_access_from_user = true;
+                tool_use.is_declared_read_or_write = true;
             }
         }
         Self { uses, limits }
@@ -126,7 +126,7 @@ impl ToolUse {
             access: write.access,
             payload: Payload { key, arguments: Some(Arc::new(arguments)), task_name: None },
             place_in_command: Some(write.place_in_command),
-            is_access_from_user: false,
+            is_declared_read_or_write: false,
         }
     }
 
@@ -138,7 +138,7 @@ impl ToolUse {
             access,
             payload: Payload::new(access::base_name(tool), input, options),
             place_in_command: None,
-            is_access_from_user: false,
+            is_declared_read_or_write: false,
         }
     }
 
@@ -157,7 +157,7 @@ impl ToolUse {
             access,
             payload,
             place_in_command: None,
-            is_access_from_user: false,
+            is_declared_read_or_write: false,
         }
     }
 }

@@ -7,8 +7,8 @@
 //! A *conversation* is one agent's messages in one file. A *session* may have several, because each subagent has its
 //! own. Here, a *run* is one step of an agent that Langfuse or `LangSmith` traced, and not a simulation.
 //!
-//! Such a tracing tool logs a call twice: as a tool run, and in the model's messages. So if a file has tool runs, its
-//! conversations are ignored, except for those that name a session, which the tracing tool's messages do not.
+//! Such a tracing tool logs a call twice: as a tool run, and in the model's messages. Those messages name no session.
+//! So in a file with tool runs, the conversations without a session are ignored.
 //!
 //! The importer passes each record to [`Transcripts::add_message`] or [`Transcripts::add_run`], and finally calls
 //! [`Transcripts::analyze`].
@@ -126,12 +126,11 @@ impl Transcripts {
         for entry in entries {
             conversation.add(entry, stamp, format, options);
         }
-        let after = conversation.memory;
-        let index_bytes = if uuid.is_some() { LINE_INDEX_BYTES } else { 0 };
-        MemoryUsage {
-            weight: after.weight - before.weight,
-            text_bytes: after.text_bytes - before.text_bytes + index_bytes,
+        let mut added = conversation.memory.since(before);
+        if uuid.is_some() {
+            added.text_bytes += LINE_INDEX_BYTES;
         }
+        added
     }
 
     /// Counts the tool calls in a part of the file that no reader was given. `member` is `{key: value}`.
@@ -185,7 +184,7 @@ impl Transcripts {
     }
 
     /// How many tool calls have a shape that no reader understands.
-    pub(super) fn unread_calls(&self) -> usize {
+    pub(super) fn calls_in_unknown_shape(&self) -> usize {
         let in_runs = self.runs.untraced_calls();
         // If tools were traced as runs, the messages only repeat those runs.
         if self.runs.has_tools() {
@@ -196,13 +195,14 @@ impl Transcripts {
         in_runs.max(self.unread.count()).max(nameless_calls)
     }
 
-    /// How many calls are known only from their results, in conversations that no other file can continue.
+    /// How many calls are known only from their results, in conversations that no other file can continue. A file that
+    /// has such results, and no readable call, is refused.
     pub(super) fn calls_with_only_results(&self) -> usize {
         let standalone = self.conversations.iter().filter(|conversation| !conversation.has_session_id);
         standalone.map(|conversation| conversation.unexplained_orphans().count()).sum()
     }
 
-    /// The line of each result whose call is in none of the logs.
+    /// The line of each result whose call is in none of the logs. This is for a warning, once all files have been read.
     pub(super) fn lines_of_results_without_call(&self, calls: &CallIndex, options: &TrackedOptions) -> Vec<usize> {
         let mut lines = self.runs.lines_of_results_without_call(options);
         for conversation in self.judged_conversations() {

@@ -6,13 +6,14 @@
 //! | Field | Three separate orders | One order and its retry | So the field is |
 //! |---|---|---|---|
 //! | `order_number` | 7, 8, 9 | 7, 7 | *distinguishing* |
-//! | `served_by` | a, b, c | a, d | *volatile* |
+//! | `served_by` | a, b, c | a, d | *changed by a retry* |
 //! | `currency` | EUR, EUR, EUR | EUR, EUR | neither |
 //!
 //! From then on, two responses with the same `order_number` describe the same result.
 //!
 //! A second clue needs no learning. A response's *object id* is a field that is named like an id, or else its
-//! `Location` header. [`Comparison::relation`] weighs the two clues, by rules that are heuristics.
+//! `Location` header. [`Comparison::relation`] weighs the two clues, by rules that are heuristics. A top-level field
+//! that is called exactly `id` is the strongest sign, and is tested first.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,7 +28,7 @@ const FIELDS_MAX: usize = 5_000;
 const NAME_CHARS_MAX: usize = 64;
 /// The separate operations that it takes to find a distinguishing field. With only two, a clock that ticked would look
 /// like one.
-pub(super) const SAMPLES_MIN: usize = 3;
+pub(super) const OPERATIONS_TO_LEARN_FROM: usize = 3;
 
 /// A fingerprint of each word of a response, by JSON pointer and position in the value.
 ///
@@ -54,9 +55,11 @@ impl Fields {
         }
         match value {
             Value::Object(object) => {
-                // An equal timestamp is weak evidence of an equal result, so it must not outweigh a different id.
-                let is_time = |name: &str| name.ends_with("_at") || name.ends_with("At") || fields::is_volatile(name);
-                for (name, field) in object.iter().filter(|(name, _)| !is_time(name)) {
+                // An equal timestamp or trace id is weak evidence of an equal result, and must not outweigh a different
+                // id. So skip the fields that are named like one.
+                let is_weak_evidence =
+                    |name: &str| name.ends_with("_at") || name.ends_with("At") || fields::is_volatile(name);
+                for (name, field) in object.iter().filter(|(name, _)| !is_weak_evidence(name)) {
                     self.add(&format!("{path}/{name:.NAME_CHARS_MAX$}"), field);
                 }
             }
@@ -106,7 +109,7 @@ pub(super) struct Comparison {
     /// The paths of the fields that change with each operation, and stay the same on a retry.
     distinguishing: BTreeSet<String>,
     /// The paths of the fields that change on a retry.
-    volatile: BTreeSet<String>,
+    changed_by_retry: BTreeSet<String>,
     /// Whether the object id differs between separate operations.
     has_unique_object_ids: bool,
     retry_changes_object_id: bool,
@@ -115,22 +118,21 @@ pub(super) struct Comparison {
 impl Comparison {
     /// `separate` are successes of separate operations, and `repeated` those of one operation.
     pub(super) fn learn(separate: &[&Reply], repeated: &[&Reply]) -> Self {
-        // A field is volatile if any retry changes it.
-        let mut volatile = BTreeSet::new();
+        let mut changed_by_retry = BTreeSet::new();
         if let Some(first) = repeated.first() {
             for path in first.fields.paths() {
                 if neighbours(repeated).any(|(one, next)| one.fields.differs_at(&next.fields, path)) {
-                    volatile.insert(path.clone());
+                    changed_by_retry.insert(path.clone());
                 }
             }
         }
 
         // Any other field is distinguishing if every new operation changes it.
         let mut distinguishing = BTreeSet::new();
-        if separate.len() >= SAMPLES_MIN {
+        if separate.len() >= OPERATIONS_TO_LEARN_FROM {
             for path in separate[0].fields.paths() {
                 let always_differs = neighbours(separate).all(|(one, next)| one.fields.differs_at(&next.fields, path));
-                if always_differs && !volatile.contains(path) {
+                if always_differs && !changed_by_retry.contains(path) {
                     distinguishing.insert(path.clone());
                 }
             }
@@ -140,7 +142,7 @@ impl Comparison {
         let has_unique_object_ids =
             separate.len() > 1 && neighbours(separate).all(|(one, next)| one.names_other_object(next));
         let retry_changes_object_id = neighbours(repeated).any(|(one, next)| one.names_other_object(next));
-        Self { distinguishing, volatile, has_unique_object_ids, retry_changes_object_id }
+        Self { distinguishing, changed_by_retry, has_unique_object_ids, retry_changes_object_id }
     }
 
     /// Whether each operation gets an object id of its own. An id that the request supplied does not qualify.
@@ -188,14 +190,17 @@ impl Comparison {
         if trusts_object_id && one.names_other_object(other) { Relation::Different } else { Relation::Unclear }
     }
 
-    /// Whether two responses are equal, apart from the fields that change on every retry.
+    /// Whether two responses are equal, apart from the fields that a retry was seen to change.
     pub(super) fn is_equal_ignoring_retry_changes(&self, one: &Reply, other: &Reply) -> bool {
         if one.has_same_content(other) {
             return true;
         }
         self.relation(one, other) == Relation::Same
             && one.fields.has_same_paths(&other.fields)
-            && one.fields.paths().all(|path| self.volatile.contains(path) || one.fields.agrees_at(&other.fields, path))
+            && one
+                .fields
+                .paths()
+                .all(|path| self.changed_by_retry.contains(path) || one.fields.agrees_at(&other.fields, path))
     }
 }
 

@@ -30,7 +30,7 @@ use super::trial::{Ending, Role, Trial};
 
 const NEEDS_COUNT: &str =
     "the responses do not show how many effects there were; pass --count, --count-command or --count-tool";
-const NO_EFFECT: &str = "a successful request did not raise the count; put {{unique}} in --data, use a --count that is not \
+const SUCCESS_NOT_COUNTED: &str = "a successful request did not raise the count; put {{unique}} in --data, use a --count that is not \
                          paginated, or raise --settle";
 const DUPLICATES_UNTESTED: &str = "the key is not stuck, but duplicates were not tested: that needs a count";
 const COUNT_NEVER_ROSE: &str = "the first write did not raise the count; check --count, or raise --settle";
@@ -94,8 +94,8 @@ fn fail(defect: Defect, summary: impl Into<String>) -> Finding {
 }
 
 /// `Err` means "decided early", and not "failed". For example, `self.ensure_no_duplicate()?` skips the later rules if
-/// it finds a duplicate. A whole check returns `OrFinding<Finding>`, which means the same in `Ok` and in `Err`.
-type OrFinding<T = ()> = Result<T, Finding>;
+/// it finds a duplicate. A whole check returns `RuleResult<Finding>`, which means the same in `Ok` and in `Err`.
+type RuleResult<T = ()> = Result<T, Finding>;
 
 /// The result of a check.
 pub(super) fn finding_of(check: Check, observations: &Observations) -> Finding {
@@ -107,7 +107,7 @@ pub(super) fn finding_of(check: Check, observations: &Observations) -> Finding {
     }
     match observations.counting {
         Counting::NeverRose => unknown(COUNT_NEVER_ROSE),
-        Counting::StoppedRising => unknown(NO_EFFECT),
+        Counting::StoppedRising => unknown(SUCCESS_NOT_COUNTED),
         Counting::Noisy => unknown(NOISY_COUNT),
         Counting::Off | Counting::Reliable { .. } => worst,
     }
@@ -168,7 +168,7 @@ struct Judge<'a> {
 }
 
 impl Judge<'_> {
-    fn decide(&self, check: Check, control: Option<&Trial>) -> OrFinding<Finding> {
+    fn decide(&self, check: Check, control: Option<&Trial>) -> RuleResult<Finding> {
         self.ensure_trial_was_carried_out()?;
         match check {
             // Only a duplicate needs explaining, and it always comes as `Err`.
@@ -191,7 +191,7 @@ impl Judge<'_> {
         }
     }
 
-    fn ensure_trial_was_carried_out(&self) -> OrFinding {
+    fn ensure_trial_was_carried_out(&self) -> RuleResult {
         if let Some(problem) = &self.trial.problem {
             return Err(unknown(problem));
         }
@@ -211,23 +211,23 @@ impl Judge<'_> {
     }
 
     /// The response to the trial's first request, which must be a new, successful operation.
-    fn require_first_success(&self) -> OrFinding<&Reply> {
+    fn require_first_success(&self) -> RuleResult<&Reply> {
         let first = self.trial.first();
         match first.success() {
-            None => Err(self.not_accepted_finding()),
-            Some(_) if self.effects == Some(0) => Err(unknown(NO_EFFECT)),
+            None => Err(self.new_operation_failed_finding()),
+            Some(_) if self.effects == Some(0) => Err(unknown(SUCCESS_NOT_COUNTED)),
             Some(reply) => Ok(reply),
         }
     }
 
-    fn not_accepted_finding(&self) -> Finding {
+    fn new_operation_failed_finding(&self) -> Finding {
         let status = self.trial.first().describe_status();
         unknown(format!("a new operation got {status}; if payloads must differ, put {{{{unique}}}} in --data"))
     }
 
     /// Whether `reply` provably describes the same operation as `original`. The fields that identify a result must
     /// agree, and so must the id or the whole content, because any new id or number could belong to a second effect.
-    fn is_same_result(&self, reply: &Reply, original: &Reply) -> bool {
+    fn proves_same_operation(&self, reply: &Reply, original: &Reply) -> bool {
         self.comparison.relation(reply, original) == Relation::Same
             && (reply.names_same_object(original) || reply.has_same_content(original))
     }

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::Check;
-use super::comparison::{Comparison, SAMPLES_MIN};
+use super::comparison::{Comparison, OPERATIONS_TO_LEARN_FROM};
 use super::reply::Reply;
 use super::trial::{Exchange, Trial};
 
@@ -56,6 +56,11 @@ impl Observations {
         self.trials.values().flatten().chain(&self.auxiliary).chain(&self.diagnosis).chain(&self.staggered)
     }
 
+    /// How long after a request its handler should have ended: half as long again as a usual response takes.
+    pub(super) fn handler_time_allowed(&self) -> Duration {
+        self.latency * 3 / 2
+    }
+
     /// A trial's effects, if the count is reliable. If one order writes 3 rows, then 3 rows are one effect, and 4 to 6
     /// rows are two.
     pub(super) fn effects(&self, trial: &Trial) -> Option<u64> {
@@ -92,12 +97,13 @@ impl Observations {
     pub(super) fn comparison(&self) -> Comparison {
         let repeated: Vec<_> = self.trials_of(Check::Replay).iter().flat_map(|trial| self.results(trial)).collect();
 
-        // A service may refuse an operation of `new-key` for its repeated payload. Later checks then fill the gap.
+        // The calibration checks normally supply enough separate operations. But a service may refuse one of `new-key`
+        // for its repeated payload, so take any that are lacking from later checks.
         let later =
             [Check::Concurrent, Check::VolatileHeaders, Check::ReorderedJson].map(|check| self.trials_of(check));
         let later_results = later.into_iter().flatten().filter_map(|trial| self.results(trial).next());
         let separate: Vec<_> =
-            self.calibration_successes().into_iter().chain(later_results).take(SAMPLES_MIN).collect();
+            self.calibration_successes().into_iter().chain(later_results).take(OPERATIONS_TO_LEARN_FROM).collect();
         Comparison::learn(&separate, &repeated)
     }
 
@@ -118,6 +124,7 @@ impl Observations {
 
         // The last retry of `replay` shows how the service refuses such a repeat, such as "409, order 1 exists". A
         // similar refusal is final too, unless only one of the two looks temporary, as with a `Retry-After` header.
+        // Both look temporary if they quote an order that is "processing".
         let Some(usual_answer) = replay_trial.last().reply() else { return false };
         is_final_refusal(usual_answer, usual_success)
             && reply.resembles(usual_answer)

@@ -1,6 +1,6 @@
 //! Guesses whether a phrase such as `get_order` reads or writes. These heuristics are tried in order:
 //!
-//! 1. A verb that writes decides, wherever it is: `mailing_list_add`.
+//! 1. A verb that writes rules out a read, wherever it is: `mailing_list_add`.
 //! 2. A noun that can also be such a verb decides too, unless it is the thing being read: `order_pizza` writes, but
 //!    `get_order` goes on to the next step.
 //! 3. A phrase that looks like a read is one, unless another word hints at a side effect: `view_count_reset`.
@@ -9,7 +9,7 @@
 //! or a write.
 
 use super::Access;
-use super::read_words::{is_status_check, looks_like_read, might_be_read, read_verb_position};
+use super::read_words::{has_any_hint_of_read, is_status_check, looks_like_read, read_verb_position};
 use crate::evidence::words;
 
 // Words that make something new, and words that change something. Each of the nouns can also be a verb.
@@ -60,7 +60,7 @@ fn by_noun_used_as_verb(phrase: &[String]) -> Option<Access> {
         return None;
     }
     // `ship_parcel` creates, but `refund_balance` could either refund a balance or show one.
-    Some(if might_be_read(phrase) { Access::MayWrite } else { Access::Create })
+    Some(if has_any_hint_of_read(phrase) { Access::MayWrite } else { Access::Create })
 }
 
 fn by_read_words(phrase: &[String]) -> Option<Access> {

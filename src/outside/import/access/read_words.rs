@@ -6,7 +6,8 @@
 /// A word that suggests a read, by where in a name it must be.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ReadWord {
-    /// `list` reads even in the middle of `slack_list_orders`.
+    /// `list` reads even in the middle of `slack_list_orders`, and so does `tests` in `run_tests`. A final `list` has a
+    /// further rule, in [`read_verb_position`].
     VerbAnywhere,
     /// `view_order` reads, but in `share_view_link`, `view` is a noun.
     VerbIfFirstOrLast,
@@ -77,7 +78,7 @@ pub(super) fn is_status_check(words: &[String]) -> bool {
 
 /// A looser test than [`looks_like_read`]. It also accepts a word such as `check`, `test` or `balance` out of position,
 /// as in `deposit_check`.
-pub(super) fn might_be_read(words: &[String]) -> bool {
+pub(super) fn has_any_hint_of_read(words: &[String]) -> bool {
     let mut read_words = words.iter().filter_map(|word| ReadWord::of(word));
     read_verb_position(words).is_some()
         || read_words

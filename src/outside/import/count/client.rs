@@ -15,7 +15,8 @@ pub(super) fn count_from_client(task: &mut Task) {
     let effect_bounds = evidence::estimate(&responses);
     let successes: Vec<&evidence::Response> =
         responses.iter().filter(|response| response.outcome == Outcome::Success).collect();
-    // A success that names the same object as the success before it is a replay.
+    // An *uncertain* effect is possible, but not proven. `max` counts each response that may have had one, unless it is
+    // marked as a replay. A success that names the same object as the one before it is a replay too.
     let replays = successes.windows(2).filter(|pair| pair[0].same_object(pair[1]) == Some(true)).count();
     task.uncertain_effects = effect_bounds.max as usize - replays;
 

@@ -9,7 +9,8 @@ use std::collections::{HashMap, HashSet};
 use crate::evidence::Fingerprint;
 use crate::import::task::{Call, Outcome};
 
-/// Changes the outcome of such calls to `AmbiguousError`. Transcripts have their own version of this rule.
+/// Changes the outcome of such calls to `AmbiguousError`. Logs of an agent's chat messages have their own version of
+/// this rule.
 pub(in crate::import) fn mark_repeated_errors_ambiguous(calls: &mut [Call]) {
     // A client may make up a new ID for each attempt. The request is still the same.
     let request_of = |call: &Call| call.payload_ignoring_caller_ids().map(|payload| payload.stable);
@@ -26,9 +27,10 @@ pub(in crate::import) fn mark_repeated_errors_ambiguous(calls: &mut [Call]) {
         let is_repeated = times_sent[&request_of(call)] > 1;
         let Some(end) = &mut call.end else { continue };
         let is_suspect = match end.outcome {
-            // After an error such as "something went wrong", the client repeated the call instead of correcting it.
+            // The error is like "something went wrong", and the same request was also sent before or after it.
             Outcome::Failed => is_repeated,
-            // An error such as "template not found" blames the arguments, yet the same arguments later succeeded.
+            // An error such as "template not found" blames the arguments, yet the same arguments later succeeded. Here
+            // the IDs must be equal too, because a new ID could be what made the call succeed.
             Outcome::Declined => payload.is_some() && accepted_later.contains(&payload),
             _ => false,
         };

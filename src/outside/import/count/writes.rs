@@ -17,8 +17,8 @@ use crate::import::task::{Delivery, Task};
 use crate::import::write_kind::WriteKind;
 
 /// Revises the effects of each delivery. The task's total of uncertain effects is summed in a later step.
-pub(super) fn review_writes(task: &mut Task) {
-    // An insert is the strongest sign of an effect, followed by an increment, an overwrite and no write at all.
+pub(super) fn discount_writes_of_replays(task: &mut Task) {
+    // Writes are ordered by how strongly they suggest an effect: `None` < overwrite < increment < insert.
     let strongest_write = task.deliveries().filter_map(|delivery| delivery.write_kind).max();
     for delivery in task.deliveries_mut() {
         let has_weaker_write = delivery.write_kind < strongest_write;
@@ -62,6 +62,7 @@ fn remove_effects_of_smaller_writes(task: &mut Task, removal: Removal) {
     let with_one_effect = task.deliveries().filter(|delivery| delivery.effect_times.len() == 1);
     let Some(writes_per_effect) = with_one_effect.map(|delivery| delivery.write_count).max() else { return };
     for delivery in deliveries_with_effects(task) {
+        // With a count of 0, the effect does not come from database writes, so there is nothing to compare.
         if (1..writes_per_effect).contains(&delivery.write_count) {
             truncate_effects(delivery, 0, removal);
         }

@@ -6,7 +6,7 @@
 //!
 //! | Outcome | Meaning | May the write have had an effect? |
 //! |---|---|---|
-//! | `NotSent`, `REJECTED` | It never started, or was refused (a constant for status 400). | No |
+//! | `NotSent`, `REJECTED` (status 400) | It never started, or was refused. | No |
 //! | `Failed` | It reported an error of unknown cause. | Assumed not, but a repeat is a possible duplicate |
 //! | `TimedOut`, `AmbiguousError` | Its result is unknown. | Yes: the outcome is *ambiguous* |
 
@@ -17,7 +17,7 @@ pub(in crate::import) use self::output::Output;
 use super::error_lines::{
     ambiguous_request_failure_in, has_output_before_error, request_failure_in, says_program_did_not_start,
 };
-use super::{of_result_text, read_error, to_outcome};
+use super::{outcome_of_text, read_error, to_outcome};
 use crate::evidence::reader::Rule;
 use crate::import::shell::{Preconditions, ProgramKind};
 use crate::import::task::Outcome;
@@ -49,6 +49,9 @@ impl PlaceInCommand {
     }
 
     /// How this write ended, judging by the output of the whole command line.
+    ///
+    /// A log may have an `exit_code`, its own flag `is_error`, or both. `printed()` is the output's `text` without the
+    /// header that the agent's harness adds.
     pub(in crate::import) fn outcome(&self, output: Output<'_>) -> Outcome {
         // After `curl ...; echo exit=$?`, the exit code that matters is in the printed text.
         let output = output.with_echoed_exit_code();
@@ -81,7 +84,7 @@ impl PlaceInCommand {
     /// The log flags no error, but it may have no exit code, or only that of a later `tail`. So the text decides.
     fn outcome_from_printed_text(&self, output: Output<'_>) -> Outcome {
         let printed = output.printed();
-        let outcome = of_result_text(printed.trim());
+        let outcome = outcome_of_text(printed.trim());
         if outcome.is_success() {
             return failure_in_trailing_json(printed).unwrap_or(outcome);
         }
@@ -131,6 +134,6 @@ impl PlaceInCommand {
 /// another command's, and so cannot rule out this write's effect.
 fn failure_in_trailing_json(printed: &str) -> Option<Outcome> {
     let json = printed.trim_end().lines().next_back().filter(|line| line.starts_with('{'))?;
-    let outcome = of_result_text(json);
+    let outcome = outcome_of_text(json);
     (outcome.is_ambiguous() || outcome == Outcome::Failed).then_some(outcome)
 }

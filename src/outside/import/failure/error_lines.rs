@@ -27,7 +27,8 @@ pub(super) fn ambiguous_request_failure_in(text: &str) -> Option<Outcome> {
     request_failure_in(text).filter(|outcome| outcome.is_ambiguous())
 }
 
-/// Whether a failed command printed an ordinary line first. If there is only one line, that is the error.
+/// Whether a failed command printed an ordinary line first, such as "Sent to Ann", and so may have done some work. If
+/// there is only one line, that is the error.
 pub(super) fn has_output_before_error(printed: &str) -> bool {
     let mut lines = printed.lines().filter(|line| !line.trim().is_empty() && !line.starts_with("Exit code"));
     let Some(first) = lines.next() else { return false };
@@ -45,7 +46,7 @@ pub(super) fn says_program_did_not_start(text: &str) -> bool {
     first_and_last_lines(text).any(|line| read_error(line).rule == Rule::NotStarted)
 }
 
-/// The lines in which to look for a failure. Several programs share the output, so any line near an end may have one.
+/// The lines in which to look for a failure. As a heuristic, the middle of a long output is skipped.
 pub(super) fn first_and_last_lines(text: &str) -> impl Iterator<Item = &str> {
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());
     let head: Vec<&str> = lines.by_ref().take(LINES_AT_EACH_END).collect();

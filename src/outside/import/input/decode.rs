@@ -91,7 +91,7 @@ fn require_json(mut head: Vec<u8>, mut rest: Reader<'_>) -> Result<Reader<'_>, D
 }
 
 /// Returns a reader of `head` and then `rest`. If the lines in `head` end with a bare CR, every CR is read as an LF.
-pub(in crate::import) fn with_line_feeds<'a>(head: &'a [u8], rest: Reader<'a>) -> Reader<'a> {
+pub(in crate::import) fn rejoin_with_line_feeds<'a>(head: &'a [u8], rest: Reader<'a>) -> Reader<'a> {
     let lines = head.trim_ascii_end();
     let text = head.chain(rest);
     if !lines.contains(&b'\n') && lines.contains(&b'\r') { Box::new(CrToLf(text)) } else { Box::new(text) }

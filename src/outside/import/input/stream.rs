@@ -165,9 +165,9 @@ impl<R: Read> JsonStream<R> {
 
     /// The keys of the next object. Nothing is consumed.
     ///
-    /// The search widens its window until the object fits. But if the window ends inside a member that the caller will
-    /// step through (`is_streamed`), the keys so far are returned, because that member may be most of the file. For the
-    /// same reason, the search always stops at OTLP's `resourceSpans`.
+    /// This looks 1 MiB ahead, and then further until the object fits. But a member that the caller will step through
+    /// (`is_streamed`) may be most of the file. So if the text ahead ends inside one, the keys so far are returned. For
+    /// the same reason, it always stops at OTLP's `resourceSpans`.
     pub(super) fn peek_keys(&mut self, is_streamed: impl Fn(&str) -> bool) -> Result<Vec<String>, StreamError> {
         let mut window_bytes = LOOKAHEAD_BYTES;
         loop {
@@ -314,7 +314,7 @@ fn syntax_error_at(position: Position, problem: &str) -> StreamError {
 pub(super) fn error_at(position: Position, message: impl Into<String>) -> StreamError {
     let mut error = json::Error::at_path("", message);
     error.at = Some((position.line, position.column));
-    error.into()
+    StreamError::Other(error.into())
 }
 
 struct KeyCollector<'a>(&'a mut Vec<String>);

@@ -10,14 +10,14 @@
 //!  "version": 2}                                        skipped
 //! ```
 //!
-//! A value's place decides what it is [`Expected`] to hold:
+//! A value's path decides what it is [`Expected`] to hold:
 //!
-//! | Place | Expected | An object there is |
+//! | Path | Expected | An object there is |
 //! |---|---|---|
 //! | Under `spans` | `Records` | A record |
 //! | Under OTLP's `resourceSpans` | `SpanGroups` | A container |
 //! | Under `data` | `Anything` | Either, depending on its keys |
-//! | At the top level | `Document` | Either, depending on its keys |
+//! | At the top level, or in an array there | `Document` | Either, depending on its keys |
 //!
 //! The outer loop, `read_documents`, is in [`documents`]. It passes each document to `read_value`.
 
@@ -113,15 +113,13 @@ struct Container {
 
 /// What holds a value.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Slot {
+enum Parent {
     /// Nothing: it is a top-level value.
-    Document,
-    /// An array.
-    Element,
+    None,
+    Array,
     /// The member `log`, in which a HAR file keeps its `entries`.
-    Log,
-    /// Any other member of an object.
-    Member,
+    LogMember,
+    OtherMember,
 }
 
 struct Walker<'a, R, S> {
@@ -137,7 +135,7 @@ struct Walker<'a, R, S> {
 }
 
 impl<R: Read, S: Sink> Walker<'_, R, S> {
-    fn read_value(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
+    fn read_value(&mut self, expected: Expected, parent: Parent) -> Result<(), StreamError> {
         let first_byte = self.stream.peek_required()?;
         if self.depth > DEPTH_MAX {
             return Err(error_at(self.stream.position(), format!("found more than {DEPTH_MAX} levels of nesting")));
@@ -148,10 +146,10 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
 
         self.depth += 1;
         match (first_byte, expected) {
-            (b'[', _) => self.read_array(expected, slot)?,
-            (b'{', Expected::SpanGroups) => self.read_container(expected, slot)?,
+            (b'[', _) => self.read_array(expected, parent)?,
+            (b'{', Expected::SpanGroups) => self.read_container(expected, parent)?,
             (b'{', Expected::Records(kind)) => self.read_record(kind)?,
-            (b'{', _) => self.read_record_or_container(expected, slot)?,
+            (b'{', _) => self.read_record_or_container(expected, parent)?,
             // An `n` starts `null`, which counts as an empty list.
             (_, Expected::Anything) | (b'n', Expected::SpanGroups | Expected::Records(_)) => self.stream.skip()?,
             _ => {
@@ -164,11 +162,11 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         Ok(())
     }
 
-    fn read_array(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
+    fn read_array(&mut self, expected: Expected, parent: Parent) -> Result<(), StreamError> {
         let outer = self.container;
         // In `{"input": [...], "output": [...]}`, both arrays are one conversation, so the object stays their
         // container. An array that is not a member of an object is a container itself.
-        if matches!(slot, Slot::Document | Slot::Element) {
+        if matches!(parent, Parent::None | Parent::Array) {
             self.enter_container();
         }
         let path_length = self.path.len();
@@ -176,7 +174,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         let mut has_element = self.stream.enter(b']')?;
         while has_element {
             _ = write!(self.path, "[{index}]");
-            self.read_value(expected, Slot::Element)?;
+            self.read_value(expected, Parent::Array)?;
             self.path.truncate(path_length);
             index += 1;
             has_element = self.stream.has_next(b']')?;
@@ -185,7 +183,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         Ok(())
     }
 
-    fn read_record_or_container(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
+    fn read_record_or_container(&mut self, expected: Expected, parent: Parent) -> Result<(), StreamError> {
         // Peek at the object's keys to see whether it is a record. A member that holds records may be most of the file,
         // so peeking may stop there.
         let may_stop_at = |key: &str| Expected::under(key).is_some();
@@ -196,7 +194,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
 
         let position = self.stream.position();
         let records_before = self.record_count;
-        self.read_container(expected, slot)?;
+        self.read_container(expected, parent)?;
         if self.format_problems.unsupported_format.is_none() {
             self.format_problems.unsupported_format = unsupported::by_keys(&keys);
         }
@@ -233,20 +231,22 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         self.container = Container { id: self.container_count, path_length: self.path.len() };
     }
 
-    fn read_container(&mut self, expected: Expected, slot: Slot) -> Result<(), StreamError> {
+    fn read_container(&mut self, expected: Expected, parent: Parent) -> Result<(), StreamError> {
         let outer = self.container;
         self.enter_container();
         let first_span = self.sink.kept_span_count();
         let path_length = self.path.len();
-        let separator = if slot == Slot::Document { "" } else { "." };
+        let separator = if parent == Parent::None { "" } else { "." };
 
         let mut metadata = Map::new();
         let mut has_member = self.stream.enter(b'}')?;
         while has_member {
             let key = self.stream.key()?;
             _ = write!(self.path, "{separator}{}", fit(&Text::new(&key), 60, "..."));
-            match self.expected_under(&key, expected, slot)? {
-                Some(inner) => self.read_value(inner, if key == "log" { Slot::Log } else { Slot::Member })?,
+            match self.expected_under(&key, expected, parent)? {
+                Some(inner) => {
+                    self.read_value(inner, if key == "log" { Parent::LogMember } else { Parent::OtherMember })?;
+                }
                 None if METADATA_KEYS.contains(&key.as_str()) => _ = metadata.insert(key, self.stream.value()?),
                 None => self.skip_member(key)?,
             }
@@ -260,9 +260,14 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
     }
 
     /// What the next member of a container may hold. `None` if it holds no records.
-    fn expected_under(&mut self, key: &str, container: Expected, slot: Slot) -> Result<Option<Expected>, StreamError> {
+    fn expected_under(
+        &mut self,
+        key: &str,
+        container: Expected,
+        parent: Parent,
+    ) -> Result<Option<Expected>, StreamError> {
         // Only `log.entries` holds HAR entries.
-        if key == "entries" && slot != Slot::Log {
+        if key == "entries" && parent != Parent::LogMember {
             return Ok(None);
         }
         if let Some(expected) = Expected::under(key) {

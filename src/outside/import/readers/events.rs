@@ -85,7 +85,7 @@ struct Event {
 struct CollectedCall {
     call: Call,
     /// The value of the argument that `--task-field` names, such as an order id.
-    task_field: Option<Fingerprint>,
+    task_argument: Option<Fingerprint>,
 }
 
 /// The events of one file.
@@ -250,13 +250,14 @@ fn task_names(events: &[Event]) -> Vec<Option<TaskName<'_>>> {
     let mut in_progress = BTreeSet::new();
     let mut names = Vec::with_capacity(events.len());
     for event in events {
+        let names_call = !event.call.is_empty();
         let name = if !event.task.is_empty() {
             Some(TaskName::Named(&event.task))
         } else if let Some(&task_of_call) = by_call.get(event.call.as_str()) {
             Some(TaskName::Named(task_of_call))
         } else if all_names.len() == 1 {
             all_names.first().copied().map(TaskName::Named)
-        } else if all_names.is_empty() || !event.call.is_empty() {
+        } else if all_names.is_empty() || names_call {
             Some(TaskName::Unnamed)
         } else if in_progress.len() == 1 {
             // A report that names neither a task nor a call is about the only task that has not reported yet.
@@ -289,12 +290,12 @@ fn collect_calls(mut events: Vec<&Event>) -> Vec<CollectedCall> {
         if position == calls.len() {
             calls.push(CollectedCall {
                 call: Call { sent_at: event.at, line: event.line, ..Call::default() },
-                task_field: None,
+                task_argument: None,
             });
         }
-        let CollectedCall { call, task_field } = &mut calls[position];
-        // `task_name` identifies the value of the argument that `--task-field` names.
-        *task_field = task_field.or(event.payload.task_name);
+        let CollectedCall { call, task_argument } = &mut calls[position];
+        // The payload's `task_name` is the argument of `--task-field`, and not the event's own `task`.
+        *task_argument = task_argument.or(event.payload.task_name);
         apply_to_call(event, call);
     }
     calls.sort_by_key(|collected| collected.call.sent_at);
@@ -313,8 +314,8 @@ fn emit_tasks(name: TaskName<'_>, events: Vec<&Event>, emit: &mut dyn FnMut(Task
     let shared_route = name_fingerprint;
     let logged: Vec<_> = calls
         .iter()
-        .map(|CollectedCall { call, task_field }| history::LoggedCall {
-            name: if name == TaskName::Unnamed { *task_field } else { Some(name_fingerprint) },
+        .map(|CollectedCall { call, task_argument }| history::LoggedCall {
+            name: if name == TaskName::Unnamed { *task_argument } else { Some(name_fingerprint) },
             ..call.grouping_facts(shared_route)
         })
         .collect();
@@ -335,7 +336,8 @@ fn emit_tasks(name: TaskName<'_>, events: Vec<&Event>, emit: &mut dyn FnMut(Task
         if task.calls.iter().any(|call| call.link == Some(Link::Repeat)) {
             task.note("No event names a task. Equal calls are treated as one task, even after a success.");
         }
-        count::count_effects_unless_read_only(&mut task, Coverage::default());
+        // An event log may omit effects. But it is not sampled, so its calls are treated as one trace.
+        count::count_effects_unless_read_only(&mut task, Coverage { is_complete: false, has_one_trace: true });
         emit(task);
     }
 }

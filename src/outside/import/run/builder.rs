@@ -249,7 +249,8 @@ impl<'a> TraceBuilder<'a> {
     fn add_response(&mut self, pending: &PendingResponse) {
         let PendingResponse { call, request, is_from_service, outcome, sent_at, arrives_at, .. } = *pending;
         let (answer, service_event) = if outcome.status().is_none() {
-            // Without a status, the connection broke or was refused. `Refused` below is a response, such as 409.
+            // Even a tool's result is given a status, such as 200. So without one, the connection broke or was refused.
+            // `Refused` below is a response, such as 409.
             (Response::Broken { refused: outcome == Outcome::NotSent }, None)
         } else if let Some(refusal) = outcome.status().and_then(refusal) {
             (Response::Refused(refusal), Some(EventKind::Refused { refusal, request }))
@@ -312,7 +313,8 @@ impl<'a> TraceBuilder<'a> {
         for index in 0..self.commits.len() {
             let Commit { at, request, key } = self.commits[index];
             let charge = ChargeId::from_index(saturating_u32(index));
-            // `earlier` would mean an unobserved effect that is known only from a replay.
+            // `earlier` would mean an unobserved effect that is known only from a replay. `nth` is only for a run whose
+            // scenario does not list its tasks.
             let kind =
                 EventKind::Committed { charge, request, key, task: TaskId::default(), nth: None, earlier: false };
             self.add_event(at, Phase::ServiceActs, kind);
@@ -349,6 +351,7 @@ impl<'a> TraceBuilder<'a> {
             if end.outcome == Outcome::TimedOut {
                 self.add_event(at, Phase::Timeout, EventKind::TimedOut { attempt });
             }
+            // Only the client's own log shows when it sent the next call, and so how long it paused.
             if task.has_timestamps
                 && let Some(next) = next.filter(|next| at < next.sent_at && next.is_logged_by_client)
             {

@@ -50,10 +50,13 @@ const DRY_RUN_OPTIONS: [&str; 3] = ["--help", "--dry-run", "--dryrun"];
 #[derive(Debug)]
 pub(super) struct ProgramWrite {
     pub program: String,
+    /// Decides how the program's errors are read: as those of curl, another client or a script.
     pub kind: ProgramKind,
+    /// Decides which fix is recommended, such as one for HTTP or for SQL.
     pub tool_kind: ToolKind,
     /// The operation within the program, such as `issue create` or `POST`. Empty if the program has only one.
     pub subcommand: String,
+    /// For example, `Create` if each call makes something new, or `MayWrite` if it only might.
     pub access: Access,
     pub identity: Identity,
 }
@@ -280,7 +283,8 @@ pub(super) fn script_file(command: &Command) -> Option<&str> {
     Some(base_name(path))
 }
 
-/// Whether a program's operands are text, even if they name another program.
+/// Whether a program's operands are text, even if they name another program. `grep curl`, `make curl` and `gh search
+/// curl` do not name a curl command to run.
 pub(super) fn takes_text(program: &str) -> bool {
     words::list_contains(TEXT_TOOLS, program)
         || words::list_contains(TASK_RUNNERS, program)
@@ -301,7 +305,8 @@ fn is_http_or_database_client(program: &str) -> bool {
 }
 
 /// Whether `words`, found inside another command, are certainly a client's write. Those in `retry gh issue create` are,
-/// but those in `brew install gh aws` are not, although [`write_of`] assumes that an unknown subcommand may write.
+/// but those in `brew install gh aws` are not, although [`write_of`] assumes that an unknown subcommand may write. So a
+/// service client must have a subcommand that is known to `Create`.
 pub(super) fn is_certain_write(words: &[String]) -> bool {
     let Some(path) = words.first().filter(|path| is_client(path)) else { return false };
     let write = write_of(&Command { words: words.to_vec(), ..Command::default() });

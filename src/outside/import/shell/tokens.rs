@@ -13,9 +13,8 @@ const OPERATORS: [&str; 21] = [
     "<<<", "<<-", "&>>", "<<", ">>", "<&", ">&", "<>", ">|", "&>", "&&", "||", "|&", ";;", "<", ">", "&", "|", ";",
     "(", ")",
 ];
-/// Replaces a `<` or `>` that redirects neither standard input nor standard output, as in `2>log`. Otherwise `log`
-/// would be taken for the command's output file. `2>>` needs no replacement, because the parser ignores the file after
-/// `>>`. This operator is invented, and contains `<` so that it still counts as a redirection.
+/// An invented operator for `2>` and the like, so that the `log` of `2>log` is not taken for the command's output file.
+/// It contains `<` in order to count as a redirection.
 const OTHER_STREAM: &str = "n<>";
 /// The characters that end an unquoted word.
 const WORD_ENDS: [char; 11] = [' ', '\t', '\r', '\n', '<', '>', '&', '|', ';', '(', ')'];
@@ -175,6 +174,7 @@ impl<'a> Tokenizer<'a> {
             self.rest = after_descriptor;
         }
 
+        // `2>>` needs no replacement, because the parser ignores the file after `>>`.
         match OPERATORS.into_iter().find(|operator| self.eat(operator))? {
             "<" if !matches!(descriptor, "" | "0") => Some(OTHER_STREAM),
             ">" if !matches!(descriptor, "" | "1") => Some(OTHER_STREAM),
@@ -363,6 +363,7 @@ mod tests {
             (r"$'a\'\n' '$b' $", "[a'\n][$b][$]"),
             ("$a-${b:-${c}}$((1<<(2)))", "[<$a>-<${b:-${c}}><$((1<<(2)))>]"),
             (r#""$( (a ")") )" `b c`"#, "[<([a][)])>][<[b][c]>]"),
+            // Two here-documents. One line break ends the command, and the other ends the last delimiter's line.
             ("a <<A <<-'B-1' | b\nit's\nA\n\t$(\n\tB-1\nc", "[a]<<<[it's]<<<[\t$(]|[b]\n\n[c]"),
             ("a \"$(cat <<E\n)\nE)\" b", "[a][<[cat]<<<[)]\n>][b]"),
             ("a '<<E'\nb\nE", "[a][<<E]\n[b]\n[E]"),

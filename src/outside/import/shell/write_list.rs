@@ -25,15 +25,17 @@ pub(in crate::import) struct WriteList {
 impl WriteList {
     /// `target` is the host or container on which the write runs, such as `db1` after `ssh db1`. It may be empty.
     pub(super) fn add(&mut self, write: ProgramWrite, target: &str, place_in_command: PlaceInCommand) {
-        let ProgramWrite { program, tool_kind, subcommand, access, .. } = write;
-        let Identity { fields, key, key_name } = write.identity;
+        let ProgramWrite {
+            program, tool_kind, subcommand, access, identity: Identity { fields, key, key_name }, ..
+        } = write;
         let url = fields.get("url").and_then(Value::as_str).and_then(|url| url.split('?').next());
+        // What is called, such as `gh issue create`. It is used together with the identity to compare calls.
         let operation = format!("{program} {subcommand} {}", url.unwrap_or_default());
-        let arguments = comparable_arguments(target, &subcommand, &fields);
+        let identity = identity_as_json(target, &subcommand, &fields);
 
         // Equal writes in one line become one entry. They share one result, which does not show how many of them ran.
         let same_write =
-            self.writes.iter_mut().find(|earlier| earlier.program == program && earlier.identity == arguments);
+            self.writes.iter_mut().find(|earlier| earlier.program == program && earlier.identity == identity);
         if let Some(earlier) = same_write {
             // In `cd app && curl X; curl X`, one entry stands for both requests. A failed `cd` stops only the first, so
             // the entry must no longer depend on it.
@@ -44,7 +46,7 @@ impl WriteList {
                 operation,
                 tool_kind,
                 access,
-                identity: arguments,
+                identity,
                 key,
                 key_name,
                 place_in_command,
@@ -74,6 +76,6 @@ impl WriteList {
 ///
 /// Two calls with enough equal values may be taken for a call and its reworded retry. If the target and subcommand were
 /// values, any two new issues would have those in common. So they go into the member's name instead.
-fn comparable_arguments(target: &str, subcommand: &str, fields: &Map<String, Value>) -> Value {
+fn identity_as_json(target: &str, subcommand: &str, fields: &Map<String, Value>) -> Value {
     Value::Object(Map::from_iter([(format!("$ {target} {subcommand}"), json!(fields))]))
 }

@@ -62,7 +62,7 @@ impl CallNode {
             arguments: request.arguments.clone(),
             is_transport_retry: is_logged_by_client && request.is_transport_retry,
             response: request.response.clone(),
-            result_excerpt: request.result.clone(),
+            result_excerpt: request.result_excerpt.clone(),
             line: span.line,
             ..Call::default()
         };

@@ -70,8 +70,7 @@ pub(super) fn attach(tree: &SpanTree, roles: &[SpanRole], calls: &mut Calls, opt
             _ => continue,
         };
 
-        // If the span at the top of the write's work names a parent, that parent may be missing from the log.
-        let may_lack_ancestor = work.top(index).parent.is_some();
+        let may_lack_ancestor = work.may_lack_ancestor(index);
         if let Some(cause) = attributor.attribute(index, may_lack_ancestor) {
             writes.push(Write {
                 delivery: cause.delivery,
@@ -114,8 +113,8 @@ fn apply_effect_option(calls: &mut Calls, options: &TrackedOptions) {
         }
 
         // `POST /cart` succeeds without a charge, so it would be reported as missing its effect. Only `--match` can say
-        // which requests ought to charge. Without it, each call is marked as a read, because a later step drops the
-        // reads that had no effect, and keeps the others.
+        // which requests ought to charge. Without it, each call is marked as a read, because
+        // `count_effects_unless_read_only` later drops the reads that had no effect, and keeps the others.
         if !options.has_match_option() {
             node.access = Access::Read;
         }

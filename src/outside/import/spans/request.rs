@@ -77,7 +77,7 @@ pub(super) struct Request {
     pub outcome: Option<Outcome>,
     pub response: Option<Box<evidence::Response>>,
     /// The start of the error message, or else of the tool's result.
-    pub result: Option<Box<str>>,
+    pub result_excerpt: Option<Box<str>>,
     /// Whether the response says that the service recognised a repeat.
     pub is_replay: bool,
     /// Whether an HTTP library sent it again by itself.
@@ -103,9 +103,9 @@ impl Request {
         };
         let CallDetails { operation, tool_kind, access, payload, is_command, mut limits } = call;
 
-        // The key may be in an attribute, the payload or the query. The first that is known wins.
         // The query is parsed like a payload, so that the same rules find its key and hash its parameters.
         let query = Payload::new(&operation, query_parameters(record), options);
+        // The key may be in an attribute, the payload or the query. The first that is known wins.
         let mut key = attributes::idempotency_key(record, options);
         key.fill_from(&payload.key);
         key.fill_from(&query.key);
@@ -114,8 +114,8 @@ impl Request {
             (Some(method), Some(path)) => strings.intern(&format!("{} {path}", method.to_uppercase())),
             _ => strings.intern(operation.trim_start_matches('/')),
         };
-        // The query is part of the route. It is hashed like a payload, with and without the IDs that the caller made
-        // up.
+        // `POST /pay?to=ann` and `POST /pay?to=bob` are different routes. But a retry may make up a new ID, as in
+        // `?client_order_id=8`, so a second route leaves such IDs out.
         let parameters = query.arguments.as_deref();
         let query_fingerprints = parameters.and_then(|parameters| parameters.fingerprints);
         let query_fingerprints_without_ids = parameters.and_then(Arguments::payload_without_ids);
@@ -124,6 +124,7 @@ impl Request {
         if access.may_duplicate() && ending.is_too_deep {
             limits.push(Limit::ResultDepth);
         }
+        // If no payload was logged, the application's own attributes, such as `order.id`, serve as the arguments.
         let arguments = payload.arguments.or_else(|| attributes::as_arguments(record, &key, options, &mut limits));
 
         Self {
@@ -142,7 +143,7 @@ impl Request {
             message_id: record.attribute_as_text(&MESSAGE_IDS).map(Fingerprint::of),
             outcome: ending.outcome,
             response: ending.response,
-            result: ending.excerpt,
+            result_excerpt: ending.excerpt,
             is_replay: record.is_replay(),
             is_transport_retry: record.is_transport_retry(),
             is_command,
@@ -266,6 +267,7 @@ impl Ending {
 /// change, such as a timestamp or free text.
 fn route(target: &str, query: Option<Fingerprints>) -> Fingerprint {
     let decoded = percent_decode_str(target).decode_utf8().unwrap_or_else(|_| target.into());
+    // `Fingerprints` has hashes of several strictnesses, and `essential` ignores the most.
     let parameters = query.map(|query| query.essential);
     Fingerprint::of((spelling::normalized_text(&decoded), parameters))
 }
@@ -319,7 +321,7 @@ fn guess_access(record: &SpanRecord, protocol: Protocol, operation: &str, option
         }
         Protocol::Message => Access::MayWrite,
         Protocol::Rpc | Protocol::Tool | Protocol::Unknown => {
-            // Tool calls do not get here, so an MCP request is another one, such as `tools/list`.
+            // Tool calls do not get here, so this MCP request would be one that runs no tool, such as `tools/list`.
             let is_mcp = record.attribute(&["mcp.method.name"]).is_some();
             let exports_telemetry = operation.contains("opentelemetry.proto");
             if is_mcp || exports_telemetry {

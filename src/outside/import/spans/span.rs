@@ -2,6 +2,9 @@
 //!
 //! A [`SpanRecord`] has all attributes as the file gives them. A [`Span`] keeps only its place in the trace and its
 //! [`Activity`], such as a request or a database write. A text that is only compared is kept as a hash.
+//!
+//! [`TrackedOptions`] remembers which options matched a span, so that the user can be warned about those that never
+//! did.
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
@@ -30,6 +33,7 @@ pub(in crate::import) struct Span {
     pub(super) name: Fingerprint,
     pub(super) kind: SpanKind,
     pub(super) activity: Activity,
+    /// In nanoseconds, like `end`.
     pub(super) start: u64,
     pub(super) end: Option<u64>,
     /// How it ended, if it failed.
@@ -44,7 +48,7 @@ pub(in crate::import) struct Span {
 #[derive(Debug)]
 pub(super) enum Activity {
     Other,
-    /// A request to a language model. Neither it nor its HTTP requests are calls.
+    /// A request to a language model. Neither it nor its HTTP requests are checked for duplicates.
     Model,
     /// The client's side of a request, a message or a tool run.
     Client(Box<Request>),
@@ -135,7 +139,7 @@ impl Span {
         let request_names = [&*request.operation, &*request.target, request.key.text().unwrap_or_default()];
         let name_bytes = memory::bytes_for_long_names(request_names.into_iter().chain(span_names));
         let argument_bytes = request.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
-        let result_bytes = request.result.as_deref().map_or(0, str::len);
+        let result_bytes = request.result_excerpt.as_deref().map_or(0, str::len);
         MemoryUsage { weight, text_bytes: name_bytes + argument_bytes + result_bytes }
     }
 
@@ -187,6 +191,13 @@ fn annotations(record: &SpanRecord, options: &TrackedOptions) -> Annotations {
     }
 }
 
+/// The first rule that applies decides:
+///
+/// 1. A span that `--effect` names is an effect.
+/// 2. A span that `--match` names is a request.
+/// 3. A span with a database is a statement.
+/// 4. A server's, consumer's or tool's span is a request.
+/// 5. Any other span is a request too, unless it calls a model, is internal, or uses MCP.
 fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interner) -> Activity {
     let matches = |pattern: &Pattern| pattern.matches_span(record);
     let system = record.database().map(Fingerprint::of);
@@ -201,7 +212,6 @@ fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interne
         return if record.has_failed { Activity::Other } else { Activity::Effect { system } };
     }
 
-    // A span that `--match` names is a request, even if it is a database statement.
     let is_matched = options.note_matching_patterns(matches);
     if !is_matched && let Some(system) = system {
         return statement(record, options)
@@ -214,7 +224,7 @@ fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interne
         if calls_model {
             return Activity::Model;
         }
-        // An MCP request that runs no tool, such as `tools/list`, is no call.
+        // An MCP request that runs no tool, such as `tools/list`, cannot make a duplicate.
         if record.kind == SpanKind::Internal || record.attribute(&["mcp.method.name"]).is_some() {
             return Activity::Other;
         }

@@ -34,7 +34,8 @@ use crate::import::{count, downstream};
 #[derive(Default)]
 struct Level {
     /// In sending order. A node's `outer_delivery` is the arrival of the call, one level above, that its service was
-    /// handling.
+    /// handling. Its `span` is the request's own, and its `outermost_span` is the outermost tool or SDK span around
+    /// that, or else the same.
     nodes: Vec<CallNode>,
     /// For each node, its task within this level.
     memberships: Vec<Membership>,
@@ -133,9 +134,9 @@ fn nesting_depths(tree: &SpanTree, nodes: &[CallNode]) -> Vec<usize> {
     let mut ancestors_first: Vec<NodeIndex> = (0..nodes.len()).collect();
     ancestors_first.sort_unstable_by_key(|node| top_down_rank[nodes[*node].outermost_span]);
 
-    // In this order, an outer call's depth is set before it is read. The exception is a client that passed on no trace
-    // context. Its call is matched to the server's span by key or payload, so it is no ancestor, and may come later.
-    // Only calls at depth 0 are matched in that way, so the initial 0 is right.
+    // The order's span is an ancestor of the charge's, so the order's depth is set before it is read. But if the agent
+    // passed on no trace context, its order was matched to the shop's span by key or payload. The order is then no
+    // ancestor, and may come later. Such an outer call always has depth 0, so the initial 0 is right.
     let mut depths = vec![0; nodes.len()];
     for node in ancestors_first {
         depths[node] = nodes[node].outer_delivery.map_or(0, |outer| depths[outer.node] + 1);
@@ -162,6 +163,7 @@ impl Builder<'_> {
         let mut task = Task {
             file: span.file,
             trace_id: (!trace.is_empty()).then(|| trace.clone()),
+            // The greatest access is the most harmful to repeat.
             access: nodes.iter().map(|node| node.access).max()?,
             lookups: self.surroundings.lookups(&nodes, report),
             report,
@@ -182,7 +184,7 @@ impl Builder<'_> {
         }
         let outer_deliveries: Vec<Option<DeliveryRef>> = nodes.iter().map(|node| node.outer_delivery).collect();
         task.calls = nodes.into_iter().map(|node| self.finished_call(node)).collect();
-        // A task's first call cannot be a transport retry, even if its span says so.
+        // A transport retry is an HTTP library's resend of the call before it. The first call has none before it.
         task.calls[0].is_transport_retry = false;
 
         count::mark_repeated_errors_ambiguous(&mut task.calls);

@@ -90,7 +90,7 @@ pub(super) struct Conversation {
     /// The range in `writes` of each command that was left running, by the handle with which the agent can poll it.
     running_commands: HashMap<String, Range<usize>>,
     /// The `tool_call_index` of the latest write with each `Write::operation`.
-    latest_call_by_operation: HashMap<Arc<str>, usize>,
+    latest_call_by_tool: HashMap<Arc<str>, usize>,
 
     // For deciding whether anything changed between a write and its repeat.
     changes: Changes,
@@ -127,7 +127,7 @@ struct Write {
     /// Codex only: the `tool_call_index` of the script that made this call, such as `exec "tools.pay(...)"`.
     parent_script: Option<usize>,
     /// Whether this write was guessed from the source of such a script, whose real calls are in the log too.
-    is_also_logged_directly: bool,
+    is_from_script_with_logged_calls: bool,
     /// The value of `--task-field`.
     task_name: Option<Fingerprint>,
     format: Format,

@@ -5,7 +5,8 @@
 //! model's run gives a message. A *patch* is a second record with the same id, which completes a run.
 //!
 //! Most exports *mark* a tool's run with the type `tool`. Others log it as a general `SPAN`, like the framework's own
-//! steps. So all runs are kept until the end of the file, and then [`Runs::tool_names`] decides which are tools.
+//! steps. So all runs are kept until the end of the file, and then [`Runs::tool_names`] decides which are tools. That
+//! method and `RunKind::of` are in [`tools`].
 
 mod tools;
 
@@ -145,7 +146,7 @@ impl Runs {
     pub(super) fn untraced_calls(&self) -> usize {
         let names = self.tool_names();
         let is_traced = |tool: &str| names.iter().any(|name| is_named_after(name, tool));
-        // A framework runs nothing for `final_result` or `final_answer`.
+        // `final_result` and `final_answer` are pseudo-tools that carry the model's answer, so they have no run.
         self.call_ids_by_requested_tool
             .iter()
             .filter(|(tool, _)| !is_traced(tool) && !tool.starts_with("final_"))
@@ -178,6 +179,7 @@ impl Runs {
     fn conversation(&self, trace: &str, mut slots: Vec<EntrySlot>, options: &TrackedOptions) -> Conversation {
         // Exports list the newest run first, so the order in the file cannot be used.
         slots.sort_by_key(|slot| (slot.time, slot.run_start));
+        // Only a conversation of chat messages needs the id of the JSON container around it.
         let unused_container = 0;
         let mut conversation = Conversation::new(trace, unused_container);
         for slot in slots {

@@ -3,9 +3,10 @@
 //! A check runs *trials*, such as a request and its retry, and counts their effects through an option such as
 //! `--count`. A *variant* is the user's request with one part replaced, such as its URL by `--second-url`.
 //!
-//! `retry` resends a request until it gets a final response, such as the result, or until `--lock-wait` is over.
-//! `retry_until` adds one more reason to stop. `await_effects` waits for the effects that are due, `settle` until the
-//! count stays still, and `await_late_effects` for much later ones.
+//! `retry` resends a request until it gets the result, or until `--lock-wait` is over. Once the `replay` check has
+//! shown that the service refuses every repeat, as with "409, already done", that refusal stops it too. `retry_until`
+//! adds one more reason to stop. `await_effects` waits for the effects that are due, `settle` until the count stays
+//! still, and `await_late_effects` for much later ones.
 //!
 //! `observations.latency` is the time of one successful request. It serves as an estimate of how long the service's
 //! *handler* runs, so the hang-ups and pauses are scaled to it.
@@ -29,8 +30,8 @@ use crate::probe::transport::{Delivery, Release};
 use crate::probe::trial::{Exchange, Role, Trial};
 use crate::probe::{Check, Error};
 
-/// After a 429, a race ends after this many rounds, because each round uses up a whole period of the rate limit. The
-/// shorter race of `second-instance` still runs in full.
+/// A *race* sends several rounds of simultaneous copies. After a 429, it ends after this many rounds, because each
+/// round uses up a whole period of the rate limit. The shorter race of `second-instance` still runs in full.
 const RATE_LIMITED_ROUNDS: usize = SECOND_INSTANCE_ROUNDS;
 
 /// The plan for one trial of `disconnect`: when to hang up, and when to retry.
@@ -174,14 +175,15 @@ impl Runner<'_> {
             }
             HangUp::ThenRetryLater { after } => {
                 self.send_once(Role::Abandoned, &request, Delivery::Abandon(after)).await;
-                // Allow the handler half as long again as usual. With a latency of 200 ms, that is 300 ms, of which
-                // 220 ms are left after a hang-up at 80 ms.
-                let handler_time_left = (latency * 3 / 2).saturating_sub(self.trial.first().duration());
+                // If the handler is allowed 300 ms, then 220 ms are left after a hang-up at 80 ms.
+                let handler_time_left =
+                    self.observations.handler_time_allowed().saturating_sub(self.trial.first().duration());
                 sleep(handler_time_left + POLL_INTERVAL).await;
                 self.count_without_waiting().await;
             }
             HangUp::MidBody => {
-                self.send_once(Role::Truncated, &request, Delivery::Truncate(POLL_INTERVAL)).await;
+                let hang_up_after = POLL_INTERVAL;
+                self.send_once(Role::Truncated, &request, Delivery::Truncate(hang_up_after)).await;
                 // The service may handle the half body, and store the response under the key. Leave time for both.
                 sleep(2 * latency + STORE_WAIT).await;
                 self.settle().await;

@@ -26,7 +26,7 @@ pub(in crate::probe) enum Defect {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::probe) enum Cause {
     KeyIgnored,
-    OnlyLocked,
+    LockedButNotStored,
     /// Several workers behind one URL each have their own keys.
     SeparateStores,
     KeysEvicted,
@@ -98,7 +98,7 @@ impl Cause {
             Self::KeyIgnored => {
                 "The endpoint ignores the idempotency key, or expects it under another name (see --key)."
             }
-            Self::OnlyLocked => {
+            Self::LockedButNotStored => {
                 "The key is locked while the handler runs, and then released without a stored response."
             }
             Self::SeparateStores => "The service runs in several workers or instances, and each has its own key store.",
@@ -152,7 +152,7 @@ impl Cause {
             }
             Self::HandlerRunsOnReplay => "Return the stored response without calling the handler.",
             Self::ReplayDeletesKey => "Keep the key until it expires, and run no cleanup on the path that replays.",
-            Self::ResponseNeverStored | Self::OnlyLocked => {
+            Self::ResponseNeverStored | Self::LockedButNotStored => {
                 "Store the response under the key when the handler ends, and replay it."
             }
             Self::KeysEvicted => {

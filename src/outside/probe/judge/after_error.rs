@@ -3,13 +3,13 @@
 //! The retry may fail again, or succeed with one effect. It must not write a second time, find its key still locked,
 //! or be told that the operation is done although nothing was written.
 
-use super::{DUPLICATES_UNTESTED, Defect, Finding, Judge, OrFinding, fail, pass, unknown, warn};
+use super::{DUPLICATES_UNTESTED, Defect, Finding, Judge, RuleResult, fail, pass, unknown, warn};
 use crate::probe::trial::{Ending, Exchange};
 
 impl Judge<'_> {
     /// The first rule that applies gives the finding. `Err` is a finding too, so that `?` can return it early.
     /// `self.effects` is the total of both requests, or `None` without a reliable count.
-    pub(super) fn after_error(&self) -> OrFinding<Finding> {
+    pub(super) fn after_error(&self) -> RuleResult<Finding> {
         let first = self.trial.first();
         let retry = self.trial.last();
         if first.success().is_some() || matches!(first.ending, Ending::TimedOut) {

@@ -58,7 +58,8 @@ pub(in crate::probe) fn needs_staggered_trial(observations: &Observations) -> bo
 struct Diagnosis<'a> {
     findings: &'a BTreeMap<Check, Finding>,
     observations: &'a Observations,
-    /// Which of many extra repeats of one completed request ran the handler again. `None` if that is not known.
+    /// The pattern in which extra repeats of a completed request ran the handler again, such as once per worker. `None`
+    /// if that is not known.
     repeats: Option<Repeats>,
 }
 
@@ -75,9 +76,9 @@ impl Diagnosis<'_> {
         }
 
         let suggested = self.suggested_cause(check, defect);
-        // A service that locks the key does not ignore it.
+        // A service that locks the key during its work does not ignore it. It only fails to keep it afterwards.
         if suggested == Cause::KeyIgnored && self.repeats == Some(Repeats::AllRunUnlessLocked) {
-            return Cause::OnlyLocked;
+            return Cause::LockedButNotStored;
         }
         if !self.is_plausible(suggested, check, defect) {
             return Cause::Unidentified;

@@ -12,16 +12,17 @@
 //! | No count | `{"id": 7}` | `{"id": 7}` | None |
 //!
 //! `self.comparison` says whether two results are the `Same`, `Different` or `Unclear`. It has learned from the probe's
-//! very first request and its retries to disregard the parts of a response that change on a retry.
+//! very first request and its retries to disregard the parts of a response that change on a retry, such as the name of
+//! the server.
 
-use super::{Defect, Judge, OrFinding, fail};
+use super::{Defect, Judge, RuleResult, fail};
 use crate::evidence;
 use crate::probe::comparison::Relation;
 use crate::probe::reply::Reply;
 
 impl Judge<'_> {
     /// Returns a failure as `Err`, so that `?` skips the caller's later rules.
-    pub(super) fn ensure_no_duplicate(&self) -> OrFinding {
+    pub(super) fn ensure_no_duplicate(&self) -> RuleResult {
         let requests = self.trial.exchanges.len();
         let Some(effects) = self.effects else {
             if self.has_different_results() || self.unclear_results_show_two_effects() {
@@ -50,7 +51,8 @@ impl Judge<'_> {
     /// order 2". The comparison has thus learned to disregard the order number, and calls all such results `Unclear`.
     /// So those results are compared again, by a fixed rule that has learned nothing.
     fn unclear_results_show_two_effects(&self) -> bool {
-        // A response with `Idempotent-Replayed: true` is no new effect, whatever it says. The estimate allows for that.
+        // A response with `Idempotent-Replayed: true` is no new effect, whatever it says. So first require two
+        // different successes without such a mark.
         let responses = self.observations.results(self.trial).map(|reply| &reply.evidence);
         let fewest_possible_effects = evidence::estimate(responses).min;
         if fewest_possible_effects < 2 {

@@ -6,7 +6,7 @@
 //! A retry's *final answer* is the result, or this service's refusal of every completed repeat, such as "409, already
 //! done". A rule returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
 
-use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, OrFinding, fail, pass, unknown, warn};
+use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, RuleResult, fail, pass, unknown, warn};
 use crate::probe::comparison::Relation;
 use crate::probe::trial::{Ending, Role, Trial};
 
@@ -28,7 +28,7 @@ impl Judge<'_> {
     }
 
     /// Applies the rules in the order of the harm that they find.
-    fn audit(&self, operations: &[Trial]) -> OrFinding<Finding> {
+    fn audit(&self, operations: &[Trial]) -> RuleResult<Finding> {
         self.ensure_no_operation_ran_twice(operations)?;
         self.ensure_new_keys_are_accepted()?;
         self.ensure_no_key_is_stuck(operations)?;
@@ -37,7 +37,7 @@ impl Judge<'_> {
         Ok(self.harmless_history(operations))
     }
 
-    fn ensure_no_operation_ran_twice(&self, operations: &[Trial]) -> OrFinding {
+    fn ensure_no_operation_ran_twice(&self, operations: &[Trial]) -> RuleResult {
         if let Some(effects) = self.effects
             && effects > operations.len() as u64
         {
@@ -47,7 +47,7 @@ impl Judge<'_> {
     }
 
     /// A history ends at the first key that gets no answer, so only the last key can be stuck.
-    fn ensure_no_key_is_stuck(&self, operations: &[Trial]) -> OrFinding {
+    fn ensure_no_key_is_stuck(&self, operations: &[Trial]) -> RuleResult {
         if self.retry_got_final_answer() {
             return Ok(());
         }
@@ -58,7 +58,7 @@ impl Judge<'_> {
         }
     }
 
-    fn ensure_no_operation_was_lost(&self, operations: &[Trial]) -> OrFinding {
+    fn ensure_no_operation_was_lost(&self, operations: &[Trial]) -> RuleResult {
         if self.shares_a_result(operations) {
             return Err(fail(Defect::WrongReplay, "requests with different keys got the same result"));
         }
@@ -71,7 +71,7 @@ impl Judge<'_> {
         Ok(())
     }
 
-    fn ensure_every_effect_is_proven(&self, operations: &[Trial]) -> OrFinding {
+    fn ensure_every_effect_is_proven(&self, operations: &[Trial]) -> RuleResult {
         if self.trial.exchanges.iter().any(|exchange| matches!(exchange.ending, Ending::TimedOut)) {
             return Err(unknown("a request timed out and may still take effect; raise --timeout"));
         }

@@ -3,7 +3,7 @@
 //! Finding no duplicate is not enough for a pass. If an order and its retry both get `{"ok": true}`, the service may
 //! have made one order or two. Without a count of its effects, the finding is then "unknown".
 
-use super::{Judge, NEEDS_COUNT, NO_EFFECT, OrFinding, unknown};
+use super::{Judge, NEEDS_COUNT, RuleResult, SUCCESS_NOT_COUNTED, unknown};
 use crate::probe::Check;
 use crate::probe::reply::Reply;
 use crate::probe::trial::{Ending, Exchange};
@@ -11,15 +11,16 @@ use crate::probe::trial::{Ending, Exchange};
 impl Judge<'_> {
     /// Requires positive evidence: a count, replay markers, or equal responses that identify the operation.
     /// The caller has already ruled out a count above one.
-    pub(super) fn ensure_one_effect_is_proven(&self) -> OrFinding {
+    pub(super) fn ensure_one_effect_is_proven(&self) -> RuleResult {
         if let Some(effects) = self.effects {
-            return if effects == 0 { Err(unknown(NO_EFFECT)) } else { Ok(()) };
+            return if effects == 0 { Err(unknown(SUCCESS_NOT_COUNTED)) } else { Ok(()) };
         }
 
         // Any success that is not marked as a replay may have run the handler, so those must all have one result.
         let mut unmarked = self.trial.successes().filter(|reply| !reply.is_marked_replay);
         let Some(original) = unmarked.next() else { return Err(unknown(NEEDS_COUNT)) };
-        let has_one_result = original.is_readable() && unmarked.all(|reply| self.is_same_result(reply, original));
+        let has_one_result =
+            original.is_readable() && unmarked.all(|reply| self.proves_same_operation(reply, original));
         if !has_one_result || self.trial.exchanges.iter().any(|exchange| self.may_hide_effect(exchange)) {
             return Err(unknown(NEEDS_COUNT));
         }
@@ -37,7 +38,9 @@ impl Judge<'_> {
 
     /// Whether an error comes from the service's check of the key, which precedes any effect.
     fn is_from_key_check(&self, exchange: &Exchange, error: &Reply) -> bool {
+        // For example, "409, in progress", 423 (Locked), or any error with `Retry-After`. A bare 503 does not count.
         let says_in_progress = error.is_temporary_error();
+        // The refusal that this service gives to every repeat of a completed request, such as "409, order 7 exists".
         let says_already_done = self.observations.got_final_answer(exchange);
         says_in_progress || says_already_done || self.resembles_changed_body_refusal(error)
     }

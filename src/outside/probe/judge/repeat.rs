@@ -15,15 +15,15 @@
 //! A rule such as `ensure_no_duplicate` returns its finding as `Err`, so that `?` skips the later rules. The user sees
 //! a finding in the same way whether it is `Ok` or `Err`.
 
-use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, OrFinding, fail, pass, unknown, warn};
+use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, RuleResult, fail, pass, unknown, warn};
 use crate::probe::Check;
 use crate::probe::catalog::COPIES;
 use crate::probe::comparison::Relation;
 use crate::probe::trial::{Ending, Exchange, Role, Trial};
 
 impl Judge<'_> {
-    /// `occasion` is for the messages, such as "after the restart".
-    pub(super) fn later_retry(&self, occasion: &str) -> OrFinding<Finding> {
+    /// Returns `Ok` only for a pass. `occasion` is for the messages, such as "after the restart".
+    pub(super) fn later_retry(&self, occasion: &str) -> RuleResult<Finding> {
         self.require_first_success()?;
         self.ensure_no_duplicate()?;
         self.ensure_retry_got_final_answer(occasion)?;
@@ -39,7 +39,7 @@ impl Judge<'_> {
         Ok(pass(format!("1 effect for a retry {occasion}")))
     }
 
-    pub(super) fn reordered_json(&self) -> OrFinding<Finding> {
+    pub(super) fn reordered_json(&self) -> RuleResult<Finding> {
         self.require_first_success()?;
         self.ensure_no_duplicate()?;
         let retry = self.trial.last();
@@ -53,14 +53,14 @@ impl Judge<'_> {
     }
 
     /// `control` sends a new key to the second instance, to show that it works and that its effects are counted.
-    pub(super) fn second_instance(&self, control: Option<&Trial>) -> OrFinding<Finding> {
-        // The check has one trial with a single retry, and then several rounds of simultaneous copies.
+    pub(super) fn second_instance(&self, control: Option<&Trial>) -> RuleResult<Finding> {
+        // This is called for each trial: first one with a single retry, and then several rounds of simultaneous copies.
         if self.trial.first().role == Role::Copy {
             return self.concurrent();
         }
 
         self.ensure_no_duplicate()?;
-        let control = control.ok_or_else(|| self.not_accepted_finding())?;
+        let control = control.ok_or_else(|| self.new_operation_failed_finding())?;
         if control.first().success().is_none() {
             return Ok(unknown(format!(
                 "--second-url must accept a new key, but got {}",
@@ -76,9 +76,10 @@ impl Judge<'_> {
     }
 
     /// Judges one round of simultaneous copies, and the retry that follows them.
-    pub(super) fn concurrent(&self) -> OrFinding<Finding> {
-        self.ensure_no_duplicate().map_err(|finding| self.explain_race(finding))?;
-        let original = self.observations.results(self.trial).next().ok_or_else(|| self.not_accepted_finding())?;
+    pub(super) fn concurrent(&self) -> RuleResult<Finding> {
+        self.ensure_no_duplicate().map_err(|finding| self.blame_freed_key_if_one_copy_ran(finding))?;
+        let original =
+            self.observations.results(self.trial).next().ok_or_else(|| self.new_operation_failed_finding())?;
         if !self.retry_got_final_answer() {
             return Ok(self.stuck_key_finding());
         }
@@ -118,7 +119,7 @@ impl Judge<'_> {
     ///
     /// Suppose that one copy ran, and the others got 409. The duplicate then came from the retry after them, so the key
     /// was gone by then. The likely cause is that the service deletes or overwrites a key when it refuses a copy.
-    fn explain_race(&self, finding: Finding) -> Finding {
+    fn blame_freed_key_if_one_copy_ran(&self, finding: Finding) -> Finding {
         let successes = self.trial.with_role(Role::Copy).filter_map(Exchange::success).count();
         let count_increase: u64 = self.trial.with_role(Role::Copy).filter_map(|copy| copy.count_increase).sum();
         let increase_per_effect = self.observations.increase_per_effect();
@@ -129,19 +130,20 @@ impl Judge<'_> {
         finding
     }
 
-    pub(super) fn disconnect(&self) -> OrFinding<Finding> {
+    pub(super) fn disconnect(&self) -> RuleResult<Finding> {
         if self.trial.first().role == Role::Truncated { self.truncated_request() } else { self.hang_up() }
     }
 
     /// Judges a request that was cut off in the middle of its body, and its complete retry.
-    fn truncated_request(&self) -> OrFinding<Finding> {
+    fn truncated_request(&self) -> RuleResult<Finding> {
         self.ensure_no_duplicate().map_err(|finding| finding.with_cause(Cause::IncompleteBody))?;
         if self.truncated_request_took_effect() {
             let status = self.trial.last().describe_status();
             return Ok(warn(format!("1 effect, but from an incomplete body; the full retry got {status}")));
         }
 
-        // The rules for a hang-up apply too. If they find a stuck key or a lost write, blame the incomplete body.
+        // The rules for a hang-up apply too. They return a stuck key or a lost write as `Ok`, and the incomplete body
+        // is then to blame. `with_cause` leaves a pass or a warning as it is.
         Ok(self.hang_up()?.with_cause(Cause::IncompleteBody))
     }
 
@@ -158,7 +160,7 @@ impl Judge<'_> {
     }
 
     /// Judges a request whose response the probe did not wait for, and its retry.
-    fn hang_up(&self) -> OrFinding<Finding> {
+    fn hang_up(&self) -> RuleResult<Finding> {
         self.ensure_no_duplicate()?;
         self.ensure_new_keys_are_accepted()?;
         if !self.retry_got_final_answer() {

@@ -11,16 +11,17 @@
 //! `self.trial` has these requests with their responses. `self.effects` is their number of effects, or `None` without a
 //! reliable `--count`. A rule such as `ensure_no_duplicate` returns its finding as `Err`, so `?` skips the later rules.
 
-use super::{Cause, Defect, Finding, Judge, OrFinding, pass, unknown, warn};
+use super::{Cause, Defect, Finding, Judge, RuleResult, pass, unknown, warn};
 use crate::probe::Check;
 use crate::probe::reply::Reply;
 use crate::probe::trial::Exchange;
 
 impl Judge<'_> {
-    pub(super) fn replay(&self) -> OrFinding<Finding> {
+    pub(super) fn replay(&self) -> RuleResult<Finding> {
         let original = self.require_first_success()?;
         self.ensure_no_duplicate()?;
-        // "409, already done" is a final answer, but "409, in progress" is not.
+        // "409, already done" is a final answer, but "409, in progress" is not. The text goes into a message such as
+        // "the retry of a completed request got 500".
         self.ensure_retry_got_final_answer("of a completed request")?;
         if let Some(refusal) = self.trial.last().reply().filter(|reply| reply.is_refusal()) {
             return Ok(self.refused_retry(refusal, original));
@@ -45,7 +46,8 @@ impl Judge<'_> {
         let changed_body_note = if resembles_payload_conflict { ", exactly as a changed payload does" } else { "" };
 
         // A bare 409 may mean "already done", or come from a lock that is never released. Only the `retention` check
-        // can tell, because it retries after any lock should have expired.
+        // can tell, because it retries after any lock should have expired. If that check ran, it reports a stuck lock
+        // itself.
         let shows_result = has_original_body || has_original_id;
         let was_retention_skipped = self.observations.trials_of(Check::Retention).is_empty();
         if !shows_result && self.could_mean_locked(refusal) && was_retention_skipped {
@@ -76,7 +78,8 @@ impl Judge<'_> {
         }
 
         // The `concurrent` check sends simultaneous copies, and so shows how this service responds while a key is
-        // locked. If a copy got "409, in progress", then a 409 in other words means something else.
+        // locked. If a copy got "409, in progress", then a 409 in other words means something else. If no copy got such
+        // a response, a lock remains possible.
         let copies = self.observations.trials_of(Check::Concurrent).iter().flat_map(|trial| &trial.exchanges);
         let mut lock_responses =
             copies.filter_map(Exchange::reply).filter(|reply| reply.is_refusal() && reply.is_temporary_error());

@@ -6,27 +6,28 @@
 //!
 //! A rule returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
 
-use super::{Defect, Finding, Judge, OrFinding, fail, unknown, warn};
+use super::{Defect, Finding, Judge, RuleResult, fail, unknown, warn};
 use crate::probe::reply::Reply;
 
 impl Judge<'_> {
     /// If the service gives each result an id, a successful last retry must have one too, unlike a bare `{"ok": true}`.
-    pub(super) fn ensure_retry_has_id(&self) -> OrFinding {
+    pub(super) fn ensure_retry_has_id(&self) -> RuleResult {
         let Some(retry) = self.trial.last().success() else { return Ok(()) };
-        // Compare with the first result that has an id, or else with the first result.
+        // Compare with the first result that has an id. If none has, the rule still applies, because the service's
+        // other operations may show that there should be one.
         let Some(first) = self.observations.results(self.trial).next() else { return Ok(()) };
         let original = self.observations.results(self.trial).find(|reply| reply.names_object()).unwrap_or(first);
 
-        // `None` means that the two have no id or `Location` to compare.
-        let has_lost_id = retry.evidence.same_object(&original.evidence).is_none();
-        if has_lost_id && self.comparison.has_unique_object_ids() {
+        let has_comparable_id = retry.evidence.same_object(&original.evidence).is_some();
+        if !has_comparable_id && self.comparison.has_unique_object_ids() {
             return Err(fail(Defect::OtherResult, "1 effect, but the retry's response lost the id of the result"));
         }
         Ok(())
     }
 
     /// Warns about harmless differences between a replay and the original response.
-    pub(super) fn ensure_same_response(&self, reply: &Reply, original: &Reply) -> OrFinding {
+    pub(super) fn ensure_same_response(&self, reply: &Reply, original: &Reply) -> RuleResult {
+        // `location` is masked for display, so compare the fingerprints of the real headers.
         let deviation =
             if original.location_fingerprint.is_some() && reply.location_fingerprint != original.location_fingerprint {
                 "lost the original Location header".to_owned()
@@ -43,7 +44,7 @@ impl Judge<'_> {
     }
 
     /// A refused retry says nothing about the key if the service refuses the payload under any key.
-    pub(super) fn ensure_new_keys_are_accepted(&self) -> OrFinding {
+    pub(super) fn ensure_new_keys_are_accepted(&self) -> RuleResult {
         if !self.observations.accepts_new_operations() {
             return Err(unknown("the service refuses this payload under any new key; put {{unique}} in --data"));
         }
@@ -57,7 +58,7 @@ impl Judge<'_> {
 
     /// The retry of a request that is known to have succeeded must get a final answer. `occasion` is for the message,
     /// such as "after the restart".
-    pub(super) fn ensure_retry_got_final_answer(&self, occasion: &str) -> OrFinding {
+    pub(super) fn ensure_retry_got_final_answer(&self, occasion: &str) -> RuleResult {
         let retry = self.trial.last();
         if self.retry_got_final_answer() {
             Ok(())

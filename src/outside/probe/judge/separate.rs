@@ -7,13 +7,13 @@
 //! `self.effects` is the number of effects in the whole trial: normally 2 if both requests ran, and 1 if the second was
 //! replayed or refused. It is `None` without a reliable `--count`, and the responses alone must then decide.
 //!
-//! In `OrFinding<Finding>`, `Ok` and `Err` hold the trial's result. `Err` only lets a helper end the check with `?`.
+//! In `RuleResult<Finding>`, `Ok` and `Err` hold the trial's result. `Err` only lets a helper end the check with `?`.
 
 mod handling;
 mod missing_key;
 
 use self::handling::Handling;
-use super::{Defect, Finding, Judge, NEEDS_COUNT, NO_EFFECT, OrFinding, fail, pass, unknown, warn};
+use super::{Defect, Finding, Judge, NEEDS_COUNT, RuleResult, SUCCESS_NOT_COUNTED, fail, pass, unknown, warn};
 use crate::probe::observations::Counting;
 use crate::probe::trial::Trial;
 
@@ -22,20 +22,20 @@ const NEW_KEY_REPLAYED: &str = "a new key with the same payload was treated as a
 
 impl Judge<'_> {
     /// The check sends one payload under two keys, and expects both requests to be carried out.
-    pub(super) fn new_key(&self) -> OrFinding<Finding> {
+    pub(super) fn new_key(&self) -> RuleResult<Finding> {
         let second = self.trial.last();
         if second.is_refused() {
             return Ok(warn(format!("the same payload under a new key was refused with {}", second.describe_status())));
         }
-        let original = self.trial.first().success().ok_or_else(|| self.not_accepted_finding())?;
-        let reply = second.success().ok_or_else(|| self.not_accepted_finding())?;
+        let original = self.trial.first().success().ok_or_else(|| self.new_operation_failed_finding())?;
+        let reply = second.success().ok_or_else(|| self.new_operation_failed_finding())?;
 
         // The ids differ or, without ids, only the numbers in the bodies do, as in "order 1" and "order 2".
         let are_results_distinct = reply.has_other_id_or_numbers(original);
 
-        // A service that deduplicates by payload writes only once for all requests with this payload. The count then
-        // stops rising and is considered unreliable, so the evidence of a replay is that both responses have one id.
-        // A 202 (Accepted) is no such evidence, because it only says that the work was queued.
+        // The `replay` check may have sent this payload already. A service that deduplicates by payload then writes
+        // nothing here. The count stops rising and is considered unreliable, so the evidence of a replay is that both
+        // responses have one id. A 202 (Accepted) is no such evidence, because it only says that the work was queued.
         let is_replay_by_payload = self.observations.counting == Counting::StoppedRising
             && reply.status != Some(202)
             && reply.names_same_object(original);
@@ -46,7 +46,7 @@ impl Judge<'_> {
             Some(2) => pass(format!("2 effects for one payload under {keys}")),
             Some(3..) => unknown(TOO_MANY_EFFECTS),
             // The responses show two results, so it is the count that has missed one.
-            Some(_) if are_results_distinct => unknown(NO_EFFECT),
+            Some(_) if are_results_distinct => unknown(SUCCESS_NOT_COUNTED),
             Some(_) => fail(Defect::WrongReplay, NEW_KEY_REPLAYED),
             // Without a reliable count, the responses decide.
             None if reply.is_marked_replay || is_replay_by_payload => fail(Defect::WrongReplay, NEW_KEY_REPLAYED),
@@ -56,10 +56,11 @@ impl Judge<'_> {
     }
 
     /// The check sends two payloads under one key, and expects the second to be refused with 422.
-    pub(super) fn changed_body(&self, control: Option<&Trial>) -> OrFinding<Finding> {
+    pub(super) fn changed_body(&self, control: Option<&Trial>) -> RuleResult<Finding> {
         let second = self.trial.last();
         let original = self.require_first_success()?;
-        let handling = self.handling_of_second(original, "--other-data", control)?;
+        let option_in_messages = "--other-data";
+        let handling = self.handling_of_second(original, option_in_messages, control)?;
         if handling == Handling::Executed {
             return Ok(fail(Defect::Duplicate, "a different payload under the same key was carried out too"));
         }
@@ -87,13 +88,14 @@ impl Judge<'_> {
 
     /// The check reuses a key as another user or at another endpoint, and expects a new operation or a refusal.
     /// Judges `user-scope` or `route-scope`. `part` is "user" or "endpoint", and `option` is the flag that changes it.
-    pub(super) fn scope(&self, part: &str, option: &str, control: Option<&Trial>) -> OrFinding<Finding> {
+    pub(super) fn scope(&self, part: &str, option: &str, control: Option<&Trial>) -> RuleResult<Finding> {
         let status = self.trial.last().describe_status();
         let original = self.require_first_success()?;
-        let reveals_id = self.trial.last().reply().is_some_and(|reply| self.is_same_result(reply, original));
+        let reveals_id = self.trial.last().reply().is_some_and(|reply| self.proves_same_operation(reply, original));
         Ok(match self.handling_of_second(original, option, control)? {
             Handling::Replayed => fail(Defect::WrongReplay, format!("another {part} got the first {part}'s response")),
             Handling::Executed => pass(format!("the same key is a new operation for another {part}")),
+            // The first request has completed, so an error such as "409, in progress" means that its lock remains.
             Handling::Refused | Handling::Failed if self.trial.last().is_temporary_error() => self.stuck_key_finding(),
             Handling::Refused if reveals_id => {
                 warn(format!("another {part} is refused, but sees the first result's id"))

@@ -17,11 +17,13 @@ const CURL_TIMED_OUT: i64 = 28;
 pub(super) fn failure(place: &PlaceInCommand, output: Output<'_>, prints_status: bool) -> Option<Outcome> {
     let printed = output.printed();
     let failure = match curl_exit_code(place, output) {
+        // The text may be more specific, for example if curl timed out before it had a connection.
         Some(CURL_TIMED_OUT) => request_failure_in(printed).unwrap_or(Outcome::TimedOut),
         // A bad option (2) or URL (3), no address (5, 6), no connection (7), an unreadable file (26), or a failed TLS
         // handshake (35, 60). That request was not sent, but the text may also report another that was.
         Some(2 | 3 | 5..=7 | 26 | 35 | 60) => ambiguous_request_failure_in(printed).unwrap_or(Outcome::NotSent),
-        // This code covers both 404 and 503. If the text names no status, the rules for other programs apply.
+        // This code covers both 404 and 503. If the text names no status, return `None`, so that the caller applies its
+        // rules for other programs.
         Some(CURL_HTTP_ERROR) => request_failure_in(printed)?,
         // A partial (18) or empty (52) response, or a failure in sending (55), receiving (56) or HTTP/2 (92).
         Some(18 | 52 | 55 | 56 | 92) => Outcome::Reset,
@@ -51,6 +53,7 @@ fn curl_exit_code(place: &PlaceInCommand, output: Output<'_>) -> Option<i64> {
     if printed.contains("* Failed to connect to ") && !printed.contains("* Connected to ") {
         return Some(CURL_COULD_NOT_CONNECT);
     }
+    // After `curl URL | jq .id`, the shell's exit code is that of `jq`.
     if place.is_last_fallible_step { output.exit_code } else { None }
 }
 

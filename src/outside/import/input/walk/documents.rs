@@ -5,7 +5,7 @@
 
 use std::io::Read;
 
-use super::{Container, Sink, Slot, Walker};
+use super::{Container, Parent, Sink, Walker};
 use crate::import::input::kind::Expected;
 use crate::import::input::stream::StreamError;
 
@@ -50,7 +50,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         if previous_layout == Layout::OneLine && (!b"{[".contains(&first_byte) || self.stream.is_cut_before_value()) {
             return Err(self.stream.invalid("expected a record"));
         }
-        self.read_value(Expected::Document, Slot::Document)
+        self.read_value(Expected::Document, Parent::None)
     }
 
     /// Moves to the line after a damaged value. Returns `error` if the file does not turn out to be JSON Lines.

@@ -19,15 +19,17 @@ impl Builder<'_> {
         let spans = &self.tree.spans;
         // The number of successful requests so far, by wrapper and original route.
         let mut success_counts: HashMap<(SpanIndex, Fingerprint), usize> = HashMap::new();
-        // The adjusted route of the first request inside each tool, by the tool's `trace_and_route`.
+        // The adjusted route of the first request inside each tool, by the tool's `trace_and_route`. The second loop
+        // gives it to those runs of the tool that have no request inside.
         let mut first_inner_routes: HashMap<Fingerprint, Fingerprint> = HashMap::new();
         let mut spans_after_success: HashSet<SpanIndex> = HashSet::new();
 
         for node_index in 0..self.calls.nodes.len() {
             let call_span = self.calls.nodes[node_index].span;
-            let Some(wrapper) = self.all_wrappers(call_span).next() else { continue };
-            let is_tool_run = spans[call_span].tool_request().is_some();
-            if is_tool_run {
+            let innermost_wrapper = self.all_wrappers(call_span).next();
+            let Some(wrapper) = innermost_wrapper else { continue };
+            let is_itself_a_tool = spans[call_span].tool_request().is_some();
+            if is_itself_a_tool {
                 continue;
             }
 
@@ -45,8 +47,8 @@ impl Builder<'_> {
         }
 
         // If `pay` times out, its request may have no span, so `pay` itself is the call. In the retry, the call is the
-        // `POST /charges` inside `pay`. The two routes would differ, so a call that is a wrapper elsewhere in its trace
-        // takes the route of the request that it wraps there. A request that follows a success stays another task.
+        // `POST /charges` inside `pay`. The two routes would differ, so the first `pay` takes the route of that POST. A
+        // request that follows a success stays another task.
         for node in &mut self.calls.nodes {
             if node.is_from_tool
                 && !spans_after_success.contains(&node.span)

@@ -25,7 +25,7 @@ impl Builder<'_> {
 /// this wrapper encloses.
 fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls_in_wrapper: usize) {
     let wrapper_span = &tree.spans[wrapper_index];
-    let (Some(request), Some(wrapper)) = (tree.spans[node.span].request(), wrapper_span.request()) else { return };
+    let (Some(call_request), Some(wrapper)) = (tree.spans[node.span].request(), wrapper_span.request()) else { return };
     let wraps_call_directly = node.outermost_span == node.span;
     let enclosed_tool = tree.spans[node.outermost_span].tool_request();
     node.outermost_span = wrapper_index;
@@ -40,15 +40,15 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
     inherit_arguments_and_key(&mut node.call, wrapper, enclosed_tool);
     node.task_name = node.task_name.or(wrapper.task_name);
 
-    // A tool's name is taken to describe only the request or tool directly inside it. With an SDK span in between, the
-    // name is not used to decide whether the call writes.
+    // As a heuristic, a tool's name is taken to describe only the request or tool directly inside it. With an SDK span
+    // in between, the name is not used to decide whether the call writes.
     if wrapper.protocol == Protocol::Tool && (wraps_call_directly || enclosed_tool.is_some()) {
         node.access = access_inside_tool(node.access, wrapper.access);
     }
 
     // If the wrapper made several calls, its result or error may be that of another call.
     if calls_in_wrapper == 1 {
-        ending::inherit(node, request, wrapper, wrapper_span.end);
+        ending::inherit(node, call_request, wrapper, wrapper_span.end);
     }
 }
 
@@ -64,7 +64,8 @@ fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, enclosed_tool: 
         (Key::Absent | Key::Unknown, Key::Known(_)) => call.key.clone_from(&wrapper.key),
         // The tool `pay` logged no arguments, but `shop_pay` around it did, and they show that there was no key.
         (Key::Unknown, Key::Absent) if takes_arguments && enclosed_tool.is_some() => call.key = Key::Absent,
-        // The wrapper may hide a key. So the call's `Absent` is trusted only if the call alone logged what was sent.
+        // The POST shows no key, but the tool around it may hide one, such as a redacted argument. So the key counts as
+        // absent only if the POST logged its body, and the tool logged no arguments.
         (Key::Absent, Key::Unknown) => {
             let only_call_logged_payload = call_logged_payload && wrapper.arguments.is_none();
             call.key = if only_call_logged_payload { Key::Absent } else { Key::Unknown };

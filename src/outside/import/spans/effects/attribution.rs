@@ -1,4 +1,4 @@
-//! Finds the request that caused a write in an OpenTelemetry trace.
+//! Finds the request that caused a database write in an OpenTelemetry trace.
 //!
 //! A client's request is a *call*, and each arrival of it at the service is a *delivery*. Normally, the write lies
 //! below the server's span, which is that delivery. But the log may lack the server's span:
@@ -32,6 +32,7 @@ pub(super) enum FoundBy {
     Ancestor,
     /// The write lacks an ancestor, and a call in its trace lacks the server's span.
     MissingServerSpan,
+    /// The write has no request above it, but its trace has only one call, which arrived once.
     OnlyDeliveryInTrace,
 }
 
@@ -53,7 +54,8 @@ impl<'a> Attributor<'a> {
         Self { tree, roles, enclosing_requests, calls, implied_deliveries: HashMap::new(), nodes_by_trace: None }
     }
 
-    /// Finds the delivery that made a write, and adds an implied one if necessary.
+    /// Finds the delivery that made a write, and adds an implied one if necessary. `may_lack_ancestor` says that the
+    /// write's chain of parents may end at a missing span, as in the third picture, instead of at the trace's root.
     pub(super) fn attribute(&mut self, write: SpanIndex, may_lack_ancestor: bool) -> Option<Cause> {
         let Some(request) = self.enclosing_requests.at_or_above(write) else {
             return self.attribute_by_trace(write, may_lack_ancestor);

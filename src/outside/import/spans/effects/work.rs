@@ -62,18 +62,19 @@ impl<'a> UnitsOfWork<'a> {
         if is_unconfirmed { Durability::Unknown } else { by_transaction }
     }
 
-    /// How a write's unit ended. This decides if the log has neither a `COMMIT` nor a `ROLLBACK`.
+    /// How a write's unit ended. It is used when the log has neither a `COMMIT` nor a `ROLLBACK`.
     fn outcome(&self, write: SpanIndex, found_by: FoundBy) -> WorkOutcome {
         if let Some(handler) = self.handler(write) {
             let has_failed = self.tree.spans[handler].failure.is_some();
             return if has_failed { WorkOutcome::Failed } else { WorkOutcome::Succeeded };
         }
+        // No server span is above the write. So guess from how the write was matched to the client's request.
         match found_by {
-            // With no handler, the ancestor is the client's span, which does not say how the service's work ended.
+            // The write lies below the client's span, which does not say how the service's work ended.
             FoundBy::Ancestor => WorkOutcome::NotLogged,
-            // The service was probably killed before it could export that span.
+            // The request has no server span at all. The service was probably killed before it could export one.
             FoundBy::MissingServerSpan => WorkOutcome::Failed,
-            // The service lived to export its span for the request, so success is assumed.
+            // The request has a server span elsewhere in the trace. The service lived to export it, so assume success.
             FoundBy::OnlyDeliveryInTrace => WorkOutcome::Succeeded,
         }
     }
@@ -82,7 +83,12 @@ impl<'a> UnitsOfWork<'a> {
         self.tops.at_or_above(span).filter(|top| self.tree.spans[*top].kind.is_server_or_consumer())
     }
 
-    pub(super) fn top(&self, span: SpanIndex) -> &'a Span {
+    /// Whether the top of a span's unit names a parent. Unless that top is a handler, the parent is not in the log.
+    pub(super) fn may_lack_ancestor(&self, span: SpanIndex) -> bool {
+        self.top(span).parent.is_some()
+    }
+
+    fn top(&self, span: SpanIndex) -> &'a Span {
         &self.tree.spans[self.tops.at_or_above(span).unwrap_or(span)]
     }
 

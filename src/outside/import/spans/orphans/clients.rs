@@ -61,9 +61,10 @@ impl<'a> Clients<'a> {
     }
 }
 
-/// The traces that start at a client. A span is *topmost* if it has no parent in the log. It is taken for a client's if
-/// it names no parent at all. It is also taken for one if its service received none of that trace's orphans, which
-/// suggests that the service is on the calling side.
+/// The traces that start at a client. A span with nothing above it in the log is taken for a client's in two cases:
+///
+/// - It is the true root of its trace.
+/// - Its service received none of the trace's orphans. For example, it is the agent's, and all orphans are the shop's.
 fn traces_with_client<'a>(tree: &'a SpanTree, orphans: &[(&'a Span, &Request)]) -> HashSet<&'a str> {
     let servers: HashSet<_> = orphans.iter().map(|(span, _)| (&span.trace, &span.service)).collect();
     let topmost = tree.spans.iter().enumerate().filter(|(index, _)| tree.parent(*index).is_none());

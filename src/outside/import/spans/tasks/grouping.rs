@@ -24,6 +24,7 @@ impl Builder<'_> {
     /// Finds each call's task (`memberships`) and top task. The level `above` must already be grouped.
     pub(super) fn group(&self, level: &mut Level, above: Option<&Level>) {
         let mut calls: Vec<LoggedCall<'_>> = level.nodes.iter().map(|node| self.grouping_facts(node)).collect();
+        // If the order is retried, the shop charges again. That second charge is a *rerun* of the first.
         match above {
             Some(above) => self.mark_nested_reruns(&level.nodes, &mut calls, &above.memberships),
             None => self.mark_redelivered_messages(&level.nodes, &mut calls),
@@ -67,8 +68,8 @@ impl Builder<'_> {
 
     /// An equal call after a success is a repeat only within one *turn*. `None` if such a call is always a new task.
     fn turn(&self, node: &CallNode, trace: Fingerprint) -> Option<Fingerprint> {
-        // Agents repeat harmless tools on purpose. Without the service's spans, only a name such as `create_order`
-        // shows that a repeat does harm.
+        // Agents repeat harmless tools on purpose. The service's spans would show whether a repeat had an effect.
+        // Without them, only a name such as `create_order` suggests harm.
         let may_be_harmless_tool = node.is_from_tool && node.access != Access::Create && node.server_span.is_none();
         if may_be_harmless_tool {
             return None;
@@ -86,8 +87,8 @@ impl Builder<'_> {
     /// retry. The rules are heuristics.
     fn origin(&self, node: &CallNode, conversation: Option<Fingerprint>) -> Origin {
         let span = &self.tree.spans[node.outermost_span];
-        // A conversation or a browser's HAR file contains its own retries. So does the shop's work on one order: a
-        // charge in another trace is probably for another order.
+        // A retry stays within its conversation, its HAR file or the request that its service was handling. For
+        // example, a shop's charge in another trace is probably for another order.
         if conversation.is_some() || span.format == Format::Har || node.outer_delivery.is_some() {
             return Origin::RetriesInSameScope;
         }

@@ -11,7 +11,8 @@
 //! All four charges look alike, and none failed. Only their places in the trace show that C repeats A, and D repeats B.
 //! This file gives each pair an equal `rerun` value, which later puts the pair in one task.
 //!
-//! `nodes` and `calls` are parallel lists. A node says where its call is in the trace.
+//! `nodes` and `calls` are parallel lists of the calls at one depth, here A to D. A node says where its call is in the
+//! trace. `incoming` lists the level above, here the two orders, and a node's `outer_delivery` points into it.
 
 use std::collections::BTreeMap;
 

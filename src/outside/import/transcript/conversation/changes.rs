@@ -1,10 +1,11 @@
 //! Remembers what an agent changed between a write and its repeat.
 //!
 //! In "deploy fails, edit a file, deploy succeeds", the edit explains why the same call ended differently. Without such
-//! a change, the first result is suspect.
+//! a change, the first call may have taken effect despite its error.
 //!
-//! A *step* is a position in the conversation. An *unrecognised command* is a shell line or a piece of code in which
-//! the import found no write, such as `gh auth login`. It may still have changed something.
+//! A *step* is a position in the conversation. A call's `sent_at` and `ended_at` are steps too. An *unrecognised
+//! command* is a shell line or a piece of code in which the import found no write, such as `gh auth login`. It may
+//! still have changed something.
 
 use std::collections::HashMap;
 

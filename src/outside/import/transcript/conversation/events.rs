@@ -72,7 +72,7 @@ impl Conversation {
 
         let script = self.writes[guessed_range.start].tool_call_index;
         for write in &mut self.writes[guessed_range.clone()] {
-            write.is_also_logged_directly = true;
+            write.is_from_script_with_logged_calls = true;
         }
         for write in &mut self.writes[logged_range.clone()] {
             write.parent_script = Some(script);

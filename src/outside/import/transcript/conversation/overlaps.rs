@@ -2,6 +2,9 @@
 //!
 //! Tasks can overlap because one tool call, such as a shell line or a script, may make several writes. Here, a tool
 //! call is identified by its index in the conversation.
+//!
+//! The script `exec "tools.pay(...)"` can also show one payment twice: as a write that the import *guesses* from its
+//! source, and as the *real call* of `pay`, which Codex logs too.
 
 use std::collections::HashSet;
 
@@ -18,16 +21,22 @@ pub(super) struct Candidate {
     /// If scripts made those tool calls, the tool calls that ran the scripts.
     parent_scripts: Vec<usize>,
     /// Whether all writes were guessed from the source of scripts whose real calls are in the log too.
-    is_guess: bool,
+    is_guess_beside_real_calls: bool,
 }
 
 impl Candidate {
     pub(super) fn new(writes: Vec<Write>, build_task: impl FnOnce(Vec<Write>) -> Task) -> Self {
         let tool_calls = writes.iter().map(|write| write.tool_call_index).collect();
         let parent_scripts = writes.iter().filter_map(|write| write.parent_script).collect();
-        let is_guess = writes.iter().all(|write| write.is_also_logged_directly);
+        let is_guess_beside_real_calls = writes.iter().all(|write| write.is_from_script_with_logged_calls);
         let task = build_task(writes);
-        Self { has_finding: FindingKind::of(&task).is_some(), task, tool_calls, parent_scripts, is_guess }
+        Self {
+            has_finding: FindingKind::of(&task).is_some(),
+            task,
+            tool_calls,
+            parent_scripts,
+            is_guess_beside_real_calls,
+        }
     }
 }
 
@@ -39,9 +48,8 @@ pub(super) fn emit_distinct(candidates: impl Iterator<Item = Candidate>, emit: &
     emit_preferring_real_calls(distinct, emit);
 }
 
-/// The script `exec "tools.pay(...)"` can show one payment twice: as a write that the import guesses from its source,
-/// and as the real call of `pay`, which Codex logs too. Real calls are more reliable, but one that never ends is not
-/// logged. So a guess is emitted only if it has a finding, and the real calls of its scripts have none.
+/// Real calls are more reliable, but one that never ends is not logged. So a guess is emitted only if it has a finding,
+/// and the real calls of its scripts have none.
 fn emit_preferring_real_calls(candidates: impl Iterator<Item = Candidate>, emit: &mut dyn FnMut(Task)) {
     let mut reported_scripts = HashSet::new();
     let mut guesses_with_finding = Vec::new();
@@ -49,7 +57,7 @@ fn emit_preferring_real_calls(candidates: impl Iterator<Item = Candidate>, emit:
         if candidate.has_finding {
             reported_scripts.extend(candidate.parent_scripts.iter().copied());
         }
-        if !candidate.is_guess {
+        if !candidate.is_guess_beside_real_calls {
             emit(candidate.task);
         } else if candidate.has_finding {
             guesses_with_finding.push(candidate);

@@ -35,13 +35,15 @@ impl Conversation {
         let has_exited = result.exit_code.is_some();
         // If the agent has already repeated the command, it did so without knowing this result. The provisional outcome
         // then stays, because that is what the agent acted on.
-        if has_exited && !self.was_operation_called_again(writes.start) {
+        if has_exited && !self.was_called_again(writes.start) {
             self.end_writes(writes, result, stamp);
         }
     }
 
-    fn was_operation_called_again(&self, index: usize) -> bool {
+    /// A write's `operation` is the name of its tool and program, such as `Bash: curl`. A command with several writes
+    /// is judged by its first.
+    fn was_called_again(&self, index: usize) -> bool {
         let write = &self.writes[index];
-        self.latest_call_by_operation[&write.operation] > write.tool_call_index
+        self.latest_call_by_tool[&write.operation] > write.tool_call_index
     }
 }

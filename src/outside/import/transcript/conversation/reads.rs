@@ -1,4 +1,4 @@
-//! Keeps the tool calls in an agent's transcript that only read.
+//! Records the tool calls in an agent's transcript that only read.
 //!
 //! Suppose that `create_issue` times out, and the agent calls `list_issues` and then `create_issue` again. The report
 //! of that possible duplicate should say that the agent checked first. [`Conversation::reads_between`] finds the check.
@@ -21,6 +21,7 @@ const LOOKUPS_MAX: usize = 100;
 impl Conversation {
     /// Stores a read when it is called. Returns the index to pass to [`Self::end_read`] with its result.
     pub(super) fn add_read(&mut self, tool_name: &str, tool: &ToolUse, stamp: Stamp) -> usize {
+        // Stored text counts towards the import's memory limit.
         self.memory.text_bytes += memory::bytes_for_long_names([tool.operation.as_str()]);
 
         // If `make` timed out and now runs again, any write hidden in it may happen twice. The user is told how often
@@ -68,7 +69,7 @@ impl Conversation {
 
 /// A hash of the command that a read runs. `None` if it runs none, or if the user vouches for it with `--read-tool`.
 fn unrecognised_command(tool: &ToolUse) -> Option<Fingerprint> {
-    if !tool.is_command() || tool.is_access_from_user {
+    if !tool.is_command() || tool.is_declared_read_or_write {
         return None;
     }
     let arguments = tool.payload.arguments.as_ref()?;

@@ -21,7 +21,7 @@ pub(super) fn revise_outcomes(writes: &mut [Write], changes: &Changes) {
     revise_calls_that_later_succeed(writes, changes);
 }
 
-/// The first row of the table. If the repeat has failed too, both calls are doubted.
+/// The first row of the table. Of two equal calls, each one that has `Failed` is doubted, even the later one.
 fn revise_repeated_failures(writes: &mut [Write], changes: &Changes) {
     let mut latest_by_request: HashMap<Fingerprint, usize> = HashMap::new();
     for later in 0..writes.len() {
@@ -63,7 +63,9 @@ fn revise_calls_that_later_succeed(writes: &mut [Write], changes: &Changes) {
 /// How `first` ended, given that `repeat` succeeded. `None` if it keeps its outcome.
 fn revised_outcome(first: &Write, repeat: &Write, changes: &Changes) -> Option<Outcome> {
     match first.call.outcome()? {
-        // If nothing changed, a tool that had really refused these arguments would have refused them again.
+        // If nothing changed, a tool that had really refused these arguments would have refused them again. This test
+        // is wider than that of the first row: any command between two shell calls, such as `gh auth login`, is a
+        // change.
         Outcome::Declined if !changes.may_have_change_between(first, repeat) => Some(Outcome::AmbiguousError),
         outcome if outcome.is_success() => unconfirmed::revised_outcome(first, repeat, changes),
         _ => None,
@@ -72,5 +74,6 @@ fn revised_outcome(first: &Write, repeat: &Write, changes: &Changes) -> Option<O
 
 fn revise(write: &mut Write, outcome: Outcome) {
     write.call.end = write.call.end.map(|end| End { outcome, ..end });
+    // `response` describes a success, which this call no longer counts as.
     write.call.response = None;
 }

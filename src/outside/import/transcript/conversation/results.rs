@@ -41,8 +41,8 @@ impl Conversation {
 
     fn is_orphan(&self, id: &str) -> bool {
         let Some(waiting) = self.waiting_calls.get(id) else { return true };
-        // A second result for `call_7` is only a repeated line. A second result for a shared id, such as `charge`,
-        // belongs to another call, which the log lacks.
+        // An answered id keeps its entry, which is then empty. A second result for `call_7` is only a repeated line. A
+        // second result for a shared id, such as `charge`, belongs to another call, which the log lacks.
         waiting.is_empty() && self.is_shared_id(id)
     }
 
@@ -52,11 +52,12 @@ impl Conversation {
 
     fn add_orphan(&mut self, result: &ToolResult, stamp: Stamp) {
         let is_ambiguous = result.outcome().is_ambiguous();
-        // A summary replaces earlier messages, which explains the missing call. But a result such as a timeout
-        // is still kept, because the agent may repeat its call.
+        // When its context is full, an agent replaces its earlier messages with a summary, which explains the missing
+        // call. But a result such as a timeout is still kept, because the agent may repeat its call.
         if stamp.follows_summary && !is_ambiguous {
             return;
         }
+        // Orphans count towards the import's memory limit.
         self.memory.text_bytes += size_of::<Orphan>() + memory::bytes_for_long_names([result.id.as_str()]);
         let has_time = stamp.time.is_some();
         self.orphans.push(Orphan { id: result.id.clone(), line: stamp.line, is_ambiguous, has_time });
@@ -70,6 +71,7 @@ impl Conversation {
             self.waiting_calls.iter().any(|(id, calls)| !calls.is_empty() && self.is_shared_id(id));
 
         self.orphans.iter().filter(move |orphan| {
+            // This happens if a result was logged before its call.
             let has_call_with_same_id = self.waiting_calls.get(&orphan.id).is_some_and(|calls| !calls.is_empty());
             // If the call or the result has a shared id, the two may belong together although their ids differ.
             let may_have_call = has_call_with_same_id || is_any_waiting_id_shared || self.is_shared_id(&orphan.id);

@@ -50,7 +50,8 @@ const fn is_same_turn(first: &Write, repeat: &Write) -> bool {
     first.turn == repeat.turn
 }
 
-/// Whether the ids in the two results leave no doubt: they name one object, or two objects that the calls created.
+/// Whether the ids in the two results show that the first call took effect. If both name ticket 7, the first call
+/// already had the result. If they name tickets 7 and 8, and the tool creates things, each call made one.
 fn object_ids_show_effects(first: &Write, repeat: &Write) -> bool {
     let (Some(response), Some(repeat_response)) = (&first.call.response, &repeat.call.response) else { return false };
     response.same_object(repeat_response).is_some_and(|is_same| is_same || first.access == Access::Create)
@@ -68,10 +69,10 @@ fn success_looks_different(first: &Write, repeat: &Write, changes: &Changes) -> 
 
     // Neither result is a confirmation. That leaves a weaker sign: within one turn, two results differ that ought to be
     // alike. Two `Unclear` receipts are equal only if their wording is.
-    is_same_turn(first, repeat) && first.receipt != repeat.receipt && should_have_same_result(first, repeat)
+    is_same_turn(first, repeat) && first.receipt != repeat.receipt && is_difference_suspect(first, repeat)
 }
 
-fn should_have_same_result(first: &Write, repeat: &Write) -> bool {
+fn is_difference_suspect(first: &Write, repeat: &Write) -> bool {
     if first.is_command() {
         // `curl -d a=1 URL` and `curl -d a=1 URL | tail -1` make the same write, but print different text. So a message
         // is compared only if the whole lines are equal. As a heuristic, an empty output is suspect even if the lines

@@ -17,8 +17,7 @@ use crate::import::tool::{ToolUse, response_with_object_id};
 use crate::import::transcript::{Stamp, ToolResult};
 
 impl Conversation {
-    /// Stores one write for each of the `uses` of the latest tool call, which are the requests that it makes. Returns
-    /// their range in `self.writes`.
+    /// Stores the writes of the latest tool call, one for each of its `uses`. Returns their range in `self.writes`.
     pub(super) fn add_writes(&mut self, uses: Vec<ToolUse>, stamp: Stamp, format: Format) -> Range<usize> {
         // The agent's last message is shown as its report, but a message from before these writes cannot report them.
         self.last_messages.remove(&self.turn);
@@ -26,43 +25,44 @@ impl Conversation {
         self.memory.weight += CALL_WEIGHT * (uses.len() - 1);
 
         let first = self.writes.len();
-        for tool in uses {
-            self.add_write(tool, stamp, format);
+        for tool_use in uses {
+            self.add_write(tool_use, stamp, format);
         }
         first..self.writes.len()
     }
 
-    fn add_write(&mut self, tool: ToolUse, stamp: Stamp, format: Format) {
+    fn add_write(&mut self, tool_use: ToolUse, stamp: Stamp, format: Format) {
         self.memory.text_bytes +=
-            memory::bytes_for_long_names([&tool.operation, tool.payload.key.text().unwrap_or_default()]);
-        self.memory.text_bytes += tool.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
+            memory::bytes_for_long_names([&tool_use.operation, tool_use.payload.key.text().unwrap_or_default()]);
+        self.memory.text_bytes += tool_use.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
         let tool_call_index = self.call_identities.len() - 1;
 
-        let operation: Arc<str> = tool.operation.into();
-        self.latest_call_by_operation.insert(Arc::clone(&operation), tool_call_index);
+        let tool_name: Arc<str> = tool_use.operation.into();
+        self.latest_call_by_tool.insert(Arc::clone(&tool_name), tool_call_index);
         // In "charge, refund, charge", the refund is an *undo*, so the second charge is intended. "Refund, refund" is
         // still a duplicate, so undos by this write's own tool are not counted.
-        let earlier_undo_count = self.undos.count_except(&operation);
+        let earlier_undo_count = self.undos.count_except(&tool_name);
         self.writes.push(Write {
             call: Call {
                 sent_at: self.step,
                 is_logged_by_client: true,
-                key: tool.payload.key,
-                arguments: tool.payload.arguments,
+                key: tool_use.payload.key,
+                arguments: tool_use.payload.arguments,
                 line: stamp.line,
                 ..Call::default()
             },
             tool_call_index,
-            operation,
-            // A call that looks harmless gets here only if `--match` names it as a write.
-            access: tool.access.max(Access::MayWrite),
-            tool_kind: tool.kind,
-            place_in_command: tool.place_in_command,
+            operation: tool_name,
+            // A call that looks harmless gets here only if `--match` names it as a write. So raise `Read` and
+            // `Idempotent` to `MayWrite`.
+            access: tool_use.access.max(Access::MayWrite),
+            tool_kind: tool_use.kind,
+            place_in_command: tool_use.place_in_command,
             // A placeholder until the write succeeds.
             receipt: Receipt::Content,
             parent_script: None,
-            is_also_logged_directly: false,
-            task_name: tool.payload.task_name,
+            is_from_script_with_logged_calls: false,
+            task_name: tool_use.payload.task_name,
             format,
             turn: self.turn,
             earlier_undo_count,
@@ -97,7 +97,8 @@ impl Conversation {
 
             // The script `exec "tools.pay(...)"` can succeed although `pay` failed. So if the log also has `pay` as a
             // call of its own, only that call's result says whether anything changed.
-            if !write.is_also_logged_directly {
+            if !write.is_from_script_with_logged_calls {
+                // In "deploy fails, upload, deploy succeeds", the upload can explain the different results.
                 self.changes.successes.push(self.step);
                 self.undos.count_if_undo(&write.operation);
             }

@@ -1,7 +1,8 @@
 //! Tests a suspected cause against what the probe saw, so that the report does not blame the wrong mistake.
 //!
-//! There are two sources of evidence: the requests on which the check failed, and the *repeats*. After a duplicate, the
-//! probe completes one more request and repeats it many times, to see which repeats run the service's handler again.
+//! There are two sources of evidence: the requests on which the check failed (its *trial*), and the *repeats*. After a
+//! duplicate, the probe completes one more request and repeats it many times, to see which repeats run the service's
+//! handler again.
 //!
 //! For example, a retry after a restart makes a duplicate, which suggests keys that are held in memory. But if ordinary
 //! repeats run again too, the restart is not to blame.
@@ -37,17 +38,18 @@ impl Diagnosis<'_> {
             Cause::ResponseIncomplete => {
                 defect == Defect::OtherResult || (check == Check::Replay && retry_got_response)
             }
-            // If the service found repeats by their payload, another payload would get a result of its own.
-            Cause::KeyedByPayload => !self.replays_to_every_request(),
+            // A service that finds repeats by payload would never replay the order of a book to a request for a lamp.
+            Cause::KeyedByPayload => !self.replays_despite_new_key_and_payload(),
             // The other causes need no particular response.
             _ => true,
         }
     }
 
-    /// Whether even another payload under a new key got the result of an earlier request.
-    fn replays_to_every_request(&self) -> bool {
-        let [trial, under_new_key, ..] = self.observations.trials_of(Check::ChangedBody) else { return false };
-        let results = trial.first().success().zip(under_new_key.first().success());
+    /// `changed-body` starts its first trial with the usual payload, say a book. Its second trial sends the other
+    /// payload, say a lamp, under a new key. Returns whether the lamp got the id of the book's order.
+    fn replays_despite_new_key_and_payload(&self) -> bool {
+        let [book, lamp, ..] = self.observations.trials_of(Check::ChangedBody) else { return false };
+        let results = book.first().success().zip(lamp.first().success());
         results.is_some_and(|(original, fresh)| fresh.names_same_object(original))
     }
 }

@@ -22,8 +22,8 @@ impl Diagnosis<'_> {
             (Check::Disconnect | Check::SecondInstance, Defect::Duplicate) if self.failed_on_overlap(check) => {
                 self.first_to_find(defect, &[Check::Concurrent])
             }
-            // The service finds repeats by body: an equal body is replayed under a new key, and a different body runs
-            // again under the old key.
+            // `new-key` found that an equal body is replayed under a new key, so the service finds repeats by body.
+            // That also explains why a different body runs again under the old key.
             (Check::ChangedBody | Check::ReorderedJson, Defect::Duplicate)
                 if self.found_defect(Check::NewKey, Defect::WrongReplay) =>
             {
@@ -70,9 +70,9 @@ impl Diagnosis<'_> {
     fn failed_on_overlap(&self, check: Check) -> bool {
         let Some(trial) = self.failed_trial(check) else { return false };
         let [first, second, ..] = trial.exchanges.as_slice() else { return false };
-        // After a hang-up, `disconnect` either retries at once, or gives the handler 1.5 response times to end.
+        // After a hang-up, `disconnect` either retries at once, or gives the handler time to end.
         let retried_right_after_hang_up =
-            first.role == Role::Abandoned && second.sent < first.sent + self.observations.latency * 3 / 2;
+            first.role == Role::Abandoned && second.sent < first.sent + self.observations.handler_time_allowed();
         let were_sent_simultaneously = first.role == Role::Copy;
         were_sent_simultaneously || retried_right_after_hang_up
     }

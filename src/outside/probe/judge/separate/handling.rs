@@ -8,7 +8,7 @@
 
 use crate::probe::Check;
 use crate::probe::comparison::Relation;
-use crate::probe::judge::{Defect, Judge, NEEDS_COUNT, OrFinding, fail, unknown};
+use crate::probe::judge::{Defect, Judge, NEEDS_COUNT, RuleResult, fail, unknown};
 use crate::probe::reply::Reply;
 use crate::probe::trial::Trial;
 
@@ -30,15 +30,15 @@ impl Judge<'_> {
         original: &Reply,
         option: &str,
         control: Option<&Trial>,
-    ) -> OrFinding<Handling> {
+    ) -> RuleResult<Handling> {
         let second = self.trial.last();
         if second.reply().is_some_and(|reply| self.is_replay_of(original, reply)) {
             return Ok(Handling::Replayed);
         }
 
-        // Without a successful control, a refusal may only mean that the changed request is invalid. The probe sends no
-        // control if even Ann's request failed.
-        let control = control.ok_or_else(|| self.not_accepted_finding())?;
+        // The probe sends no control if even Ann's request failed.
+        let control = control.ok_or_else(|| self.new_operation_failed_finding())?;
+        // Without a successful control, a refusal may only mean that Bob's request is invalid.
         let Some(control_reply) = control.first().success() else {
             return Err(unknown(format!(
                 "{option} must succeed under a new key, but got {}",
@@ -54,7 +54,7 @@ impl Judge<'_> {
         // Bob's request succeeded, but the count did not rise. That shows a replay only if the count includes Bob's
         // orders at all, which it does if his control raised it.
         let control_was_counted = control.count_increase().unwrap_or(0) > 0 || raised_other_users_count(control);
-        if self.effects.is_some() && control_was_counted {
+        if self.has_reliable_count() && control_was_counted {
             return Ok(Handling::Replayed);
         }
 
@@ -70,8 +70,12 @@ impl Judge<'_> {
         }
     }
 
+    const fn has_reliable_count(&self) -> bool {
+        self.effects.is_some()
+    }
+
     fn second_has_effect(&self) -> bool {
-        self.counted_more_than(1) || (self.effects.is_some() && raised_other_users_count(self.trial))
+        self.counted_more_than(1) || (self.has_reliable_count() && raised_other_users_count(self.trial))
     }
 
     /// Whether `reply` is evidently the original again, so that no control is needed.
@@ -80,7 +84,7 @@ impl Judge<'_> {
             return true;
         }
 
-        // Separate tables can issue the same id, so the content must match too.
+        // If each user has their own ids, both Ann and Bob can get order 1. So the content must match too.
         let has_original_content =
             self.comparison.is_equal_ignoring_retry_changes(reply, original) || reply.quotes(original);
         let has_same_id = self.comparison.relation(reply, original) == Relation::Same;
@@ -96,7 +100,7 @@ impl Judge<'_> {
     }
 
     /// What became of a second request that got an error or no response.
-    fn handling_of_unsuccessful_second(&self, option: &str) -> OrFinding<Handling> {
+    fn handling_of_unsuccessful_second(&self, option: &str) -> RuleResult<Handling> {
         let second = self.trial.last();
         if self.second_has_effect() {
             Err(fail(Defect::RefusedWrite, format!("{option} got {}, but took effect", second.describe_status())))
@@ -104,7 +108,7 @@ impl Judge<'_> {
             Ok(Handling::Refused)
         } else if second.reply().is_none() {
             Err(unknown(format!("{option} got no response; raise --timeout")))
-        } else if self.effects.is_some() {
+        } else if self.has_reliable_count() {
             Ok(Handling::Failed)
         } else {
             Err(unknown(NEEDS_COUNT))

@@ -16,7 +16,7 @@
 use super::TOO_MANY_EFFECTS;
 use super::handling::Handling;
 use crate::probe::comparison::Relation;
-use crate::probe::judge::{Defect, Finding, Judge, NO_EFFECT, OrFinding, fail, pass, unknown, warn};
+use crate::probe::judge::{Defect, Finding, Judge, RuleResult, SUCCESS_NOT_COUNTED, fail, pass, unknown, warn};
 use crate::probe::reply::Reply;
 use crate::probe::trial::Trial;
 
@@ -34,7 +34,7 @@ impl Judge<'_> {
         }
         if request.success().is_some() {
             return match self.effects {
-                Some(0) => unknown(NO_EFFECT),
+                Some(0) => unknown(SUCCESS_NOT_COUNTED),
                 _ => pass("a key is optional; a lost second write is not tested without --other-data"),
             };
         }
@@ -42,7 +42,8 @@ impl Judge<'_> {
         if self.effects == Some(1) {
             fail(Defect::RefusedWrite, format!("a request without a key got {status}, but took effect"))
         } else if !self.observations.accepts_new_operations() {
-            self.not_accepted_finding()
+            // The service also refused new orders that had a key, so this refusal says nothing about the missing one.
+            self.new_operation_failed_finding()
         } else if request.is_refused_with(400) {
             pass(format!("a key is required: a request without one gets {status}"))
         } else {
@@ -54,10 +55,10 @@ impl Judge<'_> {
     ///
     /// `control` sends the lamp again under a new key, to show whether it is valid at all. `Err` is a finding too, so
     /// that `?` can return it early.
-    pub(in crate::probe::judge) fn two_missing_keys(&self, control: Option<&Trial>) -> OrFinding<Finding> {
-        // An earlier run of the probe may have stored the key "" already, so that even the book gets a replay. So
-        // require a success here, but no effect.
-        let original = self.trial.first().success().ok_or_else(|| self.not_accepted_finding())?;
+    pub(in crate::probe::judge) fn two_missing_keys(&self, control: Option<&Trial>) -> RuleResult<Finding> {
+        // An earlier run of the probe may have stored the key "" already, so that even the book gets a replay. So the
+        // book must succeed, but need not have an effect.
+        let original = self.trial.first().success().ok_or_else(|| self.new_operation_failed_finding())?;
         let second = self.trial.last();
         if self.counted_more_than(2) {
             return Ok(unknown(TOO_MANY_EFFECTS));
@@ -76,7 +77,7 @@ impl Judge<'_> {
         }
 
         Ok(match self.handling_of_second(original, "--other-data", control)? {
-            Handling::Executed if self.effects == Some(0) => unknown(NO_EFFECT),
+            Handling::Executed if self.effects == Some(0) => unknown(SUCCESS_NOT_COUNTED),
             Handling::Executed => pass(BOTH_KEYLESS_RAN),
             Handling::Replayed => self.judge_apparent_replay(original),
             Handling::Refused | Handling::Failed => self.judge_unsuccessful_second(),
@@ -88,16 +89,16 @@ impl Judge<'_> {
     fn judge_apparent_replay(&self, original: &Reply) -> Finding {
         let second = self.trial.last();
 
-        // Two signs speak against a loss. First, the response may name another order than the book's: an earlier check
-        // ordered the lamp too, and a service that deduplicates by payload replays that order. Second, the count may
-        // have risen after the lamp's request, so that the missing effect is the book's.
+        // An earlier check ordered the lamp too, and a service that deduplicates by payload replays that order. So the
+        // lamp is not lost if the response names another order than the book's.
         let has_own_result =
             second.success().is_some_and(|reply| self.comparison.relation(reply, original) == Relation::Different);
+        // Nor is the lamp lost if the count rose after its request. The missing effect is then the book's.
         if has_own_result || second.raised_count() {
             return match self.effects {
                 None => pass("a key is optional: two requests without one got their own results"),
-                // With a count, a pass takes two successes and two effects, and the caller has found fewer.
-                Some(_) => unknown(NO_EFFECT),
+                // With a count, a pass takes two successes and two effects, and `two_missing_keys` has found fewer.
+                Some(_) => unknown(SUCCESS_NOT_COUNTED),
             };
         }
 
@@ -112,7 +113,7 @@ impl Judge<'_> {
     /// The book got a success, and the lamp an error.
     fn judge_unsuccessful_second(&self) -> Finding {
         if self.effects == Some(0) {
-            return unknown(NO_EFFECT);
+            return unknown(SUCCESS_NOT_COUNTED);
         }
         let status = self.trial.last().describe_status();
         warn(format!("one request without a key was accepted, but a different one then got {status}"))

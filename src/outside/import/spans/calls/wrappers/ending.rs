@@ -19,10 +19,11 @@ pub(super) fn inherit(node: &mut CallNode, request: &Request, wrapper: &Request,
     if !call.succeeded() {
         return;
     }
-    if wrapper.result.is_some() {
-        call.result_excerpt.clone_from(&wrapper.result);
+    if wrapper.result_excerpt.is_some() {
+        call.result_excerpt.clone_from(&wrapper.result_excerpt);
     }
     let (Some(at), Some(failure)) = (wrapper_ended_at, failure) else {
+        // The usual case: the wrapper did not fail, or never ended. Its `response` may name the created object.
         if call.response.is_none() {
             call.response.clone_from(&wrapper.response);
         }
@@ -39,7 +40,8 @@ pub(super) fn inherit(node: &mut CallNode, request: &Request, wrapper: &Request,
         match failure {
             // A refusal or an unsent request would deny the effect, so the call keeps its success.
             Outcome::Status(..500) | Outcome::Declined | Outcome::NotSent => return,
-            // `Failed`, an error without a known cause, also counts as no effect. `AmbiguousError` allows for one.
+            // The import assumes that `Failed`, an error such as "something went wrong", had no effect, because agents
+            // meet such errors all the time. `AmbiguousError` allows for an effect.
             Outcome::Failed => Outcome::AmbiguousError,
             other => other,
         }
