@@ -13,7 +13,7 @@ use crate::screens::reply::SaveRequest;
 
 impl App {
     pub(super) fn act(&mut self, action: Action) {
-        self.note_if_exploring(action);
+        self.end_clicker_return_if_exploring(action);
 
         // A run that is observed from a real client gives some keys another meaning.
         if self.act_on_observed(action) {
@@ -30,6 +30,7 @@ impl App {
         }
 
         let game_time_before = self.current_game().map(Game::now);
+        // `Layer::Place` is the screen itself, as opposed to a popup over it.
         let is_handled = self.offer_to_layer(Layer::Place(self.view()), action);
         if !is_handled {
             return self.apply_shared_action(action);
@@ -69,6 +70,7 @@ impl App {
             Action::Notes => self.notes = !self.notes,
             Action::LargeType => self.toggle_type_size(),
             Action::Save => self.save_request = Some(SaveRequest::Page),
+            // This does nothing if the action names no screen.
             _ => self.open_screen(action),
         }
     }

@@ -25,8 +25,10 @@ impl App {
         }
 
         let is_page_key = matches!(key, KeyCode::PageDown | KeyCode::PageUp);
-        let leads_back = if self.place.origin.is_escape_from_page() {
-            // A step past the end of a run usually opens the summary, which would give a talk's ending away.
+        let is_run_opened_by_esc = self.place.origin.is_escape_from_page();
+        let leads_back = if is_run_opened_by_esc {
+            // A step past the end of a run usually opens the summary, which would give the ending away if the talk is
+            // between its first and its last page.
             let steps_past_end =
                 action == Some(Action::StepClock(StepDirection::Forward)) && self.clock_time() >= self.end_of_run();
             is_page_key || (steps_past_end && self.is_mid_talk())
@@ -46,7 +48,7 @@ impl App {
     }
 
     /// A user who explores the run after Esc has left the page on purpose, so the keys get their usual meaning back.
-    pub(super) fn note_if_exploring(&mut self, action: Action) {
+    pub(super) fn end_clicker_return_if_exploring(&mut self, action: Action) {
         // An arrow steps the run's clock, but in the middle of a talk the speaker probably meant to turn the page.
         let may_mean_page_turn = matches!(action, Action::StepClock(_)) && self.is_mid_talk();
         if self.place.origin.is_escape_from_page() && action.explores_run() && !may_mean_page_turn {

@@ -9,8 +9,8 @@
 //! 0  the lesson's page
 //! ```
 //!
-//! The depth after `Action::Quiz` is 1, because a new quiz closes only the old quiz. The depth after `Action::Lesson`
-//! is 0, so that action would also discard the edit.
+//! `Action::Quiz` closes only the old quiz, so the highest of these places that stays open is 1. For `Action::Lesson`
+//! it is 0, so that action would also discard the edit.
 //!
 //! A *prepared answer* is an advanced chapter of the lesson, for a question from the audience. Like a quiz, it opens
 //! as a place of its own.
@@ -25,6 +25,7 @@ impl App {
     /// The depth of the highest place that stays open after the command. This closes nothing itself.
     pub(super) fn depth_after(&self, command: Command) -> usize {
         match command {
+            // `Act` comes from a key, and `Choose` from a list such as the menu.
             Command::Act(action) | Command::Choose(Target::Screen(action)) => self.depth_after_action(action),
             Command::Choose(Target::Chapter(chapter) | Target::PreparedAnswer(chapter)) => {
                 self.depth_after_opening_chapter(chapter)

@@ -11,7 +11,7 @@ use crate::screens::reply::SaveRequest;
 impl App {
     pub(super) fn execute(&mut self, command: Command) -> ControlFlow {
         // A page turn starts a short timer, during which the next forward press skips the new page's animation. So
-        // that press must still find the timer running.
+        // that press must still find the timer running. `end_previous_input` clears the timer, so put it back.
         let skim_time_left = self.talk.skim_time_left;
         self.end_previous_input();
         if command == Command::Act(Action::PageForward) {
@@ -38,6 +38,7 @@ impl App {
             Command::Act(Action::Suspend) | Command::DismissNotice => {}
             Command::Act(action) => self.act(action),
             Command::Choose(target) => self.go_to(target),
+            // Close every screen that is open over the lesson's page.
             Command::BackToPage => self.unwind_to(self.depth_after(command)),
             Command::RestartLesson => self.restart_lesson(),
             Command::DiscardWorkshop => self.start_afresh(),
@@ -45,6 +46,7 @@ impl App {
             Command::Seek(at) => self.seek(at),
             Command::OpenRun(cell) => self.open_clicked_run(cell),
         }
+        // If the command did jump, keep the earlier page for Esc.
         self.talk.before_jump = jump_start.and_then(|start| self.lesson_to_restore(start));
 
         command.action().map_or(ControlFlow::Continue, Action::control_flow)

@@ -11,7 +11,7 @@ use crate::lesson::state::LessonState;
 /// Where the speaker was before a jump.
 pub(super) struct JumpStart {
     lesson: LessonState,
-    /// If the speaker was in an advanced chapter to answer a question, the page from which they had opened it.
+    /// The page from which the speaker opened the current advanced chapter, if any, to answer a question.
     return_page: Option<usize>,
 }
 
@@ -31,8 +31,8 @@ impl App {
         let now = self.lesson_if_on_page()?;
         let mut before = start.lesson;
 
-        // The speaker opens an advanced chapter from page 5, and then jumps to page 1. That jump has closed the
-        // chapter, so Esc leads to page 5.
+        // Suppose that the speaker opens an advanced chapter from page 5, and then jumps to page 1. That jump has
+        // closed the chapter, so Esc leads to page 5.
         let is_in_main_chapters = !now.is_advanced();
         if is_in_main_chapters && let Some(page) = start.return_page {
             before.open_page(page);

@@ -20,6 +20,7 @@ impl App {
     /// Opens a view of the focused run, or returns to that view if it is open already.
     pub(super) fn open_view(&mut self, view: View) {
         let place = match view {
+            // These lists bring their own runs.
             View::Incidents | View::Levels => Place::new(view, self.grid().clone(), self.clock_time()),
             _ => self.place_for_focused_run(view),
         };
@@ -52,8 +53,10 @@ impl App {
     /// switched the service's contract.
     pub(super) fn open_run(&mut self, view: View, run: &RunSpec) {
         self.push(Place::new(view, self.grid().clone(), Time::ZERO));
+        let is_contract_unchanged = self.grid().has_own_contract();
         match self.grid().cell_of(run) {
-            Some(cell) if self.grid().has_own_contract() => self.switch_run_keeping_clock(cell),
+            Some(cell) if is_contract_unchanged => self.switch_run_keeping_clock(cell),
+            // In the new grid, the other strategies take this run's timeout, crash and rewording.
             _ => self.open_grid(Grid::around_spec_sharing_settings(run)),
         }
         self.pause_at(Time::ZERO);

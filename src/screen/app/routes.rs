@@ -6,13 +6,16 @@
 //! 2. `reply_of_view` gives that action to `why::actions::act`, which selects the next cause.
 //! 3. `draw_view` calls `why::view::draw`.
 //!
-//! Each screen gets only the state that it needs, from these fields of the app. The last two have released names.
+//! Each screen gets only the state that it needs, from these fields of the app.
 //!
 //! | Field | Holds |
 //! |---|---|
 //! | `place` | The open screen's clock (`at`), and its `grid` of runs: every strategy under every fault |
 //! | `analysis` | A field for each of several screens, such as `why`, or `cases` for the list of incidents |
 //! | `evidence` | The state of the Search screen and its Map tab |
+//!
+//! The last two names fit badly, but are released. So is `analysis.what_if`, which is set only while the What if screen
+//! lists the faults of one message instead of its questions.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -118,10 +121,10 @@ impl App {
         let listed = match self.context_for_hints() {
             Context::Question => Some(self.lesson_or_quiz.poll().option_count()),
             Context::Run | Context::Summary | Context::FirstPage => Some(self.place.grid.strategies.len()),
+            // Each advanced chapter of the lesson is one prepared answer.
             Context::PreparedAnswers => Some(self.lesson_or_quiz.advanced_chapters().len()),
             Context::Search | Context::Map => Some(Tab::SHOWN.len()),
             Context::Why => why.as_ref().map(|why| why.links.len()),
-            // What if lists its questions or, after Tab, the faults that one message could have.
             Context::WhatIf => match message_faults {
                 Some(message_faults) => Some(message_faults.alternative_count()),
                 None => self.question_list().map(|list| list.answers.len()),

@@ -14,11 +14,12 @@ use crate::screens::reply::Reply;
 impl App {
     /// Returns whether a field has taken the key, which then triggers no action.
     pub(super) fn type_into_field(&mut self, key: &KeyEvent) -> bool {
-        let is_on_advice = self.layer() == Layer::Place(View::Advice);
-        if is_on_advice && self.analysis.advising.as_mut().is_some_and(|advising| advice::type_key(advising, key)) {
+        if self.is_advice_on_top()
+            && self.analysis.advising.as_mut().is_some_and(|advising| advice::type_key(advising, key))
+        {
             return true;
         }
-        if self.lesson_or_quiz.type_count(key) {
+        if self.lesson_or_quiz.type_into_hand_count(key) {
             return true;
         }
         match self.focused_editor().map(|edit| editor::type_key(edit, key)) {
@@ -38,11 +39,14 @@ impl App {
         }
     }
 
+    fn is_advice_on_top(&self) -> bool {
+        self.layer() == Layer::Place(View::Advice)
+    }
+
     /// The editor, if it has the keyboard focus.
     fn focused_editor(&mut self) -> Option<&mut Edit> {
         // Advice also has the context `Typing`, but for a field of its own.
-        let has_fields =
-            matches!(self.context(), Context::Edit | Context::Typing) && self.layer() != Layer::Place(View::Advice);
+        let has_fields = matches!(self.context(), Context::Edit | Context::Typing) && !self.is_advice_on_top();
         if has_fields && !self.has_popup() { self.analysis.edit.as_mut() } else { None }
     }
 }

@@ -29,7 +29,7 @@ pub(crate) struct ViewInput<'a> {
     pub(crate) medium: Medium,
     pub(crate) letter_size: LetterSize,
     pub(crate) clock: Clock,
-    /// Whether previews show the events after the clock, dimmed.
+    /// Whether a preview of a run, such as the editor's, shows the events after the clock, dimmed.
     pub(crate) shows_future: bool,
     /// `None` outside the lesson.
     pub(crate) presentation: Option<Presentation<'a>>,
@@ -121,7 +121,7 @@ impl<'a> ViewInput<'a> {
 #[derive(Clone, Copy)]
 pub(crate) struct Clock {
     pub(crate) at: Time,
-    /// `at`, plus the part of the next step that has passed during playback.
+    /// The exact time during playback, which moves the arrows. It may be 12.4 s while `at` is still 12 s.
     pub(crate) animated_at: Time,
     /// How far the animation has got, with its caption and the playing time that is left. It is set while the run
     /// plays, is paused, or waits at a lesson page's stop.
@@ -176,12 +176,13 @@ pub(crate) struct Presentation<'a> {
 pub enum Medium {
     /// An interactive terminal, either local or in a seat's browser.
     Terminal,
-    /// An export, which has its own title, text and controls. Only the picture is drawn, on the whole screen.
+    /// A web page, and not a page of the lesson. This is an export, which has its own title, text and controls. Only
+    /// the picture is drawn, on the whole screen.
     Page,
 }
 
 impl Medium {
-    /// Whether the output is an HTML or SVG export. `Page` means a web page, not a page of the lesson.
+    /// Whether the output is an HTML or SVG export.
     pub(crate) const fn is_export(self) -> bool {
         matches!(self, Self::Page)
     }
@@ -194,7 +195,7 @@ pub enum StatusMessage {
     Problem(String),
     /// A confirmation. It replaces the caption.
     News(String),
-    /// A hint about the key that was just pressed. It replaces the key bar at the bottom of the screen.
+    /// A hint about the key that was just pressed. It replaces the key bar. The variant's name is released.
     Elsewhere(String),
 }
 

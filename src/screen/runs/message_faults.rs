@@ -46,6 +46,7 @@ impl WhatIf {
     pub fn new(trace: &Arc<Trace>, asked_at: Time) -> Option<Self> {
         let messages: Vec<Message> = trace.messages().copied().collect();
         let snapshot = Snapshot::at(trace, asked_at);
+        // `wire` lists the messages in flight.
         let in_flight = if snapshot.ended { None } else { snapshot.wire.first().map(|sent| sent.message.id) };
         let first_faulty = trace.irregular_messages().first().copied();
         let selected = in_flight.or(first_faulty).or(messages.first().map(|message| message.id))?;

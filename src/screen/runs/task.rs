@@ -43,8 +43,8 @@ impl fmt::Debug for Spawner {
 
 /// The work of a [`Task`]. Dropping it ends the task without a result.
 pub struct Job {
-    /// Identifies the result that the job computes. If two players submit the same fix, their jobs have the same
-    /// subject, and a workshop's queue does not cut one short to make way for the other.
+    /// Identifies the result that the job computes. A workshop's queue may interrupt a long job to make way for a
+    /// waiting one. It does not if both have the same subject, as when two players submit the same fix.
     pub subject: Option<usize>,
     work: Box<dyn FnOnce() + Send>,
     is_cancelled: Box<dyn Fn() -> bool + Send>,
@@ -173,6 +173,7 @@ impl<T> Task<T> {
     /// Marks the task for a restart, even if it is stopped or done.
     pub(crate) fn mark_for_restart(&mut self) {
         self.cancel_if_running(State::Due);
+        // That call leaves a stopped or finished task as it is.
         self.state = State::Due;
     }
 

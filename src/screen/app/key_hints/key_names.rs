@@ -14,6 +14,7 @@ pub(super) fn key_name(app: &App, binding: &Binding) -> String {
         ("→", Action::StepClock(_)) if !ascii => "←→".to_owned(),
         ("→", Action::Move(_)) if app.context() == Context::FixIt && !ascii => "←→".to_owned(),
         ("→", Action::Move(_)) if app.context() == Context::Summary => selecting_arrows(app).to_owned(),
+        // The summary binds page turns to PgUp and PgDn. If an arrow does the same, show it, as other pages do.
         ("PgUp", Action::PageBack) if app.context() == Context::Summary => keys::label("←", ascii).to_owned(),
         ("PgDn", Action::PageForward) if app.is_page_unfinished() => keys::label("→", ascii).to_owned(),
         (key, _) => keys::label(key, ascii).to_owned(),
@@ -24,10 +25,13 @@ pub(super) fn key_name(app: &App, binding: &Binding) -> String {
 /// After that, `←` still does so from the first column.
 fn selecting_arrows(app: &App) -> &'static str {
     let [symbols, words] = if !app.left_arrow_leaves_summary() {
+        // No arrow goes back to another page.
         ["←↑↓→", "arrows"]
     } else if app.place.has_moved_summary_cursor {
+        // The cursor has moved, and is in the first column.
         ["↑↓→", "Up Down ->"]
     } else {
+        // The cursor has not moved yet.
         ["↑↓", "Up Down"]
     };
     if app.appearance().ascii { words } else { symbols }

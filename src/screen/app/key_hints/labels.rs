@@ -56,8 +56,8 @@ fn chapter_label(app: &App, default: Option<&'static str>) -> Option<&'static st
     {
         return None;
     }
-    let are_titled_as_questions = app.lesson_state().has_audience_questions();
-    reword(default, if are_titled_as_questions { "questions" } else { "advanced" })
+    let chapters_are_questions = app.lesson_state().has_audience_questions();
+    reword(default, if chapters_are_questions { "questions" } else { "advanced" })
 }
 
 /// The default label of Esc is "back".
@@ -109,7 +109,8 @@ fn screen_specific_label(
             if left_arrow_turns_page { default } else { None }
         }
 
-        // Advice is a questionnaire. Its result drops the keys that change the answers, and `=` applies the advice.
+        // Advice is a questionnaire. Its result drops the keys that change an answer or the service, and `=` applies
+        // the advice.
         (Context::Advice, Action::Move(_) | Action::Contract(_)) if app.shows_advice_result() => None,
         (Context::Advice, Action::Check) if app.shows_advice_result() => Some("apply"),
 

@@ -45,10 +45,10 @@ fn works_now(app: &App, action: Action) -> bool {
 /// These rules are design choices that keep the bar short.
 fn is_worth_showing(app: &App, context: Context, action: Action) -> bool {
     match (context, action) {
-        // In the menu or the list of advanced chapters, the user is already choosing where to go.
-        (Context::Menu | Context::PreparedAnswers, Action::Summary | Action::Lesson | Action::Menu)
+        // In the menu or the list of prepared answers, the user is already choosing where to go.
+        (Context::Menu | Context::PreparedAnswers, Action::Summary | Action::Lesson | Action::Menu) => false,
         // The Why screen would give away the answer to a question.
-        | (Context::Question, Action::Why) => false,
+        (_, Action::Why) => context != Context::Question,
         (_, Action::Summary | Action::Lesson) => !app.is_on_screen_of(action),
 
         (Context::Lesson, Action::Quit) => {
@@ -56,7 +56,7 @@ fn is_worth_showing(app: &App, context: Context, action: Action) -> bool {
             let is_last_page = app.lesson_if_on_page().is_some_and(LessonState::is_at_end);
             is_title_page || is_last_page
         }
-        // A question page may play a run first, under a sentence that stands in for the question. The keys for
+        // A question page may first play a run, with an interim sentence that only introduces that run. The keys for
         // answering wait for the question. `q` is hidden too, or it would briefly take one of their slots.
         (Context::Question, Action::Nth(_) | Action::HandsOrVotes | Action::Quit) => app.interim_sentence().is_none(),
 
@@ -81,8 +81,8 @@ pub(super) fn shorten_for_audience(entries: &mut Vec<Entry>, app: &App) {
     let limit = if app.is_on_page() { KEYS_ON_PAGE_MAX } else { KEYS_ON_RUN_MAX };
     let offered = shortlist.iter().copied().filter(|action| has_entry(entries, *action));
     let kept: Vec<Action> = offered.take(limit).collect();
-    // Pausing a page adds the key that steps the clock. That would push another key out, so it is exempt from the
-    // limit.
+    // Pausing a page adds the key that steps the clock. That would push another key out, so the shortlists of pages
+    // omit it, and it is kept in addition.
     entries.retain(|(action, _)| kept.contains(action) || *action == Action::StepClock(Forward));
 }
 
@@ -94,7 +94,8 @@ fn shortlist(app: &App) -> Option<&'static [Action]> {
         PageForward, Play, Quit, Replay, StepClock, Summary, WhatIf, Why,
     };
 
-    // This is the usual context, except that the lesson's title page counts as `FirstPage`.
+    // This is the usual context, except that the lesson's title page counts as `FirstPage`. The lesson's last summary
+    // page has the context `Summary`, like the summary screen.
     let wanted: &[Action] = match app.context_for_hints() {
         Context::FirstPage => &[PageForward, ANY_DIGIT, Summary, Menu, Help, Quit],
         Context::Summary if app.is_page_unfinished() => &[LockKeyboard, PageForward, Play, Help],

@@ -1,4 +1,4 @@
-//! Gives an action to a popup, and draws it. If the layer is an ordinary screen, both jobs go on to `app/routes.rs`.
+//! Handles a popup's actions, and draws the popup. For an ordinary screen, both jobs go on to `app/routes.rs`.
 //!
 //! Suppose that the user opens the menu on a lesson page, and then presses `?`. Three layers are now open:
 //!
@@ -25,7 +25,7 @@ impl App {
     /// Gives an action to a layer. The reply says what else the app should do, such as closing that layer.
     pub(in crate::app) fn reply_of(&mut self, layer: Layer, action: Action) -> Reply {
         match layer {
-            // A blanked screen, and the address at which phones join the room, have nothing to select.
+            // A blanked screen, and the address at which phones join the room, have no actions, so any key closes them.
             Layer::Blank | Layer::Join => Reply::Close,
             Layer::Help { mut page } => {
                 let reply = help::actions::act(&mut page, action);
@@ -40,6 +40,7 @@ impl App {
             Layer::Modal(mut modal) => {
                 let reply = match &mut modal {
                     Modal::Menu { selected } => menu::actions::act(selected, action, &self.menu_contents()),
+                    // This lists the audience's likely questions, each of which opens a prepared answer.
                     Modal::PreparedAnswers { selected } => {
                         audience_questions::actions::act(selected, action, &self.lesson_or_quiz)
                     }
@@ -68,6 +69,7 @@ impl App {
                 let join_input = JoinInput {
                     phones: self.analysis.phones.as_ref()?,
                     workshop: self.workshop.as_ref().map(|workshop| &workshop.join_notice),
+                    // While a command waits for a second press, the status message says so: "Press q again".
                     prompt: if self.prompt.is_some() { self.message() } else { None },
                 };
                 join::view::draw(frame, area, join_input, input.appearance);

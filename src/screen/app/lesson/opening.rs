@@ -33,11 +33,12 @@ impl App {
             return self.continue_after_workshop_quiz();
         }
         self.close_quiz();
+        // A page that is on screen skips to its end. A covered page reappears as the user left it.
         if self.is_on_page() { self.show_page_without_animation() } else { self.uncover_or_open_page() }
     }
 
-    /// In a workshop, the audience takes a quiz before the lesson. So the title page plays when that quiz closes. Any
-    /// other page stays as the host left it.
+    /// In a workshop, the audience takes a quiz before the lesson. So the title page plays its run when that quiz
+    /// closes. Any other page stays as the host left it.
     fn continue_after_workshop_quiz(&mut self) {
         self.close_quiz();
         self.uncover_or_open_page();

@@ -25,6 +25,7 @@ impl App {
         if self.has_unsaved_workshop_quiz() {
             return Some("The quiz is not saved. Ctrl-S saves it, and q quits.");
         }
+        // Even with everything saved, quitting disconnects the phones, so it still takes a second press.
         let mut quizzes = WorkshopQuiz::BOTH.into_iter().filter_map(|which| self.workshop_quiz(which));
         quizzes.any(LessonState::was_ever_saved).then_some(QUIT_AFTER_SAVE)
     }
@@ -49,12 +50,13 @@ impl App {
     }
 
     /// An audience's votes always matter. A single user's answers matter only in the middle of a quiz, or if `--out`
-    /// was given.
+    /// names a results file.
     fn has_answers_worth_keeping(&self) -> bool {
         let current = &self.lesson_or_quiz;
         let is_mid_quiz = current.is_taking_quiz() && current.page().kind == PageKind::Question;
         let has_out_option = self.analysis.quiz_out.is_some();
-        let answers_matter = self.has_voting_audience() || is_mid_quiz || has_out_option;
+        let has_audience = current.room;
+        let answers_matter = has_audience || is_mid_quiz || has_out_option;
 
         // If a quiz has interrupted the lesson, the lesson may have votes too.
         let lesson_has_audience = self.main_lesson().room;

@@ -1,7 +1,7 @@
 //! Saves the results of a quiz.
 //!
 //! The app does no I/O. It sets `save_request`, and the runtime writes the file and reports back to `record_quiz_save`.
-//! A quiz on its own is saved to the file `quiz_out`, if the user has named one. A workshop has two quizzes, which the
+//! A standalone quiz is saved to the file `quiz_out`, if the user has named one. A workshop has two quizzes, which the
 //! host saves with Ctrl-S.
 //!
 //! For example, `q` in the middle of a quiz warns that a second `q` discards the answers, and calls
@@ -48,7 +48,7 @@ impl App {
         }
     }
 
-    /// Ctrl-C quits without a warning, so it first saves a quiz on its own, or the quizzes of a workshop.
+    /// Ctrl-C quits without a warning, so it first saves a standalone quiz, or the quizzes of a workshop.
     pub(in crate::app) fn save_before_interrupt(&mut self) {
         self.save_abandoned_quiz();
         if self.has_unsaved_workshop_quiz() {

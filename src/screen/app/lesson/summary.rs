@@ -1,8 +1,8 @@
 //! Keyboard handling in the summary, the table of runs with a column for each strategy and a row for each fault.
 //!
-//! The summary is a screen of its own, and also appears on lesson pages. The last such page is *selectable*: the arrows
-//! move a cursor, `grid.choice`, as on that screen. But some presenters' clickers send only arrows, so those must turn
-//! the page too:
+//! The summary is a screen of its own, and also appears on lesson pages. The last such page of the main lesson is
+//! *selectable*, and so is the last one of the advanced chapters. On those, the arrows move a cursor, `grid.choice`, as
+//! on the summary screen. But some presenters' clickers send only arrows, so those must turn the page too:
 //!
 //! | Key | Turns | If the cursor |
 //! |---|---|---|
@@ -43,8 +43,8 @@ impl App {
         if matches!(self.place.origin, Origin::EndOfRun) {
             return true;
         }
-        // The screen was opened from a lesson page. If that page is the selectable summary, the user has only changed
-        // the table, as by adding strategies, and is still selecting runs. So there `←` stays with the cursor.
+        // `←` also returns to a lesson page, except to the selectable one. Adding strategies on that page opens the
+        // larger table as a screen over it. To the user, that is still the same table, so `←` must not close it.
         let was_opened_from_page = self.place_below().is_some_and(|below| below.view() == View::Page);
         was_opened_from_page && !self.lesson_or_quiz.is_on_selectable_summary()
     }
@@ -71,7 +71,8 @@ impl App {
 
         match action {
             Action::Move(Direction::Left) if self.left_arrow_leaves_summary() => {
-                // On a page that has played, "back" would first rewind to its pause for the speaker. Skip that.
+                // A page can pause midway, so that the speaker can comment. Once it has played, "back" rewinds to that
+                // pause. Mark the page as never played, so that "back" turns it at once.
                 self.place.progress = Progress::Skipped;
                 self.act(Action::PageBack);
             }
@@ -83,7 +84,7 @@ impl App {
 
             Action::Move(_) | Action::Nth(_) => return self.offer_to_layer(Layer::Place(View::Summary), action),
             Action::Open => self.open_selected_run(),
-            // This key leads to the main lesson's final summary. From an advanced chapter's summary, it still does.
+            // The user is already on the page that `s` opens.
             Action::Summary if self.lesson_or_quiz.is_on_main_summary() => {
                 self.show_hint("This is the summary. Enter opens the selected run.");
             }

@@ -13,6 +13,7 @@ use crate::runs::grid::{Cell, Grid};
 
 impl App {
     pub(in crate::app) fn focused_run(&self) -> &Trace {
+        // `drawn_view()` is the open screen, `view()`, or for a lesson page the screen that the page looks like.
         let selected = match self.drawn_view() {
             View::Game => self.current_game().map(Game::trace),
             View::Incidents => self.analysis.cases.selected_run(),
@@ -33,7 +34,7 @@ impl App {
     /// A new place whose current run is the focused run.
     pub(super) fn place_for_focused_run(&self, view: View) -> Place {
         if self.current_game().is_some_and(|game| !game.is_over()) {
-            // An unfinished game has no run to show yet, so use the runs of the screen from which it was opened.
+            // A game in progress has no finished run, so use the runs of the screen from which it was opened.
             return Place::new(view, self.place_below().unwrap_or(&self.place).grid.clone(), Time::ZERO);
         }
         let focused = self.focused_run();

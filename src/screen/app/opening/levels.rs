@@ -17,12 +17,13 @@ impl App {
     pub(in crate::app) fn open_challenge(&mut self) {
         let challenges = &mut *self.analysis.challenges;
         let start = challenges.selected_level().initial_run();
-        let editable_part = challenges.selected_challenge().open_part();
+        let editable_part = challenges.selected_level().challenge().open_part();
         let draft = challenges.take_draft();
 
         self.open_run(self.view_of_challenge(), &start);
         self.set_clock(self.trace().end());
         self.analysis.edit = Some(Edit::from_spec(&start, editable_part));
+        // This also resumes any unfinished game.
         self.analysis.challenges.open_selected(&self.spawner);
 
         if draft.is_some() {

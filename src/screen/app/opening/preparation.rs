@@ -2,8 +2,9 @@
 //!
 //! State in `place` ends when the screen closes. The other fields of the app, such as `analysis`, can outlast it.
 //!
-//! The screen's run is `trace()`, which ends at `end_of_run()`. The screens "Compare" and "What if" have several runs,
-//! the longest of which ends at `end_on_screen()`.
+//! `grid()` has a run for every strategy under every fault. The screen's run is `trace()`, which ends at
+//! `end_of_run()`. The screens "Compare" and "What if" have several runs, the longest of which ends at
+//! `end_on_screen()`.
 
 use retryscope_core::model::Time;
 use retryscope_core::trace::Snapshot;
@@ -54,8 +55,9 @@ impl App {
         let is_lessons_task = self.lesson_or_quiz.begun && task.tool == self.lesson_or_quiz.beat().scenario.task.tool;
         let rewording = self.lesson_or_quiz.rewording().filter(|words| is_lessons_task && words.applies_to(task));
         self.place.questions = Some(QuestionList::new(self.grid(), rewording.as_ref()));
-        // Start on the questions. While this field is set, the screen lists one message's faults instead.
-        self.analysis.what_if = None;
+        // The screen can also list the faults of one message, but it starts on the questions.
+        let message_faults = &mut self.analysis.what_if;
+        *message_faults = None;
         self.pause_at(self.end_on_screen());
     }
 
@@ -71,7 +73,8 @@ impl App {
     fn prepare_advice(&mut self) {
         let run = self.spec().clone();
         let is_same_run = self.advice_and_map.advice_run.as_ref() == Some(&run);
-        let keeps_answers = self.advice_state().is_some_and(|answers| is_same_run || answers.is_about_run(&run));
+        let keeps_answers =
+            self.analysis.advising.as_ref().is_some_and(|answers| is_same_run || answers.is_about_run(&run));
         if !keeps_answers {
             self.analysis.advising = Some(AdviceState::of(&run));
         }

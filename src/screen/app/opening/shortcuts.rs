@@ -34,10 +34,12 @@ impl App {
             }
 
             _ => match view_opened_by(action) {
-                // The summary has rules of its own for choosing its runs.
+                // The summary has rules of its own for choosing its runs. The origin says how it was opened: by its
+                // key, and not by stepping past the end of a run.
                 Some(View::Summary) if self.view() != View::Summary => self.open_summary(Origin::Ordinary),
                 // From a lesson page, the user explores whatever that page shows.
                 Some(View::Run) if self.view() == View::Page => self.explore_page(),
+                // The levels are another part of the workshop, so they replace its quiz, which keeps its votes.
                 Some(View::Levels) if self.lesson_or_quiz.workshop_quiz.is_some() => {
                     self.close_quiz();
                     self.open_view(View::Levels);

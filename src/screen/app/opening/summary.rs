@@ -32,14 +32,14 @@ impl App {
             self.clamp_clock_to_run();
         }
 
-        let summary_grid = self.grid();
-        self.move_summary_cursor_to(previous_grid.chosen_cell_in(summary_grid));
+        let cell_of_previous_run = previous_grid.chosen_cell_in(self.grid());
+        self.move_summary_cursor_to(cell_of_previous_run);
     }
 
     fn grid_with_current_run(&self) -> Grid {
         if self.view() == View::Game {
-            // A game's run comes from the player's moves, and is not in the game screen's grid. Take the grid that any
-            // other screen gets when it is opened from the game.
+            // A game's run comes from the player's moves, and is not in the game screen's grid. A place that is opened
+            // from a finished game gets a grid with that run, so take the grid of such a place.
             return self.place_for_focused_run(View::Summary).grid;
         }
         self.grid().clone()
@@ -76,7 +76,7 @@ impl App {
         self.place.grid.set_cursor(cell);
     }
 
-    /// Makes the summary of these strategies and faults the first screen.
+    /// Makes the summary of these strategies and faults the first screen. "Matrix" is the released name.
     pub fn show_matrix(&mut self, sets: Sets) {
         self.start_at(View::Summary);
         self.show_sets(sets);

@@ -1,6 +1,7 @@
 //! The animations that start without the play key: the title page, a move in a game, and a run with the player's fix.
 //!
-//! They are off at first, because a program that draws single frames needs each picture in its final state.
+//! They are off at first, because a program that draws single frames, such as a test, needs each picture in its final
+//! state.
 
 use std::time::Duration;
 
@@ -40,8 +41,8 @@ impl App {
         // A player in a browser gets this one animation, although the others are off there.
         let may_start = self.auto_start == AutoStart::On || self.is_seat();
         // The player can swap the list for the full editor, which does not replay.
-        let shows_settings_list = self.view() == View::Fix && self.challenges().shows_fix_it();
-        if may_start && shows_settings_list {
+        let is_on_list = self.view() == View::Fix && self.challenges().shows_settings_list();
+        if may_start && is_on_list {
             self.replay();
         }
     }

@@ -1,7 +1,7 @@
 //! Puts a playback at a given moment, without playing up to it.
 //!
-//! A `Playhead` is a playback in progress. Its `Position` has the simulated time twice: `at` for the clock's label, and
-//! `motion` for the moving messages.
+//! A `Playhead` is a playback in progress. Its `Position` has the simulated time twice: `at` is rounded for the clock's
+//! label, and `motion` is exact, so that messages move smoothly.
 
 use retryscope_core::model::Time;
 
@@ -31,11 +31,11 @@ impl App {
             // The export takes its positions from a schedule of its own, so this one is empty.
             let schedule = Schedule::new(&[], Pace::RUN, Span::between(position.at, position.at));
             self.place.playhead = Some(Playhead { schedule, position });
-            self.place.progress = self.place.progress.unfinished();
+            self.place.progress = self.place.progress.marked_unfinished();
         } else {
             self.place.playhead = None;
             self.clamp_clock_to_run();
-            self.place.progress = self.place.progress.finished();
+            self.place.progress = self.place.progress.marked_finished();
         }
     }
 }

@@ -17,7 +17,7 @@
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps;
-use retryscope_core::model::{AgentId, SimDuration};
+use retryscope_core::model::{AgentId, SimDuration, Time};
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{Event, EventKind, Message, MessageId};
 
@@ -103,14 +103,10 @@ impl<'a> History<'a> {
     fn explain_redelivery(self, request: &Message, copy: MessageId) -> Repeat {
         // Only a request that goes through a queue has a lease: the time after which the queue delivers it again.
         let lease = self.trace.lease_of(request);
-        // Count the deliveries of the request.
-        // The network makes all its copies at once, so the count can stop at `copy`. A queue can make another at any
-        // later time, so its count goes on to the time on the clock.
-        let copied_until = if lease.is_some() { self.snapshot.at } else { self.trace.message(copy).sent_at };
-        let messages = self.trace.sent_since(request.sent_at).take_while(|message| message.sent_at <= copied_until);
-        let deliveries = messages
-            .filter(|message| self.request_as_sent(message.id).id == request.id && self.has_arrived(message))
-            .count();
+        // The network makes all its copies at once, so later messages need not be searched. A queue can make another
+        // copy at any time.
+        let search_until = if lease.is_some() { self.snapshot.at } else { self.trace.message(copy).sent_at };
+        let deliveries = self.count_deliveries(request, search_until);
 
         let times = times_in_words(deliveries);
         let name = message_name(self.trace, request);
@@ -120,6 +116,14 @@ impl<'a> History<'a> {
         };
         let causes = vec![Cause::new(self.trace.message(copy).sent_at, StageAnchor::Arrow(copy), &clause)];
         Repeat::new(request.agent, Trigger::Redelivery { deliveries }, clause, causes)
+    }
+
+    /// Counts the arrivals of a request, and of its copies that were sent by `sent_until`.
+    fn count_deliveries(self, request: &Message, sent_until: Time) -> usize {
+        let messages = self.trace.sent_since(request.sent_at).take_while(|message| message.sent_at <= sent_until);
+        messages
+            .filter(|message| self.request_as_sent(message.id).id == request.id && self.has_arrived(message))
+            .count()
     }
 
     /// Why an agent sent `second` after `first`. Both requests took effect.
@@ -134,6 +138,7 @@ impl<'a> History<'a> {
             && last_interval.initiator != first_interval.initiator
         {
             let mut later = self.explain_interval(first, &last_interval);
+            // An interval's last cause is always the decision to send again.
             let decision_to_resend = later.causes.pop();
             repeat.causes.extend(decision_to_resend);
             repeat.reason.clause = format!("{}; later, {}", repeat.reason.clause, later.reason.clause);
@@ -194,6 +199,7 @@ impl<'a> History<'a> {
                 format!("{agent} could not know whether {first_name} had taken effect, and retried")
             };
             // The agent decides to retry when its wait ends. An SDK retries unseen, so that cause points at the retry.
+            // An obstacle is found only for a wait that has ended, so the second arm is always the SDK's.
             causes.push(match self.end_of_wait(previous) {
                 Some(end) if !is_sdk_retry => Cause::of_agent(end, &retry_clause),
                 _ => Cause::of_sender(retry, &format!("the SDK sent the request again, without telling {agent}")),

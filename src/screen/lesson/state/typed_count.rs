@@ -33,7 +33,7 @@ impl LessonState {
 
     /// Applies a key to the count that is being typed, and returns whether it used the key. An unused key ends the
     /// typing, and keeps its usual meaning.
-    pub(crate) fn type_count(&mut self, key: &KeyEvent) -> bool {
+    pub(crate) fn type_into_hand_count(&mut self, key: &KeyEvent) -> bool {
         // Taking the state ends the typing, unless a branch below stores it again.
         let Some(typed) = self.typed_count.take().filter(|typed| typed.page == self.page_index) else { return false };
         let Some(poll) = self.asked_poll_mut() else { return false };

@@ -99,13 +99,14 @@ impl GridBuilder {
             // The current run (`chosen`) and the summary's cursor (`choice`) start on the same cell.
             chosen: selected_cell,
             choice: selected_cell,
-            // The requested and the actual time at the last change of cell. There has been no change yet.
+            // `select_cell` uses this to keep the user's place in time when they switch between runs.
             clock: [Time::ZERO; 2],
             // `seen` is a run that was recorded from a real client. A new grid has only simulated runs.
             seen: None,
             shows_seen: false,
 
-            // The outcomes are computed below, and the other two on first use.
+            // The outcomes are computed below. The traces are simulated on first use, and so are the two extra runs
+            // with which the summary compares a hashed and a pinned key.
             outcomes: Vec::new(),
             traces: vec![OnceLock::new(); cell_count],
             hashed_and_pinned_outcomes: OnceLock::new(),

@@ -15,7 +15,8 @@ pub(super) struct Circumstances {
     chosen: Vec<Circumstance>,
     /// The settings of the user's strategy that the grid was asked to share, converted to circumstances.
     pub(super) from_strategy: Vec<Circumstance>,
-    /// Whether runs lose their `expect`, the result that the user's file predicts.
+    /// Whether runs lose their `expect`, the result that the user's file predicts. A change on the What if screen sets
+    /// this, because the prediction may no longer hold.
     pub(super) clears_expectation: bool,
 }
 
@@ -70,9 +71,9 @@ impl Circumstances {
             return false;
         }
 
-        // Do not share a rewording if an agent starts the operation over, as after a restart. The user's strategy
-        // rewords only retries, so it would start over with the original words. The circumstance would make the other
-        // strategies start over with new words, which is a harder test.
+        // As a strategy's setting, a rewording affects only retries. As a circumstance, it also affects an agent that
+        // starts over, as after a restart. In such a run, sharing it would give the other strategies a harder test than
+        // the user's, so it is not shared.
         if matches!(setting, Circumstance::Rewording(_)) {
             return !self.from_strategy.iter().chain(&self.chosen).any(starts_operation_over);
         }

@@ -1,6 +1,6 @@
 //! A column of the grid of runs: a strategy, and how it makes its key.
 //!
-//! One preset follows the recipe, so "recipe" here means that preset: `pinned-key` or `pinned-intent-key`.
+//! "Recipe" here means the preset that follows the recipe: `pinned-key`, also under its older name `pinned-intent-key`.
 
 use retryscope_core::internal::spec::{KeySource, Parts, Policy, RunSpec};
 use retryscope_core::model::{SimDuration, Strategy};
@@ -30,6 +30,7 @@ impl Column {
     }
 
     pub(super) fn of_preset(strategy: &Strategy) -> Self {
+        // A bare strategy does not say whether its key is hashed or pinned, so look up its whole policy.
         let Policy { strategy, key } = Policy::restored_from(strategy);
         let key = if Policy::stands_for_recipe(&strategy) { ColumnKey::Recipe } else { ColumnKey::Given(key) };
         Self { strategy, key }

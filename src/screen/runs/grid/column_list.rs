@@ -11,7 +11,8 @@ use super::Sets;
 use super::column::Column;
 
 /// `sets` says which presets to show, and `own` has the user's strategy before and after any edits. `selected` is the
-/// strategy of the run on screen, and is always included unchanged.
+/// strategy of the run on screen, and is always included unchanged. `preset_timeout` is the user's timeout after any
+/// edits, or `None` if the presets keep their own.
 pub(super) fn list_columns(
     sets: &Sets,
     own: &[Column],
@@ -22,7 +23,7 @@ pub(super) fn list_columns(
     let mut columns = preset_columns(sets, preset_timeout);
 
     if model_rewords {
-        // Leave out any strategy that does not say which key a reworded retry carries.
+        // Leave out any strategy that does not say which key a reworded retry carries, as with a bare `per-intent` key.
         columns.retain(|column| !column.is_ambiguous_under_rewording());
         // A rewording breaks a hashed key but not a pinned one. To show that, the grid needs a hashed key.
         if !columns.iter().chain(own).chain([selected]).any(Column::is_hashed) {
@@ -42,8 +43,12 @@ pub(super) fn list_columns(
 
         // The user may have opened "naive retry" and then edited the timeout. The unedited version would appear as a
         // second "naive retry" with the old timeout, so it takes the new timeout, and merges with the preset's column.
-        let timeout = if is_preset(sets, &column.strategy) { preset_timeout } else { None };
-        replace_or_push(&mut columns, column.clone().with_timeout(timeout));
+        let column = if is_preset(sets, &column.strategy) {
+            column.clone().with_timeout(preset_timeout)
+        } else {
+            column.clone()
+        };
+        replace_or_push(&mut columns, column);
     }
     columns
 }

@@ -26,8 +26,11 @@ impl Grid {
 
     /// Two grids with the same presets can still differ. After an edit, for example, the presets take the new timeout.
     fn has_keys_and_timeouts_for(&self, spec: &RunSpec) -> bool {
+        // A new grid has had no edits.
+        let own_columns = [];
         let preset_timeout = None;
-        let expected = list_columns(&self.sets, &[], &Column::of_spec(spec), self.has_rewording(), preset_timeout);
+        let expected =
+            list_columns(&self.sets, &own_columns, &Column::of_spec(spec), self.has_rewording(), preset_timeout);
 
         let has_same_keys = expected.iter().map(|column| &column.key).eq(&self.details.column_keys);
         let has_same_timeouts =
@@ -39,7 +42,8 @@ impl Grid {
     fn has_cell_for(&self, scenario: &Scenario) -> bool {
         let Scenario { strategy, fault, .. } = scenario;
         let cell = Scenario { strategy: strategy.clone(), fault: fault.clone(), ..self.base.clone() };
-        cell == *scenario && self.strategies.contains(strategy) && self.faults.contains(fault)
+        let is_rest_equal_to_base = cell == *scenario;
+        is_rest_equal_to_base && self.strategies.contains(strategy) && self.faults.contains(fault)
     }
 
     /// Whether the user's own scenarios have added a column or a row that is neither a preset nor that of `scenario`.

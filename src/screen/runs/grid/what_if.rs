@@ -1,7 +1,7 @@
 //! Applies a change from the What if screen to a grid of strategies and faults.
 //!
-//! A new fault, such as a lost request, moves the selection to that fault's row. A new circumstance, such as a restart,
-//! applies to every cell.
+//! A new fault, such as a lost request, moves the current run (the cell `chosen`) to that fault's row. A new
+//! circumstance, such as a restart, applies to every cell.
 
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::internal::what_if::RunChange;
@@ -18,19 +18,20 @@ impl Grid {
             // A grid always has a row for the fault of the user's edited scenario, so this keeps the fault selectable.
             builder.own.edited = builder.own.edited.with_fault(fault.clone());
         }
-        builder.build(&self.selection_after(change))
+        builder.build(&self.current_spec_after(change))
     }
 
     /// Only the current run after a change. This simulates nothing.
     pub(crate) fn run_after(&self, change: &RunChange) -> RunSpec {
-        self.in_circumstances(&self.selection_after(change), self.chosen, &self.circumstances_after(change))
+        // The cell says whether the run has a pinned key, which must be set up again for a rewording.
+        self.in_circumstances(&self.current_spec_after(change), self.chosen, &self.circumstances_after(change))
     }
 
-    fn selection_after(&self, change: &RunChange) -> RunSpec {
-        let selected = self.spec_without_circumstances(self.chosen);
+    fn current_spec_after(&self, change: &RunChange) -> RunSpec {
+        let current = self.spec_without_circumstances(self.chosen);
         match change {
-            RunChange::Fault(fault) => selected.with_fault(fault.clone()),
-            RunChange::Circumstance(_) => selected,
+            RunChange::Fault(fault) => current.with_fault(fault.clone()),
+            RunChange::Circumstance(_) => current,
         }
     }
 

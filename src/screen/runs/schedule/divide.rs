@@ -32,11 +32,11 @@ pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segme
     let latency = runs.iter().map(|run| run.scenario().network.latency).fold(LATENCY_MIN, Ord::max);
     let instants = instants::in_span(runs, pace, span);
 
-    let mut segments = vec![Segment::still(SegmentKind::Lead, span.start, pace.lead_in)];
+    let mut segments = vec![Segment::hold(SegmentKind::Lead, span.start, pace.lead_in)];
     for (index, instant) in instants.iter().enumerate() {
         let is_stop = span.stop.is_some_and(|stop| stop.at == instant.at);
         if is_stop {
-            segments.push(Segment::still(SegmentKind::Stop, instant.at, STOP_LENGTH));
+            segments.push(Segment::hold(SegmentKind::Stop, instant.at, STOP_LENGTH));
         }
         let Some(next) = instants.get(index + 1) else { break };
 
@@ -47,12 +47,12 @@ pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segme
         let mut movements = movements(instant, next, pace, latency);
         // A retry that is sent at the stop pauses before it arrives, so that the audience can compare its key with the
         // earlier one. If the stop has no events, the request was already in flight, and its key has been seen.
-        if is_stop && instant.has_events && next.has_arrival_of_key {
+        if is_stop && instant.has_events && next.keyed_request_arrives {
             hold_before_arrival(&mut movements, pace.comparison);
         }
         segments.extend(movements);
     }
-    segments.push(Segment::still(SegmentKind::Lead, span.end, pace.lead_out));
+    segments.push(Segment::hold(SegmentKind::Lead, span.end, pace.lead_out));
 
     fit_to_pace(&mut segments, pace);
     segments
@@ -62,9 +62,9 @@ pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segme
 fn hold_at(instant: &Instant, pace: &Pace, span: Span) -> Segment {
     let length = if is_already_seen(instant, span) { Duration::ZERO } else { instant.hold };
     if instant.has_caption {
-        Segment::still(SegmentKind::Caption, instant.at, length.max(pace.caption))
+        Segment::hold(SegmentKind::Caption, instant.at, length.max(pace.caption))
     } else {
-        Segment::still(SegmentKind::Event, instant.at, length)
+        Segment::hold(SegmentKind::Event, instant.at, length)
     }
 }
 
@@ -83,8 +83,9 @@ fn is_already_seen(instant: &Instant, span: Span) -> bool {
 /// (fast-forwarded) until 01:28, and arrives steadily. The first or last part is empty if no arrow leaves or arrives.
 fn movements(instant: &Instant, next: &Instant, pace: &Pace, latency: SimDuration) -> Vec<Segment> {
     let steady = |from: Time, to: Time| {
+        // One latency of simulated time plays for `pace.message`.
         let length = scaled(pace.message, to.since(from).as_ms().into(), latency.as_ms().into());
-        Segment { from, to, ..Segment::still(SegmentKind::Steady, instant.at, length) }
+        Segment { from, to, ..Segment::hold(SegmentKind::Steady, instant.at, length) }
     };
     let has_arrows = pace.picture == Picture::Diagram;
     let wait_from = if has_arrows && instant.has_departure { instant.at + latency } else { instant.at };
@@ -109,7 +110,8 @@ fn hold_before_arrival(movements: &mut Vec<Segment>, length: Duration) {
     let near_end = last.from + SimDuration::ms(last.to.since(last.from).as_ms() * 3 / 4);
     movements.extend([
         Segment { to: near_end, length: last.length * 3 / 4, ..last },
-        Segment { latest_instant: last.latest_instant, ..Segment::still(SegmentKind::Event, near_end, length) },
+        // No event happens at `near_end`, so the hold keeps the movement's time of the latest event.
+        Segment { latest_instant: last.latest_instant, ..Segment::hold(SegmentKind::Event, near_end, length) },
         Segment { from: near_end, length: last.length / 4, ..last },
     ]);
 }

@@ -32,6 +32,7 @@ pub(super) fn fit_to_pace(segments: &mut [Segment], pace: &Pace) {
 
     // A short run is slowed towards the pace's shortest time, but to no less than half its speed.
     let stretched = pace.shortest.saturating_sub(fixed + holding).clamp(moving, moving * 2);
+    // If the run is still too long, its movements speed up.
     let fitted_moving = stretched.min(available.saturating_sub(fitted_holding));
 
     let mut start = Duration::ZERO;

@@ -30,7 +30,7 @@ pub(super) struct Instant {
     /// Whether a message arrives. Playback returns to normal speed just before, for the end of its arrow.
     pub(super) has_arrival: bool,
     /// Whether a request with a key reaches the service.
-    pub(super) has_arrival_of_key: bool,
+    pub(super) keyed_request_arrives: bool,
 }
 
 /// The instants in time order. `span` is the part of the runs that plays. Its start and end are always included, and so
@@ -69,7 +69,7 @@ impl Instant {
             has_caption: false,
             has_departure: false,
             has_arrival: false,
-            has_arrival_of_key: false,
+            keyed_request_arrives: false,
         }
     }
 
@@ -86,7 +86,7 @@ impl Instant {
             has_events: true,
             hold,
             has_caption: has_caption(event),
-            has_arrival_of_key: is_arrival_of_key(run, event),
+            keyed_request_arrives: is_arrival_of_key(run, event),
             has_departure: matches!(event.what, EventKind::Sent(_)),
             has_arrival: matches!(event.what, any_event!(Arrived | ArrivedToNobody)),
         }
@@ -98,7 +98,7 @@ impl Instant {
             has_events: self.has_events || other.has_events,
             hold: self.hold.max(other.hold),
             has_caption: self.has_caption || other.has_caption,
-            has_arrival_of_key: self.has_arrival_of_key || other.has_arrival_of_key,
+            keyed_request_arrives: self.keyed_request_arrives || other.keyed_request_arrives,
             has_departure: self.has_departure || other.has_departure,
             has_arrival: self.has_arrival || other.has_arrival,
         }

@@ -13,8 +13,8 @@ const EDGE_SPEED: f64 = 0.35;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Segment {
     pub(super) kind: SegmentKind,
-    /// The time of the latest event or [`SegmentKind::Stop`] up to `from`, or else the time at which playback began.
-    /// The clock on screen rounds down to a whole tick, but never to before this time.
+    /// The clock on screen rounds down, but never to before this time: after an event at 2.5 s, it must not show 2 s.
+    /// This is the time of the latest event or [`SegmentKind::Stop`] up to `from`, or else the start of playback.
     pub(super) latest_instant: Time,
     pub(super) from: Time,
     pub(super) to: Time,
@@ -40,7 +40,7 @@ pub(super) enum SegmentKind {
 
 impl Segment {
     /// A segment in which the clock stays at `at`. Its `start` is set later, by `fit_to_pace`.
-    pub(super) const fn still(kind: SegmentKind, at: Time, length: Duration) -> Self {
+    pub(super) const fn hold(kind: SegmentKind, at: Time, length: Duration) -> Self {
         Self { kind, latest_instant: at, from: at, to: at, start: Duration::ZERO, length }
     }
 

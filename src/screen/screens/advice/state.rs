@@ -55,7 +55,7 @@ pub struct AdviceState {
     /// The run that this questionnaire belongs to, without its fault. Reopening Advice on this run keeps the answers.
     source_run: RunSpec,
     /// The client and the service that the answers describe. It starts as the run on which Advice was opened.
-    answered: RunSpec,
+    described_run: RunSpec,
     /// The contract that prefilled the answers about the service, such as a preset that the user has picked.
     prefilled_contract: Contract,
     retention: RetentionAnswer,
@@ -78,7 +78,7 @@ pub struct AdviceState {
     pub mended: bool,
     /// Whether to save the advice as soon as the search ends.
     pub saves: bool,
-    /// A copy of `answered` without its fault, for [`Self::scenario`] to return by reference.
+    /// A copy of `described_run` without its fault, for [`Self::scenario`] to return by reference.
     scenario: Scenario,
 }
 
@@ -101,7 +101,7 @@ impl AdviceState {
 
             source_run: faultless(run),
             // A file's `expect` states how the original run ends, which an answer may change.
-            answered: run.with(|parts| parts.base_scenario.expect = None),
+            described_run: run.with(|parts| parts.base_scenario.expect = None),
             prefilled_contract: run.settings().contract.clone(),
             retention: RetentionAnswer::Assumed,
             typed_retention: None,
@@ -121,7 +121,7 @@ impl AdviceState {
 
     /// The client and the service that the answers describe.
     pub(crate) const fn spec(&self) -> &RunSpec {
-        &self.answered
+        &self.described_run
     }
 
     pub(crate) const fn has_described_client(&self) -> bool {
@@ -137,8 +137,8 @@ impl AdviceState {
     /// app therefore keeps the answers when the user comes back from watching that run.
     pub(crate) fn adopt_example_run(&mut self) -> RunSpec {
         let run = match &self.search().latest {
-            Some(assessment) => self.spec_advice_from(&assessment.advice).example_run(),
-            None => faultless(&self.answered),
+            Some(assessment) => self.advice_with_answers(&assessment.advice).example_run(),
+            None => faultless(&self.described_run),
         };
         self.source_run = faultless(&run);
         run

@@ -56,7 +56,7 @@ fn draw_when_ready(
     state: &AdviceState,
     draw_page: fn(&mut Frame<'_>, Rect, &ViewInput<'_>, &AdviceState, &SpecAdvice),
 ) {
-    if let Some(advice) = state.completed_spec_advice() {
+    if let Some(advice) = state.completed_advice_with_answers() {
         return draw_page(frame, area, input, state, &advice);
     }
     let status = search_status(input.appearance, state, columns_in(area));

@@ -47,7 +47,7 @@ pub(crate) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, 
         _ => {
             if challenges.game().is_some() {
                 act_in_game(challenges, action)
-            } else if challenges.shows_fix_it() {
+            } else if challenges.shows_settings_list() {
                 fix_it::act(challenges, edit, action, spawner)
             } else {
                 editor::act(edit, action)
@@ -62,7 +62,7 @@ pub(crate) fn context(challenges: &Challenges, edit: Option<&Edit>) -> Context {
         game::context(state)
     } else if challenges.shows_solved_fix() {
         Context::FixSolved
-    } else if challenges.shows_fix_it() {
+    } else if challenges.shows_settings_list() {
         Context::FixIt
     } else {
         edit.map_or(Context::Edit, editor::context)
@@ -76,6 +76,8 @@ pub(crate) fn refusal(challenges: &Challenges, action: Action) -> Option<&'stati
     match action {
         // In the field editor, the player could inject faults that are not among the listed tricks.
         Action::Tab(_) if level.rules().lists_tricks() => Some("This level is played with its buttons."),
+        // In a game, `Check` claims that no moves can win. That is never true of a diagnosis (`Kind::Read`), in which
+        // the player reproduces a given ledger.
         Action::Check if level.challenge().kind == Kind::Read => Some("A diagnosis always has a solution."),
         Action::Hint if level.challenge().hints.is_empty() => Some("This challenge has no hints."),
         _ => game::refusal(state, action),
@@ -95,7 +97,7 @@ fn record_game_grade(challenges: &mut Challenges) -> Reply {
     if needs_saving { Reply::Save(SaveRequest::Progress) } else { Reply::Handled }
 }
 
-/// Switches between the challenge's own view and the field editor, which takes over the moves of a game.
+/// Switches between the challenge's own view and the field editor, which starts from the moves played in a game.
 fn switch_view(challenges: &mut Challenges, edit: &mut Edit) -> Reply {
     // Read the game first: `game()` is `None` while the field editor is open.
     let game_with_tricks = challenges.game().filter(|state| state.game().trick_count() > 0);
@@ -104,6 +106,7 @@ fn switch_view(challenges: &mut Challenges, edit: &mut Edit) -> Reply {
 
     let is_back_in_game = challenges.game().is_some();
     if is_back_in_game {
+        // The grade on screen was that of the editor's run.
         return record_game_grade(challenges);
     }
     // Both views of a fix show the same run, so there is nothing to carry over.

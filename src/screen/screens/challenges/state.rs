@@ -65,7 +65,7 @@ pub struct Challenges {
     /// A run in which the submitted fix fails. It is on screen in place of the edited run, until the next edit.
     pub(crate) failure: Option<Failure>,
     grade_cache: Arc<GradeCache>,
-    /// The number of the hint that a move has hidden, counted from 1. The next hint continues from there.
+    /// Making a move hides the hint on screen. This is its number, counted from 1, from which the next hint continues.
     dismissed_hint: Option<usize>,
     /// The edits to each challenge that was left unsolved, by its index.
     drafts: BTreeMap<usize, Edit>,
@@ -195,6 +195,7 @@ impl Challenges {
         self.selected_level().challenge()
     }
 
+    /// The selected challenge together with its rules and its initial run.
     pub(crate) fn selected_level(&self) -> &ChallengeSpec {
         &self.all[self.selected_index()]
     }
@@ -276,17 +277,17 @@ impl Challenges {
     /// Starts grading a fix, or the claim that nothing breaks the strategy.
     pub(super) fn submit(&mut self, run: RunSpec, spawner: &Spawner) {
         self.clear_feedback();
-        let challenge = self.selected_level().clone();
-        self.grading.submit(&challenge, run, &self.grade_cache, spawner);
+        let level = self.selected_level().clone();
+        self.grading.submit(&level, run, &self.grade_cache, spawner);
     }
 
     /// Whether a fix-it challenge is open and shows its short list of settings.
-    pub(crate) fn shows_fix_it(&self) -> bool {
+    pub(crate) fn shows_settings_list(&self) -> bool {
         self.open.is_some() && self.selected_challenge().kind == Kind::Mend && !self.shows_field_editor
     }
 
     pub(crate) fn shows_solved_fix(&self) -> bool {
-        self.shows_fix_it() && self.open.as_ref().is_some_and(OpenChallenge::is_solved)
+        self.shows_settings_list() && self.open.as_ref().is_some_and(OpenChallenge::is_solved)
     }
 
     pub(crate) fn fix_it_setting(&self) -> Setting {
@@ -305,11 +306,11 @@ impl Challenges {
         self.failure = None;
         self.update_deprecated_fault_picker(trace);
 
-        let challenge = self.selected_level();
+        let level = self.selected_level();
         let grade = match self.grading.par {
-            Some(par) => challenge.judge_run_against(trace, || Some(par)),
+            Some(par) => level.judge_run_against(trace, || Some(par)),
             // The background search has given no par, so `judge_run` searches for it if necessary.
-            None => challenge.judge_run(trace),
+            None => level.judge_run(trace),
         };
         self.record_grade(grade)
     }

@@ -96,7 +96,7 @@ impl Edit {
     }
 
     /// The original value of a changed field, which is `null` if the field was absent. `None` if it is unchanged, and
-    /// for objects, lists, set members and "add" buttons.
+    /// for objects, lists, the on/off rows of a set's members, and "add" buttons.
     pub fn original_value(&self, row: &Row) -> Option<Value> {
         let is_composite = matches!(row.value, Some(Value::Object(_) | Value::Array(_)));
         if is_composite || matches!(row.kind, RowKind::Addition | RowKind::Member(_)) {
@@ -325,7 +325,7 @@ fn first_valid(mut candidates: impl Iterator<Item = Result<RunSpec, EditError>>)
 }
 
 /// A copy of `sample` for the n-th call, lookup or backoff delay. An outage has no number, so it lasts n times 30 s
-/// instead.
+/// instead, which makes each copy different.
 fn numbered_item(sample: &Value, n: u64) -> Value {
     let mut item = sample.clone();
     for field in NUMBERING_FIELDS {

@@ -75,7 +75,7 @@ impl Stage<'_> {
             }
             return Some(self.grey_unless_in_focus(self.saved_arguments_label(attempt.agent, args), index - 1));
         }
-        if !row.has_wait_label() {
+        if !row.can_show_wait_duration() {
             return None;
         }
         Some(self.wait_label(index)?.faded())

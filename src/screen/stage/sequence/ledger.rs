@@ -120,7 +120,7 @@ impl Stage<'_> {
     /// A time in the second line reads `at 00:33` if there is room, because the axis may show a later time beside it.
     fn draw_second_line(&self, frame: &mut Frame<'_>, line: Rect, label: Label, time: Option<String>) {
         if let Some(time) = &time {
-            // The words make room for the bare time, but are never shortened further for `at`.
+            // Shorten the words to leave room for `00:33`. If `at` then fits too, write `no new charge at 00:33`.
             let words = label.clone().fit(line.width.saturating_sub(capped_u16(time.len()) + 1));
             let gap = if words.width() > 0 { " " } else { "" };
             let dated = words.text(StyleRole::Dim, format!("{gap}at {time}"));
@@ -129,7 +129,7 @@ impl Stage<'_> {
             }
         }
 
-        // Otherwise the bare time goes at the right.
+        // Otherwise `00:33` goes at the right edge.
         let free_columns = self.draw_entry_time(frame, line, time, 0);
         write(frame, Rect { width: free_columns, ..line }, &label.fit(free_columns).line());
     }
@@ -169,14 +169,16 @@ impl Stage<'_> {
     fn entry_time(&self, index: usize) -> Option<String> {
         let row = &self.diagram.rows[index];
         let at = row.ledger?.at;
-        // In the row of the present, the axis shows the running clock in place of the row's time.
+        // In the row of the present, the axis shows the running clock in place of the row's time. Once that clock has
+        // passed the entry, the entry needs its own time.
         let axis_shows_clock = index == self.present_row && !self.scene.is_finished();
         let differs_from_axis = at != row.at || (axis_shows_clock && at < self.scene.snapshot.at);
         if !differs_from_axis {
             return None;
         }
 
-        // A narrow column uses the precision of the axis, so that an effect never seems to precede its request.
+        // A narrow column has no room for the exact time. It rounds as the axis does, so that an effect never seems to
+        // precede its request.
         Some(if self.columns.ledger.width >= EXACT_TIME_WIDTH_MIN { at.to_string() } else { self.axis_time_text(at) })
     }
 

@@ -5,7 +5,7 @@
 //!
 //! The exception concerns a strategy that caches its successes: `if args in succeeded: return "completed"`. A second
 //! operation with equal arguments hits that cache, and is never sent. That line explains the run, so it is highlighted
-//! even though another agent executed it.
+//! even though the simulation runs that operation as a second agent.
 
 use retryscope_core::internal::steps::unsent_call;
 use retryscope_core::model::{AgentId, Time};
@@ -48,6 +48,10 @@ pub(in crate::explain::code) fn has_skipped_an_operation(trace: &Trace, snapshot
 fn has_used_cache(trace: &Trace, agent: AgentId, at: Time) -> bool {
     let is_remembered =
         trace.events_at(at).iter().any(|event| event.agent == agent && event.what == EventKind::Remembered);
+    if !is_remembered {
+        return false;
+    }
     // A remembered success comes from the cache or from a pinned key's record. Only the record logs an `unsent_call`.
-    is_remembered && unsent_call(trace, agent, at).is_none()
+    let came_from_record = unsent_call(trace, agent, at).is_some();
+    !came_from_record
 }

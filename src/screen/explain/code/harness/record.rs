@@ -61,7 +61,7 @@ fn before_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
         lines.push((LineId::RecordCompleted, format!("if op has succeeded: {}", code_for(Reaction::Completed))));
         lines.push((LineId::KeyTooOld, format!("if {cannot_resend}: {stop}")));
     } else {
-        // Nothing comes between the two checks, so they share a line.
+        // Nothing comes between the two checks, so they share a line, which keeps the ID of the second check.
         let either = match changed {
             Some(changed) => format!("{changed} or {cannot_resend}"),
             None => cannot_resend.to_owned(),
@@ -69,8 +69,8 @@ fn before_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
         lines.push((LineId::KeyTooOld, format!("if {either}: {stop}")));
     }
 
-    // Once the service has refused every attempt, the record answers "failed". A strategy that fails on a refusal
-    // already has a line for that after `send`. Any other strategy needs one here.
+    // If there have been attempts and the service has refused them all, the record answers "failed". A strategy that
+    // fails on a refusal already has a line for that after `send`. Any other strategy needs one here.
     if !fails_on_refusal(run) {
         lines.push((LineId::RecordFailed, format!("if op was always refused: {}", code_for(Reaction::Fail))));
     }
@@ -109,6 +109,7 @@ fn after_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
 
 /// Whether the record can take this result as proof that one attempt had no effect. A timeout, for example, never is.
 /// This only picks the results that the line names. The line's own condition, "nothing can have run", is the full test.
+/// A result is identified by its `Names`, the long and the short text for it.
 fn may_prove_no_effect(result: &Names, pin: &Pin) -> bool {
     // The service answered, and rejected the request.
     let is_rejection = *result == REFUSED;

@@ -39,7 +39,7 @@ pub(super) fn return_line(trace: &Trace, snapshot: &Snapshot<'_>, report: Report
         (Report::Completed, _) if exit.reaction != Reaction::Completed => LineId::RecordCompleted,
         // The strategy would report "failed", but the record holds an attempt that may have taken effect.
         (Report::UnknownEscalate, LineId::Fail) => LineId::Escalate,
-        // With a record, "failed" comes from a line of its own, which checks that nothing can have run.
+        // With a record, "failed" comes from a line of its own, which checks that no attempt can have taken effect.
         (Report::Failed | Report::FailedBecause(_), LineId::LookupFailed) => LineId::LookupFailedWithoutEffect,
         (Report::Failed | Report::FailedBecause(_), LineId::Exhausted) => LineId::ExhaustedWithoutEffect,
         _ => exit.line,
@@ -61,7 +61,7 @@ fn line_of_unsent_call(trace: &Trace, reported_at: Time) -> Option<LineId> {
     }
 }
 
-/// A line that ends the task, and the status that it returns.
+/// A line that ends the task, and the strategy's reaction in that line, such as `Fail`.
 #[derive(Clone, Copy)]
 struct Exit {
     line: LineId,

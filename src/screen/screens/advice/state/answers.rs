@@ -1,7 +1,7 @@
 //! Changes the answers of the Advice screen's questionnaire, singly or by picking a preset service.
 //!
-//! The answers are stored as one run, `self.answered`, and choosing an answer changes that run's settings. If the run
-//! would become invalid, the answer contradicts the others, and is refused.
+//! The answers are stored as one run, `self.described_run`, and choosing an answer changes that run's settings. If the
+//! run would become invalid, the answer contradicts the others, and is refused.
 
 use retryscope_core::advise;
 use retryscope_core::internal::advise::{all_questions, answer_index_in, answered_spec, is_relevant, usual_task};
@@ -16,7 +16,7 @@ impl AdviceState {
     pub fn cycle_answer(&mut self, way: StepDirection) {
         let question = self.question();
         let count = question.answers.len();
-        let current = answer_index_in(question, &self.answered);
+        let current = answer_index_in(question, &self.described_run);
         let first = current.map_or(0, |index| wrapping_step(index, count, way));
         let candidates = std::iter::successors(Some(first), |index| Some(wrapping_step(*index, count, way)));
         self.choose_first_valid(candidates.take(count));
@@ -32,11 +32,12 @@ impl AdviceState {
         let question = self.question();
         let mut refused = None;
         for answer in indices.into_iter().filter_map(|index| question.answers.get(index)) {
-            let Ok(changed) = answered_spec(&self.answered, &[answer]) else {
+            let Ok(changed) = answered_spec(&self.described_run, &[answer]) else {
                 let answer_text = self.scenario().task.effect().substitute_nouns(&answer.say);
                 refused.get_or_insert(format!("Skipped \"{answer_text}\", because it contradicts your other answers."));
                 continue;
             };
+            // Until the user answers a question about their client, any advice would only be about a preset.
             self.has_described_client |= self.asks_about_client();
             self.set_answers(&changed);
             break;
@@ -53,13 +54,14 @@ impl AdviceState {
 
         // Advice about charges would make no sense for a service that takes no payments, so each preset brings its
         // usual task. A customised run keeps its task. As a heuristic, a run counts as customised if its task is not
-        // the usual one, or if it has more than a plain scenario, such as a circumstance.
-        let is_plain_run = self.answered.is_bare_scenario()
-            && self.answered.base_scenario().task == usual_task(&self.prefilled_contract);
+        // the usual one for the previous contract (`prefilled_contract`), or if it has more than a plain scenario, such
+        // as a circumstance.
+        let is_plain_run = self.described_run.is_bare_scenario()
+            && self.described_run.base_scenario().task == usual_task(&self.prefilled_contract);
 
         // A circumstance can override the contract: `key-expires` sets a retention of 20 s. `flattened` moves such
-        // values into the old contract, so that they are replaced with it.
-        let answered = self.answered.flattened().with(|parts| {
+        // values into the old contract, so that the new preset overwrites them.
+        let answered = self.described_run.flattened().with(|parts| {
             parts.base_scenario.contract.clone_from(next);
             if is_plain_run {
                 parts.base_scenario.task = usual_task(next);

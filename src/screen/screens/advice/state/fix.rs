@@ -25,11 +25,11 @@ impl AdviceState {
     /// Applies the recommended policy to the answers.
     pub fn apply_fix(&mut self) {
         let Some(advice) = self.advice_for_real_client().filter(|advice| !advice.results().is_safe()) else { return };
-        let answers_have_rewording = self.answered.rewording().is_some();
+        let answers_have_rewording = self.described_run.rewording().is_some();
         // The recommended run includes test conditions that the search added: a reworded retry, and a processing time
         // in the contract. They are not the user's answers, so take them out again.
         self.set_answers(&advice.recommended().with(|parts| {
-            parts.base_scenario.contract.clone_from(&self.answered.base_scenario().contract);
+            parts.base_scenario.contract.clone_from(&self.described_run.base_scenario().contract);
             if !answers_have_rewording {
                 parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording);
             }
@@ -46,7 +46,7 @@ impl AdviceState {
     /// After [`Self::apply_fix`], the answers describe a client that needs no changes. The user's real client still
     /// needs them, so the checklist uses the advice from before.
     pub(crate) fn advice_for_real_client(&self) -> Option<SpecAdvice> {
-        self.advice_before_fix.clone().or_else(|| self.completed_spec_advice())
+        self.advice_before_fix.clone().or_else(|| self.completed_advice_with_answers())
     }
 
     /// Requests that the checklist be saved as soon as it is ready.

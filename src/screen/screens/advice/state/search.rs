@@ -5,7 +5,7 @@
 //! 1. After each changed answer, it judges the client: a lost response causes a duplicate.
 //! 2. When the user asks for the advice, it restarts from that judgement and finds a *fix*, such as sending a key.
 //!
-//! An `Advice` holds the results. A `SpecAdvice` joins them to the run that the answers describe, `self.answered`.
+//! An `Advice` holds the results. A `SpecAdvice` joins them to the run that the answers describe, `self.described_run`.
 //! The search delivers an `Assessment`, which is an `Advice` with an example run to draw.
 
 use std::sync::Arc;
@@ -26,12 +26,12 @@ impl AdviceState {
         let needs_fix = self.is_fix_requested();
         self.simulated_runs = Arc::default();
         let progress = Arc::clone(&self.simulated_runs);
-        let answered = self.answered.clone();
+        let answered = self.described_run.clone();
 
         // In stage 2, the result of stage 1 may be here. It is still valid, because changing an answer discards it.
         // The screen keeps showing that result, and the worker reuses its judgement.
         let shown_meanwhile = self.search_mut().latest.take();
-        let earlier_judgement = shown_meanwhile.as_ref().map(|assessment| self.spec_advice_from(&assessment.advice));
+        let earlier_judgement = shown_meanwhile.as_ref().map(|assessment| self.advice_with_answers(&assessment.advice));
 
         self.search_mut().start_with(spawner, shown_meanwhile, move |publisher| {
             // A search that would take too long ends without a result, which the screen shows as "Not checked".
@@ -56,13 +56,13 @@ impl AdviceState {
     }
 
     /// Joins results of the background search to the answers that they are about.
-    pub(crate) fn spec_advice_from(&self, results: &Advice) -> SpecAdvice {
-        SpecAdvice::new(self.answered.clone(), results.clone())
+    pub(crate) fn advice_with_answers(&self, results: &Advice) -> SpecAdvice {
+        SpecAdvice::new(self.described_run.clone(), results.clone())
     }
 
     /// [`Self::completed_advice`], joined to the answers.
-    pub(crate) fn completed_spec_advice(&self) -> Option<SpecAdvice> {
-        self.completed_advice().map(|results| self.spec_advice_from(results))
+    pub(crate) fn completed_advice_with_answers(&self) -> Option<SpecAdvice> {
+        self.completed_advice().map(|results| self.advice_with_answers(results))
     }
 
     /// The advice including its fix, once the search has ended.

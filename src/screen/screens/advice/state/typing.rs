@@ -51,7 +51,7 @@ impl AdviceState {
     /// Takes the typed duration as the answer. Invalid text stays for correction.
     pub(crate) fn apply_typed(&mut self) {
         let answer = self.typed_retention().and_then(|typed| retention_answer(typed).ok());
-        match answer.and_then(|answer| answered_spec(&self.answered, &[&answer]).ok()) {
+        match answer.and_then(|answer| answered_spec(&self.described_run, &[&answer]).ok()) {
             Some(changed) => self.set_answers(&changed),
             None => {
                 self.refused = Some("Type a whole number and a unit, such as 90s, 5m or 7d, up to 366d.".to_owned());

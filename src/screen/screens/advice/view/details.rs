@@ -52,7 +52,7 @@ pub(in crate::screens::advice) fn first_sentence_of_next_screen(state: &AdviceSt
     if state.page() != Page::Details {
         return None;
     }
-    let sentences = sentences(&state.completed_spec_advice()?);
+    let sentences = sentences(&state.completed_advice_with_answers()?);
     let body = Rect::new(0, 0, screen.width.min(COLUMNS_MAX), screen.height.saturating_sub(FRAME_ROWS));
     let end = visible_sentences(state, &sentences, body).end;
     (end < sentences.len()).then_some(end)

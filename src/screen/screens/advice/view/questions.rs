@@ -46,6 +46,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     let choice_heights = questions.iter().map(|question| choice_lines(input, question, state, columns).len());
     let choice_rows_max = choice_heights.max().unwrap_or(0);
 
+    // The headline pads itself only with rows that the rest of the page does not need.
     let rows_needed_below = choice_rows_max + GAP_ROWS + questions.len() + GAP_ROWS + VERDICT_ROWS;
     let below_question = chrome::headline(frame, area, appearance, &question_text, rows_needed_below);
     write_paragraph(frame, below_question, &current_choices);
@@ -180,10 +181,11 @@ fn verdict(input: &ViewInput<'_>, state: &AdviceState, columns: usize) -> Vec<Li
     };
 
     // Only the first two lines are shown: the headline, and then an example or the meaning of "safe".
-    let verdict_lines = state.spec_advice_from(&assessment.advice).verdict_lines();
+    let verdict_lines = state.advice_with_answers(&assessment.advice).verdict_lines();
     let headline_role = if assessment.advice.is_safe() { StyleRole::Good } else { StyleRole::Bad };
     let lines = [headline_role, StyleRole::Text].into_iter().zip(verdict_lines);
     let mut text: Vec<_> = lines.flat_map(|(role, line)| wrapped(role, &line)).collect();
+    // The user has applied the recommended changes, the fix, to their answers.
     if state.answers_include_fix() {
         let saving = if input.is_seat() { "" } else { " Ctrl-S saves its steps." };
         text.extend(wrapped(StyleRole::Text, &format!("These answers include the fix.{saving}")));

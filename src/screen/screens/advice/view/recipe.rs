@@ -26,7 +26,7 @@ const SPARE_ROWS_MAX: u16 = 4;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, state: &AdviceState) {
     // If resending is not yet safe with the user's service, the headline says so: "Send once for now. …".
-    let condition = state.completed_spec_advice().and_then(|advice| advice.send_once_warning());
+    let condition = state.completed_advice_with_answers().and_then(|advice| advice.send_once_warning());
     let headline = condition.unwrap_or(RECIPE_HEADLINE);
 
     let (code, steps) = wrapped_outline(area.width);

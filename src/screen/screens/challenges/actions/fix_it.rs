@@ -51,16 +51,17 @@ fn act_on_settings(challenges: &mut Challenges, edit: &mut Edit, action: Action)
     changed.map_or(Reply::Handled, |changed| change_setting(edit, changed))
 }
 
-/// Takes over the run with the changed setting or, if that run is invalid, shows the reason.
+/// Applies a changed setting or, if that makes the run invalid, shows the reason.
 fn change_setting(edit: &mut Edit, changed: RunSpec) -> Reply {
-    let Err(errors) = changed.check() else {
-        edit.replace_spec(changed);
-        return Reply::Edited;
-    };
-    edit.refused = Some(if changed.base_scenario().strategy.verify == Verify::ByKey {
-        "A lookup by key needs a key, and a service that supports it.".to_owned()
-    } else {
-        errors.without_lines().to_string()
-    });
-    Reply::Handled
+    if let Err(errors) = changed.check() {
+        // As a heuristic, blame a lookup by key if the run has one, because that depends on other settings.
+        edit.refused = Some(if changed.base_scenario().strategy.verify == Verify::ByKey {
+            "A lookup by key needs a key, and a service that supports it.".to_owned()
+        } else {
+            errors.without_lines().to_string()
+        });
+        return Reply::Handled;
+    }
+    edit.replace_spec(changed);
+    Reply::Edited
 }

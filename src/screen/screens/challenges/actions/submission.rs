@@ -49,7 +49,7 @@ pub(crate) fn apply_finished_search(
 }
 
 fn apply_submission(challenges: &mut Challenges, edit: &mut Edit, submission: GradedSubmission) -> Graded {
-    let GradedSubmission { grade, counterexample, failure } = submission;
+    let GradedSubmission { grade, counterexample, failure: failure_in_further_test } = submission;
     if let Some(moves) = &counterexample {
         let failing_run = challenges.selected_level().run_with_moves(edit.spec(), moves);
         edit.replace_without_undo(failing_run);
@@ -58,7 +58,7 @@ fn apply_submission(challenges: &mut Challenges, edit: &mut Edit, submission: Gr
     if is_solved(&grade) {
         show_win(challenges, edit);
     }
-    Graded { grade, editor_has_counterexample: counterexample.is_some(), failure_in_further_test: failure }
+    Graded { grade, editor_has_counterexample: counterexample.is_some(), failure_in_further_test }
 }
 
 fn show_win(challenges: &mut Challenges, edit: &mut Edit) {
@@ -68,7 +68,8 @@ fn show_win(challenges: &mut Challenges, edit: &mut Edit) {
 
     // A fix can be submitted from the field editor, which has no banner for a win. So leave the editor, and discard any
     // text that the player was still typing.
-    let is_fix_in_field_editor = challenges.selected_challenge().kind == Kind::Mend && !challenges.shows_fix_it();
+    let is_fix = challenges.selected_challenge().kind == Kind::Mend;
+    let is_fix_in_field_editor = is_fix && !challenges.shows_settings_list();
     if is_fix_in_field_editor {
         edit.typed = None;
         challenges.toggle_field_editor();

@@ -1,6 +1,10 @@
 //! An open challenge shows its instructions, unless a hint or a grade replaces them.
 //!
-//! `open.hints` is the number of the hint on screen, counted from 1. It is 0 while there is none.
+//! `open.hints` is the number of the hint on screen, counted from 1. It is 0 while there is none. `open.judged` is the
+//! grade.
+//!
+//! The app never has a hint on screen and a dismissed hint at once. But a caller of the library can set `open.hints`,
+//! and then the later of the two hints counts.
 
 use super::Challenges;
 

@@ -56,7 +56,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
         };
         return game::draw(frame, area, &input);
     }
-    if challenges.shows_fix_it() {
+    if challenges.shows_settings_list() {
         return fix_it::draw(frame, area, input);
     }
 

@@ -51,8 +51,8 @@ pub struct HeatMap {
 
 impl Default for HeatMap {
     fn default() -> Self {
-        let (client_timeout, commit_delay) = (0, 1);
-        Self { parameters: [client_timeout, commit_delay], fine: false, task: Task::default(), cursor: (0, 0) }
+        let (client_timeout, lateness) = (0, 1);
+        Self { parameters: [client_timeout, lateness], fine: false, task: Task::default(), cursor: (0, 0) }
     }
 }
 

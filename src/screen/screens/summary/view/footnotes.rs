@@ -3,11 +3,12 @@
 //! | Part | Example | Appears |
 //! |---|---|---|
 //! | Totals | "7 of 16 runs end in a duplicate" | On a lesson page without a headline |
-//! | Conclusions | "Pin the key." | Outside a lesson, and on a lesson's last summary |
+//! | Conclusions | The score, "Pin the key.", the handout | Outside a lesson, and on a lesson's last summary |
 //! | The [`service`] | Its guarantees about keys | If the user has switched to another service |
 //! | The speaker's notes | | If they are turned on |
 //!
-//! If rows are short, the caller drops the lines of `Low` priority, and then those of `High`. `Required` lines stay.
+//! If there are too few rows, the caller drops lines by priority: `Spacing`, then `Low`, and then `High`. `Required`
+//! lines stay.
 
 mod advice;
 mod service;

@@ -50,6 +50,7 @@ impl Stage<'_> {
         {
             return error;
         }
+        // If a later step fails, the agent repeats its whole turn. The trace records that as a crash and a restart.
         if matches!(event, any_event!(HarnessCrashed | HarnessResumed))
             && steps::repeats_turn(self.scene.trace, agent, at)
         {
@@ -57,25 +58,26 @@ impl Stage<'_> {
             return label.with(role, self.with_glyph(glyph, forms.iter().copied()));
         }
 
-        let (role, glyph, forms): (_, _, &[&str]) = match event {
+        let (glyph, role, forms): (_, _, &[&str]) = match event {
             EventKind::Reported(report) => return self.with_report(label, report),
             // The word "unknown" could give away the answer to a question for the audience.
             EventKind::TimedOut { .. } if self.scene.is_question => {
-                (StyleRole::Unknown, Glyph::TimedOut, &["timed out"])
+                (Glyph::TimedOut, StyleRole::Unknown, &["timed out"])
             }
-            EventKind::TimedOut { .. } => (StyleRole::Unknown, Glyph::TimedOut, &["timed out: unknown", "timed out"]),
+            EventKind::TimedOut { .. } => (Glyph::TimedOut, StyleRole::Unknown, &["timed out: unknown", "timed out"]),
             EventKind::LookupTimedOut { .. } => {
-                (StyleRole::Unknown, Glyph::TimedOut, &["lookup timed out", "timed out"])
+                (Glyph::TimedOut, StyleRole::Unknown, &["lookup timed out", "timed out"])
             }
-            EventKind::Resending { .. } => (StyleRole::Unknown, Glyph::TimedOut, &["the SDK times out", "SDK timeout"]),
-            EventKind::NothingToRead { .. } => (StyleRole::Lost, Glyph::Trouble, &["cannot look it up", "no lookup"]),
-            EventKind::Remembered => (StyleRole::Title, Glyph::More, &["skips it as a repeat", "skips it", "skip"]),
-            EventKind::HarnessCrashed { .. } => (StyleRole::Bad, Glyph::Crashed, &["crashes"]),
+            // A resend after an error, such as a 500, gets no row, so the cause here is a timeout.
+            EventKind::Resending { .. } => (Glyph::TimedOut, StyleRole::Unknown, &["the SDK times out", "SDK timeout"]),
+            EventKind::NothingToRead { .. } => (Glyph::Trouble, StyleRole::Lost, &["cannot look it up", "no lookup"]),
+            EventKind::Remembered => (Glyph::More, StyleRole::Title, &["skips it as a repeat", "skips it", "skip"]),
+            EventKind::HarnessCrashed { .. } => (Glyph::Crashed, StyleRole::Bad, &["crashes"]),
             EventKind::HarnessResumed { key_kept: false, .. } if self.scene.mentions_keys => {
-                (StyleRole::Title, Glyph::Resumed, &["restarts, key lost", "restarts"])
+                (Glyph::Resumed, StyleRole::Title, &["restarts, key lost", "restarts"])
             }
             // Of the events in this column, only `HarnessResumed` remains.
-            _ => (StyleRole::Title, Glyph::Resumed, &["restarts"]),
+            _ => (Glyph::Resumed, StyleRole::Title, &["restarts"]),
         };
         label.with(role, self.with_glyph(glyph, forms.iter().copied()))
     }

@@ -13,7 +13,8 @@ use crate::stage::sequence::label::{Label, Rank};
 use crate::theme::{Glyph, StyleRole};
 
 impl Stage<'_> {
-    /// The row of an attempt. The diagram has chosen its `text` to follow on from the rows above:
+    /// The row of an attempt. The rows above it may quote the model's call, and show a pinned key's record in a box.
+    /// The diagram has chosen `text` to follow on from those rows:
     ///
     /// | `text` | Above it | The row reads |
     /// |---|---|---|
@@ -67,6 +68,7 @@ impl Stage<'_> {
         } else {
             label.with(StyleRole::Title, ["harness"]).with_optional(Rank::Medium, StyleRole::Text, ["sends it"])
         };
+        // An empty list of forms adds no field.
         label.with_optional(Rank::High, StyleRole::Text, how_key_is_made.unwrap_or_default().iter().copied())
     }
 

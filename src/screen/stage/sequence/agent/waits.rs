@@ -63,7 +63,7 @@ impl Stage<'_> {
             if let Some(entry) = row.agent {
                 return Some(entry.at);
             }
-            if row.has_wait_label() {
+            if row.can_show_wait_duration() {
                 return None;
             }
         }

@@ -13,6 +13,9 @@
 //! ```
 //!
 //! An *outbound* message goes right, from the agent to the service. A *copy* is a request that the network duplicates.
+//!
+//! Rows appear up to the scene's `revealed_until()`, which is usually the clock, such as 12 s. Arrows move smoothly, so
+//! they grow up to `animated_until()`, such as 12.4 s. The whole picture ends at `until`.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -91,8 +94,9 @@ impl Stage<'_> {
         let row_shows_agent = row.agent.is_some_and(|cell| cell.agent == message.agent);
         let mut label = self.message_label(message, arrow, segment.role, row_shows_agent).whole_or_nothing();
 
-        // The Why screen numbers the causes of the outcome. If this message is the first cause, it gets a `1`.
-        if message.arrives_at().is_some() {
+        // The Why screen numbers the causes of the outcome. For example, a lost response may get a `1`. `Pane::Wire` is
+        // the In flight column.
+        if !is_lost(message) {
             label = self.with_cause_numbers(label, index, Pane::Wire);
         } else if let Some(number) = self.cause_number_in(index, Pane::Wire) {
             self.draw_cause_number_of_loss(frame, span, message, number);
@@ -141,7 +145,7 @@ impl Stage<'_> {
         const VISIBLE_LINE: u16 = 2;
 
         // The name of a lost message, a resend or a copy needs all the room.
-        let has_long_name = message.arrives_at().is_none() || names::is_repeat(self.scene.trace, message.id);
+        let has_long_name = is_lost(message) || names::is_repeat(self.scene.trace, message.id);
         let mut columns = LABEL_PADDING;
         if label_area.width >= KEEPS_LINE_VISIBLE_FROM && !has_long_name {
             columns += VISIBLE_LINE;
@@ -290,7 +294,7 @@ impl Stage<'_> {
         if self.is_unread(message) { appearance.glyph(Glyph::Never) } else { appearance.arrowhead(direction(message)) }
     }
 
-    /// How much of this period has been revealed, in thousandths. A period of no length is complete.
+    /// How much of this period the animation has covered, in thousandths. A period of no length is complete.
     fn progress(&self, from: Time, until: Time) -> u64 {
         (self.scene.animated_until().since(from).as_ms() * FULL_PERMILLE)
             .checked_div(until.since(from).as_ms())
@@ -342,6 +346,10 @@ impl Stage<'_> {
         let is_under_way = segment.progress < FULL_PERMILLE && !segment.is_lost;
         put(frame, (tip, y), if is_under_way { moving_head } else { segment.head }, 1, style);
     }
+}
+
+fn is_lost(message: &Message) -> bool {
+    message.arrives_at().is_none()
 }
 
 const fn direction(message: &Message) -> u8 {

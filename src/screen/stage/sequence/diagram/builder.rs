@@ -151,7 +151,8 @@ impl<'a> Builder<'a> {
             // `Remembered` means that the agent finds a saved success and sends nothing. With a pinned key, the
             // harness's step already has a row that says so.
             EventKind::Remembered if steps::unsent_call(self.trace, agent, at).is_some() => {}
-            // A lesson page that highlights arguments compares operations, so it names the skipped operation first.
+            // A lesson page that highlights arguments compares operations, so it names the skipped operation first:
+            // `invoice-8 acme $49.00`, and below that `skips it as a repeat`.
             EventKind::Remembered if self.input.options.highlight == Highlight::Arguments => {
                 self.rows.start_exchange(Cell { entry: AgentEntry::SkippedOperation, ..cell });
                 self.rows.push_agent(cell);
@@ -176,7 +177,8 @@ impl<'a> Builder<'a> {
             // The end gets a row only if some messages had yet to arrive.
             EventKind::Ended { never_landed: 0 } => {}
             // These go in the Ledger column. `Stood` is an effect from before the run, `Held` is a request that waits
-            // for another with its key, and `Unheard` is a message that arrives during an outage.
+            // for another with its key, and `Unheard` is a message that arrives during an outage. `Began` starts the
+            // processing of a request, and `Read` serves a lookup.
             any_event!(Stood | Committed | Replayed | Refused | Began | Held | Failed | ServiceCrashed | Unheard)
             | any_event!(Read | ReadFailed | Ended) => self.add_service_event(event),
         }
@@ -271,9 +273,7 @@ impl<'a> Builder<'a> {
         let has_second_line = match event.what {
             // The second line reads `no new charge`.
             EventKind::Replayed { charge, .. } => charge.is_some(),
-            // The second line has the key, or a duplicate's time:
-            // ch_1 acme $49  00:02    or    ch_2 $49 DUPLICATE
-            // with key 25D8                 at 00:33
+            // The second line has the key (`with key 25D8`), or a duplicate's time (`at 00:33`).
             EventKind::Committed { charge, key, .. } => {
                 let is_duplicate = |charge: &Charge| charge.nth > 1;
                 key.is_some() || self.trace.ledger().get(charge.index()).is_some_and(is_duplicate)

@@ -140,7 +140,7 @@ impl Spreader {
     /// A second line is drawn in the next row of the same column. Some ledger entries have one, as does an attempt
     /// that shows the arguments which it resends.
     fn push_below_second_line(&mut self, row: &Row) {
-        let has_agent_text = row.agent.is_some() || row.has_wait_label();
+        let has_agent_text = row.agent.is_some() || row.can_show_wait_duration();
         let is_taken = self.rows.last().is_some_and(|last| {
             let collides_in_ledger = last.has_second_ledger_line && row.ledger.is_some();
             let collides_in_agent = last.resent_arguments().is_some() && has_agent_text;

@@ -183,7 +183,7 @@ proptest! {
                     // A resend lists the saved arguments in the next row, which must not cover an entry or
                     // `waits 30 s`.
                     prop_assert_eq!(entry(index + 1), None);
-                    prop_assert!(!diagram.rows[index + 1].has_wait_label());
+                    prop_assert!(!diagram.rows[index + 1].can_show_wait_duration());
                 }
             }
         }

@@ -16,6 +16,7 @@ use crate::theme::StyleRole;
 const FULL_KEY_COLUMNS_MAX: usize = 40;
 
 impl Stage<'_> {
+    /// Appends a chip. A label that is too long drops its parts of the lowest `rank` first.
     pub(in crate::stage::sequence) fn with_key_chip(&self, label: Label, rank: Rank, key: Key) -> Label {
         label.with_styled(rank, self.chip_style(key), self.chip_forms(key))
     }
@@ -36,7 +37,8 @@ impl Stage<'_> {
 
     pub(in crate::stage::sequence) fn chip_style(&self, key: Key) -> Style {
         // Even numbers get the first colour. Indices count from 0, but an agent's attempts and its starts (`Key::Run`)
-        // count from 1. Adding 1 to those gives the first key an even number too.
+        // count from 1. Adding 1 to those gives the first key an even number too. Adding the agent's index makes two
+        // agents start with different colours.
         let number = match key {
             Key::Intent(args) => args.index(),
             Key::Attempt(agent, number) => agent.index() + number as usize + 1,

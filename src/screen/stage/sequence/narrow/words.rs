@@ -104,7 +104,7 @@ impl Stage<'_> {
         let is_new = *trace.args(sent.args) != trace.task_of(agent).args;
         let (role, verb, age) =
             if is_new { (StyleRole::Title, "sends", "new") } else { (StyleRole::Other, "resends", "old") };
-        // A lesson page can supply a text for each attempt. To quote the old arguments, use the text of attempt 1.
+        // `wording_forms` may pick its quote by attempt number. So to quote the old arguments, ask for attempt 1.
         let call = if is_new { sent } else { ModelCall { attempt: 1, ..sent } };
 
         let mut forms = Vec::new();
@@ -141,7 +141,8 @@ impl Stage<'_> {
 
         let label = match key {
             Some(key) => {
-                self.with_key_chip(label.with_optional(Rank::Medium, StyleRole::Request, name), Rank::High, key)
+                let with_name = label.with_optional(Rank::Medium, StyleRole::Request, name);
+                self.with_key_chip(with_name, Rank::High, key)
             }
             None if self.scene.mentions_keys => {
                 label.with_optional(Rank::Medium, StyleRole::Request, name).with(StyleRole::Text, ["no key"])
@@ -185,6 +186,7 @@ impl Stage<'_> {
             Some(LedgerEntry::Event(EventKind::Failed { .. })) => {
                 label.with(StyleRole::Lost, [SERVER_ERROR.long, SERVER_ERROR.short])
             }
+            // Other entries, such as an outage, have the same words as on the full stage.
             _ => self.non_effect_label(row)?.whole_or_nothing(),
         })
     }

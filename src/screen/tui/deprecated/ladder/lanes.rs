@@ -71,7 +71,7 @@ pub struct Lane {
     pub marks: Vec<Mark>,
 }
 
-/// [`Axis::thinned`] measures in dots, which are half columns.
+/// [`Axis::thinned`] keeps a few items from each bucket of the axis. This makes a bucket one column wide.
 const DOTS_PER_COLUMN: usize = 2;
 
 impl Lane {
@@ -109,6 +109,7 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
             EventKind::NothingToRead { .. } => mark(Glyph::Lookup, StyleRole::Lost),
             // The agent finds a saved success, and sends nothing: `•`.
             EventKind::Remembered => mark(Glyph::Fresh, StyleRole::Good),
+            // Each macro expands to a group of variants.
             attempt_event!() | wire_event!() | ledger_event!() | service_event!() | EventKind::Ended { .. } => {}
         }
     }

@@ -11,9 +11,12 @@ use crate::widgets::text_block::{Priority, TextBlock};
 
 const CONTRACT_NAME_MAX: usize = 40;
 const HEIGHT_FOR_LONG_DESCRIPTION: u16 = 30;
+const LONG_DESCRIPTION_ROWS: usize = 8;
+const SHORT_DESCRIPTION_ROWS: usize = 4;
 
 pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, screen_rows: u16) {
-    let description_rows = if screen_rows >= HEIGHT_FOR_LONG_DESCRIPTION { 8 } else { 4 };
+    let description_rows =
+        if screen_rows >= HEIGHT_FOR_LONG_DESCRIPTION { LONG_DESCRIPTION_ROWS } else { SHORT_DESCRIPTION_ROWS };
     text.add(Priority::Required, description(input, columns, description_rows));
 
     if !input.view.is_lesson_page() {
@@ -23,7 +26,7 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, s
     }
 }
 
-/// The service's guarantees, and their source.
+/// The service's guarantees, their source in the vendor's documentation, and what that source leaves open.
 fn description(input: &PageInput<'_>, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let appearance = input.view.appearance;
     let grid = input.view.grid;

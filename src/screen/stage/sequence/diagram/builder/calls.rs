@@ -84,7 +84,7 @@ impl Builder<'_> {
                     self.rows.set_activity(step.agent, Activity::Waiting { since: step.at });
                 }
             }
-            // If a person decides in this run, their rows take the place of the blocked call's.
+            // If the stage draws a person's decision, those rows take the place of the blocked call's.
             StepKind::Blocks if self.input.options.has_person => state.pending_args = None,
             StepKind::PersonDecides { found, .. } => self.add_person_decision(step, found),
             StepKind::Refuses(_) | StepKind::ReturnsStoredResult(_) | StepKind::Blocks => {
@@ -148,7 +148,8 @@ impl Builder<'_> {
 
         let rows_before = self.rows.count();
         let attempt_text = if let Some(args) = sent_args {
-            // Without a pinned key, the model wrote what was sent.
+            // Without a pinned key, there may be no `Called` step. The model wrote what was sent, so that becomes the
+            // pending call.
             if self.trace.spec().key_of(agent).pin().is_none() {
                 state.pending_args.get_or_insert(args);
             }

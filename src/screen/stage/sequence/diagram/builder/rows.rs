@@ -193,9 +193,9 @@ impl<'a> Rows<'a> {
     ///
     /// | Case | The copy |
     /// |---|---|
-    /// | Side by side, and the original has just left | Takes a lane that branches off the original's arrow |
+    /// | Side by side, and the original has just left | Branches off the original's arrow |
     /// | It arrives soon after the original | Gets a row when it arrives |
-    /// | The original is still crossing the last row | Takes a lane that branches off the original's arrow |
+    /// | Not side by side, and the original is still crossing the last row | Branches off the original's arrow |
     /// | Otherwise | Takes a lane from a new row |
     pub(super) fn send_copy(&mut self, copy: &Message, original: MessageId) {
         let Some(travel) = travel_time(copy) else { return self.push_lost(copy) };
@@ -203,22 +203,20 @@ impl<'a> Rows<'a> {
         let original_has_just_left = last_row.and_then(|row| self.diagram.message_in(row)) == Some(original);
         // The limit counts twice: once for the original's trip, and once for the time between the two arrivals.
         let arrives_soon = travel <= self.quick_travel_max + self.quick_travel_max;
-        let branches_off_original = if self.is_side_by_side {
-            original_has_just_left
-        } else {
-            !arrives_soon && self.crossing_last_row == Some(original)
-        };
 
-        if branches_off_original {
+        if self.is_side_by_side && original_has_just_left {
             self.open_lane(copy, self.last_index());
         } else if arrives_soon {
             self.awaiting_row.insert(copy.id);
+        } else if !self.is_side_by_side && self.crossing_last_row == Some(original) {
+            self.open_lane(copy, self.last_index());
         } else {
             self.depart_from_new_row(copy);
         }
     }
 
-    /// Opens a lane for a message that was sent before the first row, unless the message is lost.
+    /// The diagram of a long run can start midway. This opens a lane for a message that was sent before the first row,
+    /// unless the message is lost.
     pub(super) fn resume(&mut self, message: &Message) {
         if message.arrives_at().is_some() {
             self.open_lane(message, None);

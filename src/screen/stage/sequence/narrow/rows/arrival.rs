@@ -6,6 +6,7 @@
 //! ```text
 //! ┗━┃━━ request 1 ━▶ ch_2     from a lane, passing behind another lane
 //!   ┃ ≡─── copy ───▶ ch_2     without a lane
+//!     └─ after_lanes ───┘     one blank column separates this area from the lanes
 //! ```
 
 use std::ops::Range;
@@ -73,6 +74,7 @@ impl Stage<'_> {
     ) {
         let name_columns = shaft.end.saturating_sub(shaft.start + 2);
         let name = self.scene.trace.message_label(message.id);
+        // The name is drawn in full, or not at all.
         let name = self.label_with_agent_name(message.agent).with(role, [name]).longest_line();
         if name.width() <= name_columns.into() {
             let x = shaft.start + (name_columns - capped_u16(name.width())) / 2;

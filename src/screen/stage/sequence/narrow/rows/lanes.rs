@@ -1,4 +1,4 @@
-//! Draws the *lanes* of one of several runs side by side. A lane is the vertical path of a message in flight.
+//! Draws *lanes*, the vertical paths of messages in flight, when several runs are side by side.
 //!
 //! ```text
 //! │ ●─┬─┓ no key   │   a request leaves the agent's symbol `●`, and the network duplicates it
@@ -43,14 +43,14 @@ impl Stage<'_> {
         for visible in lanes_in_row {
             let (role, stroke) = self.lane_style(visible.lane);
             let goes_to_service = self.scene.trace.message(visible.lane.message).is_outbound();
-            let (sender, receiver) = if goes_to_service { (LEFT, RIGHT) } else { (RIGHT, LEFT) };
+            let (sender_side, receiver_side) = if goes_to_service { (LEFT, RIGHT) } else { (RIGHT, LEFT) };
             let symbol = if visible.lane.departure_row == Some(index) {
                 // If several lanes start in one row, the rightmost has the corner, and the others branch off the line.
                 let is_branch = Some(visible.x) != rightmost_departure_x;
-                if is_branch { appearance.branch(stroke) } else { appearance.line_symbol(stroke, DOWN | sender) }
+                if is_branch { appearance.branch(stroke) } else { appearance.line_symbol(stroke, DOWN | sender_side) }
             } else if visible.lane.landing_row == Some(index) && has_clock_reached_event {
                 // The lane turns towards its receiver only once the clock has reached this row.
-                appearance.line_symbol(stroke, UP | receiver)
+                appearance.line_symbol(stroke, UP | receiver_side)
             } else if index == visible.end {
                 // The message is still in flight, and has got as far as this row.
                 appearance.arrowhead(DOWN)
@@ -81,10 +81,11 @@ impl Stage<'_> {
     /// The lanes follow the agent's symbol at equal distances.
     pub(super) fn narrow_lane_x(&self, lane: &Lane) -> u16 {
         let content_area = self.columns.rows();
-        let symbol_x = content_area.x + padding(content_area);
-        let distance = 1 + padding(content_area);
-        let lane_columns =
-            content_area.width.saturating_sub(padding(content_area) + LANE_TO_WORDS_COLUMNS + WORD_COLUMNS);
+        // The same gap is the left margin, and separates the lanes.
+        let gap = padding(content_area);
+        let symbol_x = content_area.x + gap;
+        let distance = 1 + gap;
+        let lane_columns = content_area.width.saturating_sub(gap + LANE_TO_WORDS_COLUMNS + WORD_COLUMNS);
         let lanes_that_fit = (lane_columns / distance).max(LANES_MIN);
         symbol_x + distance * (capped_u16(lane.position) + 1).min(lanes_that_fit)
     }
