@@ -340,7 +340,8 @@ fn report_length(search: &Exploration<'_>, args: &ExploreArgs) -> Length {
     Length::new(args.details, other_lines)
 }
 
-/// An incomplete search must not pass in CI. It gets `EXIT_BAD_INPUT`, because the input is too large for a verdict.
+/// A search that had to skip runs must not pass in CI. It gets `EXIT_BAD_INPUT`, because the input is too large for a
+/// verdict.
 fn exit_status(searches: &[(Option<Text>, Exploration<'_>)]) -> u8 {
     if searches.iter().any(|(_, search)| !search.is_done()) {
         return INTERRUPTED;

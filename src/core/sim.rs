@@ -7,7 +7,8 @@
 //! request's arrival for 00:02, and sets the agent's timer to its timeout at 00:30. The event loop handles the arrival
 //! next, because it is the earlier of the two.
 //!
-//! A `RunSpec` is a scenario plus any circumstances and pinned or hashed keys. These additions are the run's *rules*.
+//! A `RunSpec` is a scenario plus any circumstances and pinned or hashed keys. These additions are the run's *rules*,
+//! and a spec without any is a *bare scenario*.
 #![warn(missing_docs)]
 
 mod agent;
@@ -101,6 +102,7 @@ impl RunSpec {
         let mut trace = Trace::of_spec(self.clone());
         simulator.run_under(&self.participants(), &scenario.fault.plan, scenario.seed, &mut trace)?;
         if !self.is_bare_scenario() {
+            // Such a run also logs what happens inside the harness, such as saving a key in its record.
             trace.set_harness_steps(std::mem::take(&mut simulator.durable.harness_steps));
         }
         Ok(trace)
@@ -123,6 +125,7 @@ pub struct Simulator {
     calls: Vec<SentCall>,
     /// The lookups so far, in sending order.
     lookups: Vec<LookupQuery>,
+    /// The service's ledger and keys.
     store: Store,
     agents: Vec<Agent>,
     /// The clients' shared cache of successes.

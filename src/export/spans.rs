@@ -186,7 +186,8 @@ impl SpanBuilder<'_> {
                 self.fail_server_span(request, at, "the service crashed".to_owned());
             }
             EventKind::Unheard { message } => self.fail_server_span(message, at, "the service is down".to_owned()),
-            // The other events add nothing. Each macro expands to a pattern for a group of events.
+            // The other events add nothing. The macros are patterns for groups of events, such as the agent's backoffs
+            // and crashes, and may include some that were handled above.
             attempt_event!() | agent_event!() | any_event!(Held | Began | Ended) => {}
         }
     }

@@ -352,7 +352,8 @@ impl LabOptions {
         }
 
         // `Options` has no public fields for the following. `has_match` and `contract` tell a typed option from its
-        // default, for example so that a hint does not suggest an option that was already given.
+        // default, for example so that a hint does not suggest an option that was already given. `has_match` is `None`
+        // only if there is no command line.
         let command_options = CommandOptions {
             at_most_once: self.at_most_once,
             error_body: self.error_body.as_deref().map(text_or_file).transpose()?,

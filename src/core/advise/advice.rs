@@ -15,7 +15,7 @@
 //! |---|---|---|
 //! | `Unneeded` | The current one | Yes |
 //! | `Policy(fix)` | `fix` | Yes |
-//! | `Answers` (the service has to change too), or `None` | `meanwhile` | No |
+//! | `Answers` (the service has to change too), or `Remedy::None` | `meanwhile` | No |
 //!
 //! These types are released. Newer code wraps them in a [`SpecAdvice`], to which some methods forward.
 
@@ -33,7 +33,7 @@ pub struct Advice {
     pub now: SweepResult,
     /// What has to change. Ignore it in a result of [`judge`](super::judge), which computes only `now`.
     pub mend: Remedy,
-    /// The best policy for today's service, with its outcomes. It is set if `mend` is `Answers` or `None`.
+    /// The best policy for today's service, with its outcomes. It is set if `mend` is `Answers` or `Remedy::None`.
     pub meanwhile: Option<Fix>,
 }
 
@@ -78,6 +78,7 @@ impl Advice {
     pub(super) fn recommended_results(&self) -> &SweepResult {
         let recommended_fix = match &self.mend {
             Remedy::Policy(fix) => Some(fix),
+            // With `Unneeded`, `meanwhile` is unset, which leaves the current policy.
             Remedy::Unneeded | Remedy::Answers { .. } | Remedy::None => self.meanwhile.as_ref(),
         };
         match recommended_fix {

@@ -121,7 +121,8 @@ fn harness_may_resend_key(run: &RunSpec) -> bool {
 
 /// Whether a queue or a workflow starts the task again. A scenario models this as several agents with the same task.
 fn is_task_restarted(scenario: &Scenario) -> bool {
-    !scenario.others.is_empty() && scenario.tasks().len() == 1
+    let distinct_tasks = scenario.tasks();
+    !scenario.others.is_empty() && distinct_tasks.len() == 1
 }
 
 /// When to stop resending. If the service keeps keys for 24 h, that is after 23 h, so that the last request has an hour

@@ -7,7 +7,8 @@ use crate::search::{Bounds, explore};
 /// Faults are injected into at most this many calls, which keeps the search interactive.
 const CALLS_MAX: u32 = 12;
 
-/// The bounds of the exhaustive search: up to two faults in the first three calls, and more if an SDK retries.
+/// The bounds of the exhaustive search: up to two faults in the first three calls. If an SDK retries, they cover all
+/// calls of one attempt, and an outage.
 pub fn bounds(scenario: &Scenario) -> Bounds {
     let bounds = Bounds { calls: 3, faults: 2, ..Bounds::default() };
     let Some(sdk) = &scenario.strategy.transport else { return bounds };
@@ -23,5 +24,5 @@ pub fn is_affordable(scenario: &Scenario) -> bool {
     explore::is_affordable(scenario, &bounds(scenario))
 }
 
-/// The error message for a scenario that fails [`is_affordable`].
+/// The error message for a scenario that fails [`is_affordable`]. It follows a prefix such as "strategy: ".
 pub const TOO_LONG: &str = "found runs that are too long to search, allowed: fewer attempts, such as 10";

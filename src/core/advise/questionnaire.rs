@@ -1,7 +1,7 @@
 //! The questions of `retryscope advise`, such as "How long does the service keep a key?", from `assets/advise.json`.
 //!
-//! Each answer is a JSON merge patch (RFC 7386) of a scenario file. For example, "24 hours" is
-//! `{"contract": {"retention": "24h"}}`.
+//! Each answer is a JSON merge patch (RFC 7386) to a scenario file. For example, "24 hours" is `{"contract":
+//! {"retention": "24h"}}`.
 //!
 //! The user's choices are not stored. An answer counts as *given* if its patch would leave the scenario as it is, so a
 //! preset or a file prefills the answers. A file can also match no answer, as with a retention of 5 minutes.
@@ -195,6 +195,7 @@ impl Answer {
 /// Describes the key of a strategy with a `drift` of its own, which changes arguments such as the amount in a retry.
 fn custom_drift_text(strategy: &Strategy) -> Option<&'static str> {
     let drift = strategy.drift.as_ref()?;
+    // `rewording::drift()` is the standard rewording, which has a listed answer.
     if strategy.key != KeyPolicy::PerIntent || *drift == rewording::drift() {
         return None;
     }

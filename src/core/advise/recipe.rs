@@ -61,8 +61,8 @@ fn run_safety_check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> 
 
 /// Whether every run was simulated, and none has a duplicate or a false report.
 ///
-/// A safe policy must also complete if nothing fails. Step 2 does not demand that, so a change that stops the service's
-/// duplicates is a remedy even if the client still has to ask a person.
+/// Step 1 also demands a report of "completed" in a run without faults. Step 2 does not, so a change that stops the
+/// service's duplicates is a remedy even if the client still has to ask a person.
 const fn rules_out_harm(results: &SweepResult) -> bool {
     let SweepResult { wrong: harmful_run, too_long: skipped_runs, .. } = results;
     harmful_run.is_none() && *skipped_runs == 0
@@ -120,7 +120,7 @@ pub(super) fn closest_scenario(recipe: &RunSpec) -> Scenario {
     // A `Scenario` cannot hold a record, so a rewording could break its policy.
     let mut scenario = without_rewording(recipe).to_scenario();
     for strategy in scenario.strategies_mut() {
-        // A `drift` would change the arguments in a retry, but the record resends the first ones.
+        // The strategy's `drift` option would change the arguments in a retry, but the record resends the first ones.
         strategy.drift = None;
         // Earlier releases print this name in their JSON output, so it replaces the "recipe" of a saved file.
         strategy.name = Text::new("mended");

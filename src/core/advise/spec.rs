@@ -115,8 +115,8 @@ impl SpecAdvice {
 
     /// The conditions that the current policy relies on, such as unexpired keys, and which of them have failed.
     pub fn assumptions(&self) -> Assumptions {
-        // The assumptions that explain the failing example are listed first. If no run has done harm, the client may
-        // still be one whose requests the service always refuses, and then that run is the example.
+        // The assumptions that explain the failing example are listed first. If no run did harm, but only because the
+        // service refuses every request, such a refused run is the example.
         let example = self.failure().or_else(|| self.extra_runs().failure_if_never_works(&DUPLICATE_OR_FALSE_REPORT));
         self.extra_runs().judge_assumptions(&self.run_with_file_fault(), &DUPLICATE_OR_FALSE_REPORT, example.as_ref())
     }
@@ -148,8 +148,8 @@ impl SpecAdvice {
         }
 
         // Even the recommended client is unsafe, for example until the service changes, so the full search would always
-        // fail in CI. Give the saved file one lost response instead, if the client survives that. `retryscope check`
-        // then passes now, and fails if the client later retries unsafely.
+        // fail in CI. Give the saved file one lost response instead, if the client survives that. If a file has a
+        // fault, `retryscope check` runs only that. So it passes now, and fails if the client later retries unsafely.
         let with_fault = policy.with_fault(lost_response());
         let passes_check = with_fault.simulate().is_ok_and(|run| run.unmet_expectations().is_empty());
         if passes_check { with_fault } else { policy }
@@ -224,7 +224,7 @@ fn add_failure_under_file_fault(results: &mut SweepResult, file_run: &RunSpec) {
     }
 
     if results.wrong.is_none() {
-        // The search missed this fault plan, so count it as tried and as wrong.
+        // The search found no failure, so it cannot have tried this plan. Count it as tried and as failed.
         results.plans += 1;
         results.wrongs += 1;
     }

@@ -1,7 +1,7 @@
 //! The rules of a challenge: what the player has to cause, and what they may add to the run to cause it.
 //!
-//! Each added fault or circumstance is one *move*. For example, these rules ask for a duplicate in at most two moves.
-//! The player may add a restart, and any fault except a copied request:
+//! Each added fault or circumstance is one *move*, which a level calls a trick. For example, these rules ask for a
+//! duplicate in at most two moves. The player may add a restart, and any fault except a copied request:
 //!
 //! ```json
 //! { "goal": "duplicate", "moves": 2, "circumstances": ["agent-restarts"], "without": ["copies"] }
@@ -68,7 +68,7 @@ impl ChallengeRules {
         !self.circumstances.is_empty() || !self.key_lifetimes.is_empty()
     }
 
-    /// The circumstances of a run that the player has chosen. Any others are a fixed part of the challenge.
+    /// The circumstances that the player has added to this run. Any others are a fixed part of the challenge.
     pub fn chosen_in<'a>(&'a self, run: &'a RunSpec) -> impl Iterator<Item = &'a Circumstance> {
         run.circumstances().iter().filter(|circumstance| self.offers(circumstance))
     }

@@ -1,5 +1,5 @@
 //! Can a retry policy be broken within the rules of a challenge? This file tries every combination of *moves*: the
-//! faults and circumstances that the rules offer.
+//! faults and circumstances that the rules offer. A level calls them tricks.
 //!
 //! In a `break` challenge, the player makes a policy fail, and this search finds the par. In a `mend` challenge, the
 //! player fixes the policy, and this search tests the fix. Either way, the policy arrives as part of a `RunSpec`.
@@ -145,6 +145,7 @@ impl ChallengeSpec {
     /// How many faults a sweep may inject, of which kinds, and into how many calls.
     fn bounds_for(&self, run: &RunSpec, chosen: &[Circumstance], max_moves: u32) -> Bounds {
         let moves_left = max_moves.saturating_sub(u32::try_from(chosen.len()).unwrap_or(u32::MAX));
+        // Besides the limit on all moves, a challenge has one on faults alone.
         let faults = if self.rules.allows_faults() { self.fault_limit().min(moves_left) } else { 0 };
         let other_agents = u32::try_from(run.settings().others.len()).unwrap_or(0);
         let mut bounds = Bounds { calls: FAULTY_CALLS + other_agents, faults, ..Bounds::default() };
@@ -158,7 +159,8 @@ impl ChallengeSpec {
     }
 
     fn simulate_plans(&self, run: &RunSpec, bounds: &Bounds, until: Until) -> SweepResult {
-        // Any duplicate or false report breaks a fix. Other challenges count only the harm that is their goal.
+        // In a `mend` challenge, any duplicate or false report counts. Other challenges count only the harm that is
+        // their goal.
         let breaks_policy = if self.challenge.kind == Kind::Mend { is_wrong } else { self.rules.goal_predicate() };
         let result = run_plans(run, bounds, breaks_policy, until, &self.monitor.is_cancelled);
         self.monitor.add_runs(result.plans);

@@ -51,6 +51,7 @@ pub(super) fn parse_talk(text: &str) -> Result<Talk, json::Errors> {
     earlier::upgrade_imitated_pins(&mut staging);
 
     let Outline { title, about, chapters, .. } = outline;
+    // An `advanced` chapter is optional, and goes last. An `extra` one keeps its place, but `--short` skips it.
     let is_advanced: Vec<bool> = chapters.iter().map(|chapter| chapter.advanced).collect();
     let chapters = chapters
         .into_iter()
@@ -175,6 +176,7 @@ impl Resolver {
         }
         if let Some(question) = &beat.question {
             self.check_question(&format!("{path}.question"), question);
+            // `future` says whether the stage shows the events after the beat's time.
             if beat.future == Future::Shown {
                 let message = "found \"shown\" on a question, allowed: hidden, so that the answer is not given away";
                 self.error(format!("{path}.future"), message);
@@ -190,6 +192,7 @@ impl Resolver {
         let has_invalid_question = has_question && question.is_none();
 
         let Some(at) = at else { return };
+        // A page that plays its run can pause on the way, at its `stop`.
         if let Some(stop) = &beat.stop {
             let page = PlayingPage { screen: beat.screen, staging: &staging.page, run, end: at };
             staging.page.stop = self.resolve_stop(path, stop, page);
@@ -260,8 +263,8 @@ impl Resolver {
 
     /// If several beats state the same invalid run, only the first reports it.
     ///
-    /// Some mistakes, such as `keyLifetime` without a pinned key, still give a valid spec. An earlier beat may have
-    /// stated that spec correctly, so such a mistake is always reported.
+    /// Some mistakes, such as `keyLifetime` without a pinned key, are dropped when the file becomes a spec. An earlier
+    /// beat may have stated that spec correctly, so such a mistake is always reported.
     fn report_run_errors(&mut self, path: &str, spec: &RunSpec, errors: json::Errors) {
         let is_already_reported = self.runs.iter().any(|run| run.spec == *spec) && spec.check().is_err();
         if !is_already_reported {

@@ -18,7 +18,7 @@ pub struct BeatStaging {
     pub page: Staging,
     /// The answer page. It is unused if the beat has no question.
     pub answer: Staging,
-    /// The beat's exact run. `ResolvedBeat::scenario` lacks its circumstances, and a pinned or hashed key.
+    /// The beat's exact run. `ResolvedBeat::scenario` can hold neither circumstances nor a pinned or hashed key.
     pub(crate) run: Option<RunSpec>,
     /// The run of the answer page. `None` continues the beat's run.
     pub(crate) answer_run: Option<RunSpec>,
@@ -111,7 +111,7 @@ pub struct Bar {
 }
 
 impl Bar {
-    /// Its value in words, such as `0.3%`.
+    /// Its value as text, such as `0.3%`.
     pub fn value(&self) -> String {
         format!("{}%", f64::from(self.thousandths) / 1_000.0)
     }

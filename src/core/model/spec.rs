@@ -78,8 +78,8 @@ impl RunSpec {
     }
 
     fn of_parts(mut parts: Parts) -> Self {
-        // An edit may have replaced a strategy whose key is pinned or hashed, and the key outlives that edit. Set the
-        // new strategy's `key` field to the closest value that it has, `PerIntent`.
+        // A pinned or hashed key is stored beside its strategy, whose own `key` field must say `PerIntent`. An edit may
+        // have replaced the strategy, so set that field again.
         parts.reapply_keys();
         // The preset `pinned-intent-key` needs a record once the model rewords, to resend its first arguments.
         parts.upgrade_pinned_intent_key_if_reworded();

@@ -128,7 +128,8 @@ impl Strategy {
         self.name.replace('-', " ")
     }
 
-    /// Whether the agent reports right after attempt `nth`, with no retry or lookup left.
+    /// Whether the agent reports right after attempt `nth`, with no retry or lookup left. An agent that verifies never
+    /// does, because it makes one more lookup after its last attempt.
     #[inline]
     pub(crate) const fn ends_after(&self, nth: u32) -> bool {
         nth >= self.max_attempts.get() && matches!(self.verify, Verify::None)

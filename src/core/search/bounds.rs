@@ -167,9 +167,9 @@ impl Delays {
 
 /// A fixed limit on delays, for a run in which a person decides an unknown outcome. `None` for any other run.
 ///
-/// Normally, a message may arrive for a time called the `horizon` after the last report. But if a person waits 1 h,
-/// that report comes after the hour. A request could then always arrive after they have looked in the ledger, and no
-/// policy would pass. With a person, `horizon` limits the delay itself.
+/// Normally, a message may arrive for a time called the `horizon` after the last report. But if a person looks in the
+/// ledger after 1 h, the last report comes after that, and so may a request. A longer wait would only allow longer
+/// delays, so no policy could pass the check. With a person, `horizon` limits the delay itself.
 pub(super) fn delay_limit(spec: &RunSpec) -> Option<SimDuration> {
     spec.participants().can_person_decide().then(|| spec.settings().horizon)
 }
@@ -183,8 +183,9 @@ pub struct Bounds {
     pub faults: u32,
     /// The fault kinds to inject.
     pub kinds: Vec<FaultKind>,
-    /// The outage kinds to inject; empty for none. A plan has at most one outage, which counts as one fault. It
-    /// starts when one of the first `calls` messages arrives, and ends just after the same or a later arrival.
+    /// The kinds of outage (a period in which the service is down) to inject; empty for none. A plan has at most one
+    /// outage, which counts as one fault. It starts when one of the first `calls` messages arrives, and ends just after
+    /// the same or a later arrival.
     pub outages: Vec<OutageResponse>,
     /// The delays to try.
     pub delays: Delays,

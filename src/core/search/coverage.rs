@@ -97,7 +97,8 @@ pub fn describe_ordinary_events(spec: &RunSpec, extra: &ExtraRuns) -> Option<Str
     Some(format!("Ordinary events: {}. Each also ran with a service that takes {slow}{second}.", faults.join(", ")))
 }
 
-/// The same bounds without the faults that deliver a request more than once.
+/// The same bounds without the faults that deliver a request more than once: a copy, or a queue's redelivery
+/// (`Leased`).
 pub fn without_copies(mut bounds: Bounds) -> Bounds {
     bounds.kinds.retain(|kind| !matches!(kind, FaultKind::Copied | FaultKind::Leased));
     bounds
@@ -191,7 +192,7 @@ fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static
     let tried_crash = tried.iter().any(|outcome| matches!(outcome.trigger, Trigger::Crash(_) | Trigger::ServiceCrash))
         || spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.crash.is_some())
         || bounds.kinds.contains(&FaultKind::Crash);
-    // A `drift` lists the arguments that change in a retry. An empty one only says that the key is hashed.
+    // A `drift` lists the arguments that change in a retry. An empty one only carries the flag for a hashed key.
     let tried_rewording = strategy.drift.as_ref().is_some_and(|drift| !drift.args.is_empty())
         || spec.rewording().is_some()
         || tried.iter().any(|outcome| outcome.trigger == Trigger::Rewording);

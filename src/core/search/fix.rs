@@ -39,9 +39,10 @@ pub struct SweepResult {
     pub false_failures: u64,
     /// The most calls in any plan, including transport retries.
     pub calls: u32,
-    /// Plans skipped for too many events. If any were, the result is inconclusive.
+    /// Plans skipped for too many events, and circumstances skipped for too many agents. If any were, the result is
+    /// inconclusive.
     pub too_long: u64,
-    /// The outcome without faults, if it is always a failure or an escalation. Such a policy is safe but useless.
+    /// The outcome without faults, if it is always a failure or an escalation. Such a policy is useless.
     pub never_works: Option<OutcomeKind>,
     /// Whether some task has no effect even without faults.
     pub does_nothing: bool,
@@ -61,7 +62,7 @@ impl SweepResult {
         })
     }
 
-    /// Whether the search was complete, found no wrong outcome, and the policy works without faults.
+    /// Whether the search was complete, found no forbidden outcome, and the policy works without faults.
     pub const fn is_right(&self) -> bool {
         self.wrong.is_none() && self.too_long == 0 && self.never_works.is_none()
     }
@@ -155,7 +156,8 @@ pub(super) fn run_ranked_plans<R: Ord>(
             swept.false_failures += 1;
         }
 
-        // With jitter there are several plans without a fault. The policy works if it completes under any of them.
+        // An "empty" plan has no fault, but may set the lengths of jittered backoffs, so there can be several. The
+        // policy works if it completes under any of them.
         if plan.is_empty() {
             let given_up = tally.kinds(&participants).find(|kind| gives_up(*kind));
             works_without_faults |= given_up.is_none();
@@ -202,8 +204,8 @@ pub fn smallest_fix(
 }
 
 impl Fix {
-    /// A sort key: settings changed from `own`, then key durability, the share of plans that need a person, and the
-    /// number of calls.
+    /// A sort key: settings changed from `own`, then the longer-lived key, the share of plans that need a person, and
+    /// the number of calls.
     pub fn size(&self, own: &Strategy) -> impl Ord + use<> {
         let Self { strategy, swept } = self;
         // Use a share, because fewer attempts mean fewer plans. A false failure also needs a person.

@@ -253,7 +253,8 @@ impl Map {
             }
             // Unlike `with`, this edits the run in place.
             varied.change_scenario(|scenario| {
-                // A large backoff in the previous cell has also raised the cap.
+                // Setting a large backoff also raises its cap. Undo that, so that the previous cell cannot affect this
+                // one.
                 scenario.strategy.backoff = row_backoff;
                 self.x.parameter.set(scenario, self.x.values[column]);
             });

@@ -18,7 +18,7 @@
 //!
 //! 1. A branch that is less likely than `cut` is *pruned*: it counts as a leaf.
 //! 2. If a pause follows another random delay, the pause is not split into ranges. The simulator draws one length.
-//! 3. If a late message follows another random delay, only the message's delay is split from then on.
+//! 3. If a late message follows another random delay, that earlier delay stays at its mean, and is split no further.
 
 mod delay;
 
@@ -274,6 +274,7 @@ impl Tree<'_> {
                 let source = DelaySource::FirstPause { pause, starts_at: self.events[pause.event_index as usize].at };
                 let delay = RandomDelay::new(source, pause.shortest, pause.longest);
                 self.visit(plan, Branch { delay: Some(delay), ..branch });
+                // `visit` has written the pause's length into the plan, with `fix_at_mean`.
                 plan.pauses.clear();
             }
             Choice::FaultOf(target) => self.visit_each_fault(plan, branch, target),
@@ -311,8 +312,8 @@ impl Tree<'_> {
         let earlier_call_faults = plan.calls.len();
         let earlier_lookup_faults = plan.lookups.len();
 
-        let any_fault = chances.sum(target.is_lookup());
-        let no_fault = (1.0 - any_fault).max(0.0);
+        let chance_of_any_fault = chances.sum(target.is_lookup());
+        let no_fault = (1.0 - chance_of_any_fault).max(0.0);
         if no_fault > 0.0 {
             self.visit(plan, branch.scaled(no_fault));
         }
@@ -367,7 +368,8 @@ impl Tree<'_> {
         let participants = self.participants;
         let mut trial_plan = plan.clone();
         let lengths = (delay.range.first, delay.range.last);
-        // The sweep calls this for each length that it wants to try, and compares the resulting `events`.
+        // The sweep calls this for each length that it wants to try, and compares the resulting `events`. It works with
+        // points in time, so a length is given as a time since zero.
         let simulate_length = |length: Time, events: &mut Vec<Event>| {
             // After a cancellation, leave `events` empty, so that the sweep finds nothing more to split.
             if self.stop.load(Ordering::Relaxed) {

@@ -6,13 +6,14 @@
 //! | The run | It exposes |
 //! |---|---|
 //! | The agent crashes after its commit, and restarts. | a key that is not stored |
-//! | Every attempt fails. | a false report after the last one |
+//! | Every attempt fails (*exhaustion*). | a false report after the last one |
 //! | An everyday fault (*ordinary event*), such as a 500 after the charge | a guessed report, such as "failed" |
 //!
 //! Further runs test the policy's *assumptions*. For example, a hashed key assumes that every retry has the same
 //! arguments, so one run rewords the retry. A run that breaks an assumption is called its *witness*.
 //!
-//! [`Exploration::failure`](super::Exploration::failure) gives the result of the whole check.
+//! [`Exploration::failure`](super::Exploration::failure) gives the result of the whole check. A run's [`Trigger`] says
+//! which of these parts it is from.
 
 pub(crate) mod assumed;
 pub(crate) mod sweep;
@@ -87,7 +88,8 @@ impl Failure {
             let downtime = crash.resume_after.human();
             causes.push(format!("the agent crashes after {} and restarts {downtime} later", crash.at.human()));
         }
-        causes.extend(self.spec.setup().circumstances);
+        let circumstance_clauses = self.spec.setup().circumstances;
+        causes.extend(circumstance_clauses);
 
         // `plan.pauses` sets the lengths of jittered backoffs. They can be a cause too, but `plan.is_empty()` ignores
         // them.
@@ -136,7 +138,8 @@ impl Bounds {
         self.kinds.contains(&FaultKind::Copied) && self.covers_usual_faults_except_copies()
     }
 
-    /// With `--no-copies`, `Exploration::without_copies` asks this instead of [`Self::has_extra_runs`].
+    /// Whether all usual faults are allowed, perhaps apart from copies. With `--no-copies`, that is enough for the
+    /// extra runs.
     pub(super) fn covers_usual_faults_except_copies(&self) -> bool {
         self.faults > 0 && FaultKind::USUAL.iter().all(|kind| *kind == FaultKind::Copied || self.kinds.contains(kind))
     }
@@ -164,7 +167,7 @@ struct ExtraRun {
 
 impl ExtraRun {
     fn new(trigger: Trigger, trace: Trace) -> Self {
-        Self { trigger, run: JudgedRun::by_effect_count(trace), assumption_index: None }
+        Self { trigger, run: JudgedRun::ignoring_arguments(trace), assumption_index: None }
     }
 }
 

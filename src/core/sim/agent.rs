@@ -40,7 +40,7 @@ pub(super) enum Phase {
     /// Waiting for the response to this call.
     Attempting(u32),
     /// The transport is backing off before a resend.
-    Resending,
+    WaitingToResend,
     /// Backing off before its next lookup or attempt.
     Pausing,
     /// Waiting for the result of this lookup.

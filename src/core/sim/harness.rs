@@ -46,14 +46,14 @@ impl<R: Recorder> Run<'_, R> {
 
         match self.agent.phase {
             Phase::Starting => self.start_attempt(),
-            Phase::Attempting(_) | Phase::Resending if self.now >= self.attempt_ends_at() => self.time_out(),
+            Phase::Attempting(_) | Phase::WaitingToResend if self.now >= self.attempt_ends_at() => self.time_out(),
             // The attempt has time left, so it is the transport's shorter timeout that has expired.
             Phase::Attempting(call) if self.may_resend(RetryTrigger::Timeout) => {
                 self.schedule_resend(call, SimDuration::ZERO);
             }
             // The transport may not resend, so its timeout ends the attempt.
             Phase::Attempting(_) => self.time_out(),
-            Phase::Resending => self.send_again(),
+            Phase::WaitingToResend => self.send_again(),
             Phase::Pausing => self.verify_or_retry(),
             Phase::LookingUp(lookup) => {
                 self.log_event(self.agent_id, EventKind::LookupTimedOut { lookup });
@@ -171,9 +171,11 @@ impl<R: Recorder> Run<'_, R> {
             Response::Error { .. } => (strategy.on_server_error, Some(RetryTrigger::ServerError)),
             Response::Broken { .. } => (strategy.on_reset, Some(RetryTrigger::Reset)),
             Response::Refused(refusal) => match refusal {
+                // `KeyReused` is a known key with other arguments. `KeyNotTaken` is a service that accepts no keys.
                 Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { .. } => {
                     (strategy.on_refused, None)
                 }
+                // A 409: the key's first request is still running, or is done but will not be replayed.
                 Refusal::InProgress | Refusal::AlreadyUsed => (strategy.on_conflict, Some(RetryTrigger::Conflict)),
                 Refusal::Unavailable => (strategy.on_unavailable, Some(RetryTrigger::ServerError)),
                 Refusal::RateLimited { .. } => (strategy.on_unavailable, Some(RetryTrigger::TooMany)),
@@ -318,7 +320,8 @@ impl<R: Recorder> Run<'_, R> {
 
     #[inline]
     fn succeed(&mut self) {
-        if self.agent_spec.strategy.memo != SuccessCache::None {
+        let caches_successes = self.agent_spec.strategy.memo != SuccessCache::None;
+        if caches_successes {
             self.state.cached_successes.push((self.agent_spec.task, self.agent.args));
         }
         self.report(Report::Completed);
@@ -379,6 +382,7 @@ impl<R: Recorder> Run<'_, R> {
     /// A jittered delay. It is random unless the fault plan fixes it. `stream` and `draw_id` select the random number.
     #[cold]
     fn draw_pause(&mut self, stream: Stream, draw_id: u64, shortest: SimDuration, longest: SimDuration) -> SimDuration {
+        // A search reads this list, to try other lengths for each pause.
         self.state.jittered_pauses.push(JitteredPause { event_index: self.event_count, shortest, longest });
         let pause_number = u32::try_from(self.state.jittered_pauses.len()).unwrap_or(u32::MAX);
         if let Some(planned) = self.faults.pause(pause_number) {

@@ -4,9 +4,9 @@
 //! It uses the simulator's queue, network, service and store, but no retry harness: the client brings its own. Time
 //! only passes through [`Live::advance`].
 //!
-//! A *call* is one request of a client, numbered from 1. It goes to the mock service, or to a real one, the *upstream*.
-//! Real clients do not say which calls are retries, so the run groups calls into tasks. By default, the mock service
-//! treats two charges of the customer `acme` as one task that was charged twice.
+//! A *call* is one write request of a client, numbered from 1. It goes to the mock service, or to a real one, the
+//! *upstream*. Real clients do not say which calls are retries, so the run groups calls into tasks. By default, the
+//! mock service treats two charges of the customer `acme` as one task that was charged twice.
 //!
 //! For example, an HTTP server passes a client's request to [`Live::request`], and keeps the connection open. It calls
 //! [`Live::advance`] at each [`Live::next_wake`], until [`Live::take_outgoing`] returns the call's response or loss.
@@ -268,7 +268,7 @@ impl Live {
         &self.journal.ledger
     }
 
-    /// The number of charges per task. After the run ends, missing tasks are included as zeros.
+    /// The number of charges per task. After the run ends, tasks that never took effect are included as zeros.
     pub fn charged_each(&self) -> &[u32] {
         &self.journal.charges_per_task
     }
@@ -363,7 +363,7 @@ impl Live {
 
     #[expect(
         clippy::disallowed_methods,
-        reason = "a live run has no circumstance, and its clients make their own keys"
+        reason = "`Participants::new` is enough: a live run has no circumstance, and its clients make their own keys"
     )]
     fn run_step_for_task<T>(&mut self, call: u32, task: TaskId, action: impl FnOnce(&mut Run<'_, Journal>) -> T) -> T {
         let participants = Participants::new(&self.scenario);
@@ -404,6 +404,7 @@ impl Live {
         self.journal.record(Event { at: self.now, agent, what });
     }
 
+    /// [`KEYS_MAX`] is checked in `input.rs` instead, because it only stops a request with a new key.
     fn is_full(&self) -> bool {
         self.state.calls.len() + self.state.lookups.len() >= CALLS_MAX
             || self.state.queue.len() + self.upstream_in_flight() >= UNDER_WAY_MAX

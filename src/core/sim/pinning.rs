@@ -36,7 +36,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         // A write is the same if its material arguments, such as the amount, are unchanged.
         let is_same_write = |saved: ArgsId| pin.changed_argument(rules.args(saved), new_args).is_none();
 
-        let invocation = self.invocation().unwrap_or(Invocation::starting_at(now));
+        let invocation = self.invocation_mut().unwrap_or(Invocation::starting_at(now));
         let record = self.load_or_create_record(invocation, is_same_write);
         let Record { key, args: saved_args, state, .. } = *record;
 
@@ -71,6 +71,9 @@ impl<'a, R: Recorder> Run<'a, R> {
     }
 
     /// The operation's record. This pins a key first if there is none, or if the old one cannot be used again.
+    ///
+    /// Suppose that the service rejects a key. A retry must report that failure, but a restarted agent may pin a new
+    /// key. To tell them apart, an invocation remembers its `known_key`. A restart begins one that knows no key.
     fn load_or_create_record(&mut self, invocation: Invocation, is_same_write: impl Fn(ArgsId) -> bool) -> &Record {
         let record = match self.operation().record.take() {
             None => self.pin_new_key(self.first_key()),
@@ -79,14 +82,13 @@ impl<'a, R: Recorder> Run<'a, R> {
             Some(record) => record,
         };
 
-        // Suppose that the service rejects this key. A retry must report that failure, but a restarted agent may pin a
-        // new key. To tell them apart, the invocation remembers the key. A restart begins one that knows no key.
-        *self.invocation() = Some(Invocation { known_key: Some(record.key), ..invocation });
+        *self.invocation_mut() = Some(Invocation { known_key: Some(record.key), ..invocation });
         self.operation().record.insert(record)
     }
 
     /// The simulator normally pins the *intent key*, a hash of the operation ID and the arguments. But a second agent
-    /// without a record may send that hash too. Real agents would not share a key, so such a run pins an unused one.
+    /// without a record may send that hash too. That match is an artefact of the simulator, so such a run pins an
+    /// unused key instead.
     fn first_key(&self) -> Key {
         let is_taken = self.rules.is_some_and(|rules| rules.is_intent_key_taken);
         if is_taken { self.unused_key() } else { Key::Intent(self.agent.args) }

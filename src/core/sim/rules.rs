@@ -110,7 +110,7 @@ impl<'a, R: Recorder> Run<'a, R> {
     /// The agent forgets its call of `once`, but the record stays.
     #[cold]
     pub(super) fn end_invocation(&mut self, why: StepKind) {
-        *self.invocation() = None;
+        *self.invocation_mut() = None;
         self.log_step(why);
     }
 
@@ -118,7 +118,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         &mut self.state.durable.operations[self.agent_spec.task.index()]
     }
 
-    pub(super) fn invocation(&mut self) -> &mut Option<Invocation> {
+    pub(super) fn invocation_mut(&mut self) -> &mut Option<Invocation> {
         &mut self.state.durable.invocations[self.agent_id.index()]
     }
 

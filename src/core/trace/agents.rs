@@ -53,7 +53,8 @@ impl Trace {
 
     /// What an agent believes after a success: `one charge`, `one charge each` or `more than one charge`.
     pub fn believed_done(&self, agent: AgentId, belief: Belief) -> String {
-        let each = if self.has_more_tasks() { " each" } else { "" };
+        let has_several_tasks = self.has_more_tasks();
+        let each = if has_several_tasks { " each" } else { "" };
         let more = if belief == Belief::Several { "more than " } else { "" };
         format!("{more}one {}{each}", self.task_of(agent).effect().noun)
     }

@@ -72,8 +72,8 @@ pub enum EventKind {
         key: Option<Key>,
         /// The task it belongs to.
         task: TaskId,
-        /// The number of this charge within its task, from 1, so 2 is a duplicate. A run of a real client states it,
-        /// because the client can have any number of tasks. `None` if the scenario lists the tasks.
+        /// The number of this charge within its task, from 1, so 2 is a duplicate. It is set only for a real client,
+        /// whose tasks the scenario does not list.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         nth: Option<u32>,
         /// Whether the charge was made earlier without being observed, and is only known from a replay.
@@ -296,8 +296,8 @@ index!(KeyId);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
 pub enum Key {
-    /// The key derived from a task and these arguments, which is the same for every attempt. A pinned key has this
-    /// value too, unless it replaces an earlier key, or an agent without a record sends this value.
+    /// The key derived from a task and these arguments, which is the same for every attempt. A pinned key usually has
+    /// this value too, and otherwise an `Attempt` key.
     Intent(ArgsId),
     /// The key of one attempt of an agent.
     Attempt(AgentId, u32),

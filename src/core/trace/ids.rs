@@ -3,6 +3,7 @@
 
 use super::world::Charge;
 use super::{IdTables, Key, Trace};
+use crate::model::contract::PriorCharge;
 use crate::model::task::Args;
 use crate::model::{AgentId, ArgsId, Text};
 
@@ -19,7 +20,7 @@ impl Trace {
         match key {
             Key::Intent(args) => self.id_tables().args[args.index()].key().to_owned(),
             Key::Attempt(agent, n) => format!("{}-retry{n}", self.generated_key_prefix(agent)),
-            Key::Run(agent, n) => format!("{}-run{n}", self.generated_key_prefix(agent)),
+            Key::Run(agent, generation) => format!("{}-run{generation}", self.generated_key_prefix(agent)),
             Key::Given(id) => self.given_keys[id.index()].to_string(),
         }
     }
@@ -42,7 +43,7 @@ impl Trace {
     pub fn args_of(&self, charge: &Charge) -> &Args {
         let is_pre_existing = charge.task.is_none();
         match self.scenario().contract.ledger.get(charge.id.index()) {
-            Some(prior) if is_pre_existing => &prior.0,
+            Some(PriorCharge(args)) if is_pre_existing => args,
             _ => self.args(charge.args),
         }
     }

@@ -258,14 +258,15 @@ impl State {
             on_end(EndedWait::Attempt(open.timeline_index, end));
         }
 
-        // A refusal proves nothing while another open attempt could take effect. Learning `Waiting` changes no belief.
         let has_other_attempt = self.open_attempts.iter().any(|open| open.agent == agent);
-        self.agents[agent.index()].learn(match end {
-            AttemptEnd::Answered(Response::Refused(_)) if has_other_attempt => Belief::Waiting,
-            AttemptEnd::Answered(Response::Success { .. }) => Belief::Done,
-            AttemptEnd::Answered(Response::Refused(_)) => Belief::Refused,
-            AttemptEnd::Answered(_) | AttemptEnd::TimedOut | AttemptEnd::Abandoned => Belief::Unknown,
-        });
+        let state = &mut self.agents[agent.index()];
+        match end {
+            // A refusal proves nothing while another open attempt could take effect.
+            AttemptEnd::Answered(Response::Refused(_)) if has_other_attempt => {}
+            AttemptEnd::Answered(Response::Refused(_)) => state.learn(Belief::Refused),
+            AttemptEnd::Answered(Response::Success { .. }) => state.learn(Belief::Done),
+            AttemptEnd::Answered(_) | AttemptEnd::TimedOut | AttemptEnd::Abandoned => state.learn(Belief::Unknown),
+        }
         self.update_activity(agent);
     }
 

@@ -102,6 +102,7 @@ fn with_agent_prefix(trace: &Trace, event: &Event, text: String, vocabulary: &im
 pub(super) fn unprefixed_sentence(trace: &Trace, event: &Event) -> String {
     let effect = trace.task_of(event.agent).effect();
     let args = args_of(trace, event);
+    // For example, `noun` is "e-mail", `verb` is "sends", and `made` is "sent".
     let Effect { noun, verb, .. } = effect;
     let made = effect.made();
     let effect_id = |charge| trace.effect_id(charge);
@@ -127,6 +128,7 @@ pub(super) fn unprefixed_sentence(trace: &Trace, event: &Event) -> String {
         EventKind::Resending { attempt, until } => {
             format!("The transport layer schedules a resend of request {attempt} for {until}, unseen by the agent.")
         }
+        // The simulator models a repeated turn as a crash.
         EventKind::HarnessCrashed { .. } if steps::repeats_turn(trace, event.agent, event.at) => {
             "A later step fails, so the agent repeats its turn.".to_owned()
         }

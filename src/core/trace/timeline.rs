@@ -272,6 +272,7 @@ impl Timeline {
                 }
                 self.add_agent_action(event, this_event, Prominence::Major);
             }
+            // The first two mean that no lookup is possible, and that the agent has a stored success.
             EventKind::NothingToRead { .. }
             | EventKind::Remembered
             | EventKind::HarnessCrashed { .. }

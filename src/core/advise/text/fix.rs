@@ -47,6 +47,7 @@ impl SpecAdvice {
         lines.extend(changes.service_lines());
         if self.results().found_no_remedy() {
             let warning = if changes.service().is_empty() {
+                // "That" is the remaining harm from part 2.
                 "No change to the service's handling of keys helps with that."
             } else {
                 "The check could not confirm that these changes are enough."
@@ -65,7 +66,7 @@ impl SpecAdvice {
             return vec![describe_safe_fix(&fixed_client, outcomes), self.not_tested_after_fix(changes, &fixed_client)];
         }
 
-        // The check reworded every retry. If the client also fails without that, show the simpler example.
+        // The check may have reworded the retries. First simulate its failure without that, for a simpler example.
         let remaining_harm = describe_remaining_harm(&without_rewording(&fixed_client), outcomes)
             .or_else(|| describe_remaining_harm(&fixed_client, outcomes));
         // For example, "It escalates to a person even without faults."
@@ -108,7 +109,8 @@ fn describe_safe_fix(fixed_client: &RunSpec, outcomes: &SweepResult) -> String {
     format!("With these changes it is safe in all {runs} simulated runs, with {also_tried}{if_clauses}.{caveats}")
 }
 
-/// The harm that a policy can still do, with an example. `None` if no run has failed.
+/// The harm that a policy can still do, with an example. It simulates the failure in `outcomes` again, on `run`. `None`
+/// if there is no failure, or if it does not recur.
 pub(in crate::advise) fn describe_remaining_harm(run: &RunSpec, outcomes: &SweepResult) -> Option<String> {
     let failure = sweep::rebuild_failure(run, &bounds(run.settings()), outcomes)?;
 

@@ -25,8 +25,10 @@ impl SpecAdvice {
 
     fn lines_if_safe(&self) -> Vec<String> {
         let assumptions = self.assumptions();
-        let mut lines = vec![format!("Safe{}.", proviso(&assumptions.relied_on)), self.meaning_of_safe()];
-        lines.extend(assumptions.alternative());
+        let if_clauses = proviso(&assumptions.relied_on);
+        let mut lines = vec![format!("Safe{if_clauses}."), self.meaning_of_safe()];
+        let better_strategy = assumptions.alternative();
+        lines.extend(better_strategy);
         lines.extend([self.not_tested(), self.describe_search()]);
         lines
     }
@@ -44,8 +46,8 @@ impl SpecAdvice {
     }
 
     fn describe_search(&self) -> String {
-        let events = coverage::extra_events(self.extra_runs()).join(", ");
-        format!("Searched {}, plus {events}.", self.bounds().brief(self.spec().settings()))
+        let extra_runs = coverage::extra_events(self.extra_runs()).join(", ");
+        format!("Searched {}, plus {extra_runs}.", self.bounds().brief(self.spec().settings()))
     }
 
     /// The verdict on a policy that is not called safe.

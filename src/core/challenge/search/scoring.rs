@@ -23,7 +23,8 @@ impl ChallengeSpec {
             let result = self.simulate_plans(&run, &bounds, Until::End);
             score.escalations += result.escalations;
             if added.is_empty() {
-                score.cost = result.calls;
+                let most_calls_in_a_run = result.calls;
+                score.cost = most_calls_in_a_run;
             }
         }
         score
@@ -47,21 +48,21 @@ impl ChallengeSpec {
     pub(in crate::challenge) fn standard_policies(&self) -> Vec<RunSpec> {
         let initial_run = self.initial_run();
         // In earlier releases, a run was a bare `Scenario`, with no circumstance and no hashed or pinned key.
-        let fits_earlier_releases = self.has_rules_of_earlier_releases() && initial_run.is_bare_scenario();
+        let is_old_challenge = self.has_rules_of_earlier_releases() && initial_run.is_bare_scenario();
 
         let mut policies = Vec::new();
         for strategy in candidates(initial_run.base_scenario()) {
             let variant = initial_run.with(|parts| parts.set_policy(Policy::of(strategy)));
             // A variant with a `PerIntent` key has no record. It could not resend its first arguments after a
             // rewording, or stop when its key expires. So pin that key, except in an old challenge.
-            let policy = if fits_earlier_releases { variant } else { variant.with_intent_key_pinned() };
+            let policy = if is_old_challenge { variant } else { variant.with_intent_key_pinned() };
             policies.extend(self.rules.key_lifetimes.iter().filter_map(|lifetime| with_lifetime(&policy, *lifetime)));
             policies.push(policy);
         }
         policies
     }
 
-    /// A challenge file has no version, so one that uses neither of these two newer rules is treated as old.
+    /// A challenge file has no version, so one that offers neither circumstances nor key lifetimes is treated as old.
     const fn has_rules_of_earlier_releases(&self) -> bool {
         !self.rules.offers_circumstances_or_lifetimes()
     }

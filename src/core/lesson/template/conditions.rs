@@ -33,7 +33,7 @@ impl Condition {
 
     fn holds(self, subject: &Subject<'_>) -> bool {
         match self {
-            Self::OperationsLookAlike => subject.operations_look_alike(),
+            Self::OperationsLookAlike => subject.operations_have_same_arguments(),
             Self::HasMaterialArgument => !subject.material_names().is_empty(),
             Self::CanRollBack => subject.can_roll_back(),
         }

@@ -80,7 +80,7 @@ fn words(text: &str) -> Filling {
 
 fn vocabulary(task: &Task) -> Placeholders {
     let effect = task.effect();
-    // A service "sends an e-mail", but it does not "charge a charge", so a charge needs other verbs.
+    // A service "sends an e-mail", but it does not "charge a charge", so it "creates" or "makes" one.
     let create = if effect.is_charge() { "create".to_owned() } else { effect.infinitive() };
     let creates = if effect.is_charge() { "creates" } else { &*effect.verb };
     let makes = if effect.is_charge() { "makes" } else { &*effect.verb };
@@ -231,7 +231,7 @@ fn pinned_key(subject: &Subject<'_>) -> Placeholders {
         ("pinned key", Filling::Json(strategy)),
         ("material", Filling::Json(json!(material))),
         ("function", words(&function_name(subject.task))),
-        // The comment beside the listing's call of `terms(args)`, such as `customer and amount`.
+        // The comment beside `terms(args)` in the code that the talk shows, such as `customer and amount`.
         ("terms", words(&material_comment(&material))),
     ]
 }
@@ -267,7 +267,7 @@ fn short_id(id: &Name) -> String {
 /// The operation and the one after it.
 fn operations(subject: &Subject<'_>) -> Placeholders {
     let job = if *subject.task == Task::default() { "invoice" } else { "operation" };
-    let (two_operations, why_not_hash_less) = if subject.operations_look_alike() {
+    let (two_operations, why_not_hash_less) = if subject.operations_have_same_arguments() {
         (
             format!("The same two {job}s, now with pinned keys."),
             "Hashing fewer arguments does not help, because two real operations can then get the same key.",

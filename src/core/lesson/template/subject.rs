@@ -42,7 +42,7 @@ impl<'a> Subject<'a> {
     }
 
     /// Whether two operations can have the same arguments. They cannot if an argument contains the ID.
-    pub(super) fn operations_look_alike(&self) -> bool {
+    pub(super) fn operations_have_same_arguments(&self) -> bool {
         self.operation.args == self.second_operation.args
     }
 

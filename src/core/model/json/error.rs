@@ -35,9 +35,15 @@ pub struct Error {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ErrorKind {
     WrongValue,
-    NotAnArray { found: String },
+    /// Keeps the value, so that [`with_schema_hints`] can write a better message.
+    NotAnArray {
+        found: String,
+    },
     MissingField,
-    UnknownField { suggestion: Option<&'static str>, allowed: &'static [&'static str] },
+    UnknownField {
+        suggestion: Option<&'static str>,
+        allowed: &'static [&'static str],
+    },
 }
 
 /// The errors of a document, sorted by position. Displays one per line.
@@ -222,14 +228,14 @@ impl de::Error for Error {
 /// Improves an error's message with facts from the file's schema.
 ///
 /// `valid_values` describes the values at the error's path, and is `None` if the schema lacks that path. `proper_place`
-/// says where a field of this name belongs, for a mistake such as writing `maxAttempts` outside `strategy`.
+/// completes the sentence "it belongs …", for a mistake such as writing `maxAttempts` outside `strategy`.
 pub fn with_schema_hints(mut error: Error, valid_values: Option<&str>, proper_place: Option<&str>) -> Error {
     error.message = match (&error.kind, valid_values, proper_place) {
         (ErrorKind::MissingField, Some(allowed), _) => format!("{}, allowed: {allowed}", error.message),
         (ErrorKind::NotAnArray { found }, Some(allowed), _) => Error::found(found, allowed).message,
         // The field is misplaced: it resembles no field here, and the schema has it only elsewhere.
-        (ErrorKind::UnknownField { suggestion: None, allowed: fields }, None, Some(home)) => {
-            format!("unknown field here, it belongs {home}; allowed: {}", field_list(fields))
+        (ErrorKind::UnknownField { suggestion: None, allowed: fields }, None, Some(proper_place)) => {
+            format!("unknown field here, it belongs {proper_place}; allowed: {}", field_list(fields))
         }
         _ => return error,
     };

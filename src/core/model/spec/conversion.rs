@@ -6,7 +6,7 @@
 //! | The agent restarts | The strategy has a `crash`. |
 //! | The model rewords its retry | The strategy has a `drift`, which changes arguments on a later attempt. |
 //! | A hashed key | The drift has `key_follows`, so the key is computed from the changed arguments. |
-//! | A pinned key with a lifetime of zero | The strategy makes one attempt, and then reports unknown. |
+//! | A pinned key that is sent only once | The strategy makes one attempt, and then reports unknown. |
 //! | No response ever comes | The fault plan loses the response to each attempt. |
 //!
 //! Only this module infers a circumstance from a scenario's fields.
@@ -43,9 +43,9 @@ pub fn rewording_in(scenario: &Scenario) -> Option<Rewording> {
 pub fn changes_only_prose(drift: &Drift) -> bool {
     let is_prose = |(name, value): (&String, &Value)| {
         let Some(text) = value.as_str() else { return false };
-        // Prose is normally known by its argument's name, such as `description`. As a heuristic, a drift that imitates
-        // a hashed key is assumed to show a rewording. So any text of several words counts, such as
-        // `"item": "two chairs"`, except for a customer such as "Acme Ltd".
+        // Prose is normally known by its argument's name, such as `description`. With `key_follows`, any text of
+        // several words also counts, such as `"item": "two chairs"`, but not a customer such as "Acme Ltd". This is a
+        // heuristic: a file with a hashed key probably means to show a rewording.
         let is_hashed_phrase = drift.key_follows && name != "customer" && text.contains(' ');
         is_free_text(name, text) || is_hashed_phrase
     };
@@ -73,8 +73,8 @@ impl RunSpec {
             }
         }
 
-        // With a key lifetime of zero, the record blocks a resend after a timeout, and the agent reports unknown.
-        // Only the first agent's strategy imitates that.
+        // If the service is not trusted to keep keys, the record blocks a resend after a timeout, and the agent reports
+        // unknown. Only the first agent's strategy imitates that.
         if self.key().pin().is_some_and(Pin::sends_once) {
             scenario.strategy.max_attempts = Attempts::new(1);
             scenario.strategy.on_exhausted = OnExhausted::Escalate;
@@ -100,7 +100,7 @@ impl RunSpec {
 /// | Per attempt | the new words | false |
 /// | Pinned, or per intent | no drift, because the new words are never sent | |
 fn imitate_hash_and_rewording(strategy: &mut Strategy, key: &KeySource, rewording: Option<&Rewording>) {
-    // With a drift, the file itself says that a per-intent key is sent with changed arguments.
+    // A per-intent key is resent with the first arguments, unless the scenario file has a drift that changes them.
     let resends_first_arguments = key.pin().is_some() || (*key == KeySource::PerIntent && strategy.drift.is_none());
     if *key == KeySource::Hashed {
         strategy.drift.get_or_insert_with(Drift::unchanged).key_follows = true;

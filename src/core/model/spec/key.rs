@@ -16,7 +16,7 @@ pub enum KeySource {
     None,
     /// A new key for each attempt.
     PerAttempt,
-    /// The intent key of the first call. Nothing is saved in a record.
+    /// The intent key of the first call. Nothing is saved in a record, so the key after a rewording is left open.
     PerIntent,
     /// A new key when the agent first starts, and after each restart that loses the key.
     PerRun,

@@ -79,7 +79,7 @@ impl Parts {
     }
 
     /// Gives an agent its own copy of the policy that it has shared until now, and returns its strategy.
-    pub(crate) fn unshare(&mut self, agent: usize) -> &mut Strategy {
+    pub(crate) fn own_strategy_mut(&mut self, agent: usize) -> &mut Strategy {
         if !self.owns_policy(agent) {
             // Setting the key also copies the strategy.
             self.set_key_of(agent, self.key().clone());
@@ -123,8 +123,8 @@ impl Parts {
         strategy
     }
 
-    /// An agent without a strategy of its own first gets a copy of the first agent's. Unlike `unshare`, this does not
-    /// copy a pinned or hashed key.
+    /// An agent without a strategy of its own first gets a copy of the first agent's. Unlike `own_strategy_mut`, this
+    /// does not copy a pinned or hashed key.
     fn own_strategy_or_insert(&mut self, agent: usize) -> &mut Strategy {
         let Scenario { strategy: first, others, .. } = &mut self.base_scenario;
         if agent == 0 { first } else { others[agent - 1].strategy.get_or_insert_with(|| first.clone()) }

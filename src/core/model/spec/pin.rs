@@ -1,4 +1,6 @@
 //! The options of a pinned key: how long the harness may resend it, and which arguments are material.
+//!
+//! `Parts` are the editable fields of a `RunSpec`: its scenario, its keys and its circumstances.
 
 use std::collections::BTreeSet;
 
@@ -24,7 +26,7 @@ impl Default for Pin {
 }
 
 impl Pin {
-    /// The default [`Pin::key_lifetime`].
+    /// The default [`Pin::key_lifetime`]. If a service keeps keys for 24 h, the last resend has an hour to arrive.
     pub const KEY_LIFETIME: SimDuration = SimDuration::hours(23);
 
     /// The options that the recipe gives this run: every argument is material, except for the model's own words.
@@ -74,7 +76,6 @@ impl RunSpec {
     }
 }
 
-// `Parts` are the editable fields of a `RunSpec`: its scenario, its keys and its circumstances.
 impl Parts {
     /// Makes the first agent pin its key as the recipe says.
     pub fn pin_key(&mut self) {
@@ -85,8 +86,8 @@ impl Parts {
     fn is_reworded_on_retry(&self, name: &str) -> bool {
         let task = &self.base_scenario.task;
 
-        // A strategy's `drift` can change any argument in a retry. That is only a rewording if the argument is text,
-        // and does not identify the effect as a customer or a currency does.
+        // A strategy's `drift` can change any argument in a retry. That is a rewording unless the argument identifies
+        // the operation, as a customer, a currency or any value other than text does.
         let is_drifted = self.base_scenario.strategy.drift.as_ref().is_some_and(|drift| drift.args.contains_key(name));
         if is_drifted && !task.identifies_operation(name) {
             return true;

@@ -9,6 +9,7 @@
 //! | `HashedWithId` | `PerIntent` | Yes, because `strategy.drift.key_follows` is set too. |
 //!
 //! A strategy's `drift` changes some arguments in a retry, and `key_follows` says that the key changes with them.
+//! `HashedWithId` is made from the operation ID and the arguments, and `Hashed` without the ID.
 
 use super::KeySource;
 use crate::model::Strategy;
@@ -37,7 +38,8 @@ impl From<KeyPolicy> for KeySource {
 }
 
 impl KeySource {
-    /// The source that a strategy describes, which is never `Hashed` or `Pinned`.
+    /// The source that a strategy describes, which is never `Hashed` or `Pinned`. It is a reference, so that
+    /// `RunSpec::key_of` can return either this or a stored key.
     pub(super) fn of_strategy(strategy: &Strategy) -> &'static Self {
         let follows_arguments = strategy.drift.as_ref().is_some_and(|drift| drift.key_follows);
         match strategy.key {

@@ -1,12 +1,15 @@
 //! The user names a built-in strategy, as in `--strategy hashed-key`. This file finds that *preset*, and puts it into
 //! a run.
 //!
-//! A preset is a [`Policy`]: a [`Strategy`], which says when to retry, plus a [`KeySource`]. But the released options
-//! can hold only a `Strategy`, which cannot say that a key is hashed or pinned. So the key is lost and then restored:
+//! A preset is a [`Policy`]: a [`Strategy`], which says when to retry, plus a [`KeySource`]. But the released structs
+//! for command-line options can hold only a `Strategy`, which cannot say that a key is hashed or pinned. So the key is
+//! lost and then restored:
 //!
 //! 1. The name `hashed-key` selects a policy whose key is `Hashed`.
 //! 2. The command line keeps only the strategy of that policy, whose `key` field says `PerIntent`.
 //! 3. When the run is built, the strategy is found among the presets again, and gets `Hashed` back.
+//!
+//! `Parts` are the editable fields of a `RunSpec`: its scenario, its keys and its circumstances.
 
 mod pinned_intent_key;
 
@@ -38,7 +41,7 @@ fn find_preset(strategy: &Strategy) -> Option<&'static Policy> {
 }
 
 impl Preset for Policy {
-    /// Follows the names of the presets in an error: "allowed: a, b or …".
+    /// The end of the error for an unknown name: "allowed: naive-retry, … or {OTHERWISE}".
     const OTHERWISE: &'static str = Strategy::OTHERWISE;
 
     fn known() -> &'static [Self] {
@@ -88,7 +91,6 @@ impl RunSpec {
     }
 }
 
-// `Parts` are the editable fields of a `RunSpec`: its scenario, its keys and its circumstances.
 impl Parts {
     /// A preset's key, ready for use. A pinned key lists its material arguments, such as `amountCents`. A preset cannot
     /// know their names, so they are taken from this run's tasks.

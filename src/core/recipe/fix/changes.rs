@@ -99,7 +99,10 @@ impl Changes {
         if !self.client.contains(&ClientChange::PinKey) {
             return None;
         }
-        let names = Vec::from_iter(self.spec_with_client_changes().key().pin()?.material.clone()?);
+        let fixed_client = self.spec_with_client_changes();
+        let pin = fixed_client.key().pin()?;
+        // A pin without a list treats every argument as material, so there is nothing to name.
+        let names = Vec::from_iter(pin.material.clone()?);
         if names.is_empty() {
             return None;
         }

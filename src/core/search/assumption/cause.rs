@@ -159,7 +159,7 @@ impl Trial<'_> {
             let is_explained_by_origin = |duplicate| !blamed_by_origin(duplicate, self.assumptions).is_empty();
             duplicate::all_in(&run).into_iter().all(is_explained_by_origin)
         } else {
-            !JudgedRun::by_effect_count_and_arguments(run).outcomes.contains(&self.harm)
+            !JudgedRun::checking_arguments(run).outcomes.contains(&self.harm)
         }
     }
 }

@@ -1,7 +1,8 @@
 //! Reduces the settings of one agent and its service to the facts that matter for safety.
 //!
 //! For example, an agent is `Keyless` if it sends no key, or if the service ignores keys. From that fact, `table.rs`
-//! derives the *assumption* "the network never delivers a request twice". A *witness* is a run that breaks it.
+//! derives the *assumption* "the network never delivers a request twice". A *witness* is a run in which that assumption
+//! is false.
 //!
 //! No pattern here has `..`, and no `match` has a catch-all arm. A new field or value therefore does not compile until
 //! it is classified: it either becomes a fact that `table.rs` reads, or it is listed here as harmless, with the reason.
@@ -40,7 +41,7 @@ pub(super) struct Profile {
     pub(super) person_waits: Option<SimDuration>,
     /// Whether another agent runs the same operation with another source of keys, such as `per-run` beside `pinned`.
     /// The service then sees two different keys, and cannot recognise the repeat.
-    pub(super) has_rival_key: bool,
+    pub(super) other_worker_makes_key_differently: bool,
 }
 
 /// The requests that the service recognises as repeats of each other.
@@ -126,13 +127,13 @@ impl Profile {
 
     fn of(spec: &RunSpec, agent: AgentId) -> Self {
         let settings = spec.settings();
-        let (task, strategy, _) = settings.agent_settings(agent.index());
+        let (task, strategy, _starts_at) = settings.agent_settings(agent.index());
         let source = spec.key_of(agent);
         let service = Service::of(&settings.contract);
         let key_scope = KeyScope::of(source, settings.contract.keys);
 
         let is_rival = |other: AgentId| {
-            let (other_task, _, _) = settings.agent_settings(other.index());
+            let (other_task, _strategy, _starts_at) = settings.agent_settings(other.index());
             other_task.id == task.id && discriminant(spec.key_of(other)) != discriminant(source)
         };
         Self {
@@ -144,7 +145,7 @@ impl Profile {
             crash: strategy.crash.clone().unwrap_or(crash::DEFAULT_CRASH),
             stated_rewording: spec.rewording().cloned(),
             person_waits: if source.pin().is_some() { spec.person_waits() } else { None },
-            has_rival_key: spec.agents().any(is_rival),
+            other_worker_makes_key_differently: spec.agents().any(is_rival),
         }
     }
 
@@ -215,7 +216,7 @@ impl Profile {
 /// The file's run with only this agent, and without its crash, the circumstances or the expected outcome.
 fn run_of_one_agent(spec: &RunSpec, agent: AgentId) -> RunSpec {
     let settings = spec.settings();
-    let (task, strategy, _) = settings.agent_settings(agent.index());
+    let (task, strategy, _starts_at) = settings.agent_settings(agent.index());
     spec.with(|parts| {
         parts.base_scenario =
             Scenario { task: task.clone(), others: Vec::new(), expect: None, ..Scenario::clone(settings) };
@@ -281,7 +282,7 @@ impl Client {
             on_unavailable,
             on_unverified,
             verify_after,
-            // It only delays a lookup.
+            // It delays a lookup by the service's lag, which `longest_lookup` below always includes.
             verify_knows_lag: _,
             memo: success_cache,
             transport,
@@ -388,7 +389,7 @@ impl Service {
             processing,
             // A lookup by key finds only the operation's own effect.
             reads: Reads { path, lag, by_key: _ },
-            // Only a client that compares arguments can mistake an earlier effect for its own.
+            // The effects from before the run. A client can mistake one for its own only if it `compares_arguments`.
             ledger: _,
             source: _,
         } = contract;

@@ -43,7 +43,7 @@ const RULES: [fn(&Profile) -> Option<Row>; 15] = [
     arguments::unique_arguments,
     reports::completed_is_true,
     reports::failed_is_true,
-    ready_record::resends_connect,
+    ready_record::sdk_resends_are_never_refused,
     ready_record::failed_is_final,
     repeats::one_key_source,
     person_waits,
@@ -60,6 +60,7 @@ pub(super) fn rows(agent: &Profile) -> Vec<Row> {
     RULES.iter().filter_map(|rule| rule(agent)).collect()
 }
 
+/// After a report of "unknown", a person waits, and has the operation run again if the ledger shows no effect.
 fn person_waits(agent: &Profile) -> Option<Row> {
     let wait = agent.person_waits?;
     let clause = format!("every request arrives and ends within the {} that a person waits", wait.human());
@@ -80,8 +81,9 @@ fn key_retention(agent: &Profile) -> Option<Row> {
     Some(Row::with_limit(AssumptionKind::RequestTime, margin, clause))
 }
 
-/// The time from the last resend of a pinned key until the service forgets it: 1 h for a lifetime of 23 h and a
-/// retention of 24 h. `None` if the agent resends no pinned key, or if it may resend until the key has expired.
+/// The time from the last resend of a pinned key until the service forgets it: 1 h if the harness resends it for 23 h
+/// (its lifetime), and the service keeps it for 24 h (its retention). `None` if the agent resends no pinned key, or if
+/// it may resend until the key has expired.
 fn time_from_last_resend_to_expiry(agent: &Profile, retention: SimDuration) -> Option<SimDuration> {
     if agent.sends_once() {
         return None;

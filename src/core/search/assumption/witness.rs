@@ -49,9 +49,11 @@ impl Injection {
         match self {
             Self::LostRequest => fault.request = RequestDelivery::Once(MessageDelivery::Lost),
             Self::RefusedConnection => fault.request = RequestDelivery::Refused,
-            Self::LateRequest(delay) => fault.request = RequestDelivery::Once(MessageDelivery::Delayed(capped(delay))),
+            Self::LateRequest(delay) => {
+                fault.request = RequestDelivery::Once(MessageDelivery::Delayed(capped_to_file_limit(delay)));
+            }
             Self::CopyAfter(apart) => {
-                fault.request = RequestDelivery::Copied { copies: Copies::new(2), apart: capped(apart) }
+                fault.request = RequestDelivery::Copied { copies: Copies::new(2), apart: capped_to_file_limit(apart) }
             }
             Self::ErrorBeforeEffect => fault.service = ServiceOutcome::ErrorBefore,
             Self::ErrorAfterEffect => fault.service = ServiceOutcome::ErrorAfter,
@@ -67,7 +69,7 @@ impl Injection {
 }
 
 /// The time, or the longest that a scenario file can state.
-pub(super) fn capped(time: SimDuration) -> SimDuration {
+pub(super) fn capped_to_file_limit(time: SimDuration) -> SimDuration {
     time.min(SimDuration::MAX)
 }
 
@@ -162,7 +164,7 @@ impl Witness {
     pub(super) fn run_ignoring_search_limits(mut self) -> Option<JudgedRun> {
         let longest = self.delays_mut().map(|delay| *delay).max().unwrap_or_default();
         let settings = self.spec.settings();
-        self.spec = self.spec.with_horizon_for(capped(longest + settings.network.latency));
+        self.spec = self.spec.with_horizon_for(capped_to_file_limit(longest + settings.network.latency));
         self.run()?.ok()
     }
 
@@ -181,7 +183,7 @@ impl Witness {
         if is_invalid {
             return None;
         }
-        match with_fault_plan(&self.spec, self.plan).simulate().map(JudgedRun::by_effect_count_and_arguments) {
+        match with_fault_plan(&self.spec, self.plan).simulate().map(JudgedRun::checking_arguments) {
             // A wrong run may be shown to the user, so drop its faults on calls that were never made.
             Ok(run) if run.is_wrong() => Some(without_unused_faults(&run.trace)),
             result => Some(result),
@@ -199,7 +201,7 @@ fn without_unused_faults(run: &Trace) -> Result<JudgedRun, TooManyEvents> {
         parts.base_scenario.fault.plan.calls.retain(|fault| fault.call.get() <= sent.calls);
         parts.base_scenario.fault.plan.lookups.retain(|fault| fault.lookup.get() <= sent.lookups);
     });
-    shortened.simulate().map(JudgedRun::by_effect_count_and_arguments)
+    shortened.simulate().map(JudgedRun::checking_arguments)
 }
 
 /// A simulated run of the check.
@@ -212,13 +214,13 @@ pub(in crate::search) struct JudgedRun {
 
 impl JudgedRun {
     /// Judges each agent by its report and the number of effects, whatever their arguments.
-    pub(in crate::search) fn by_effect_count(trace: Trace) -> Self {
+    pub(in crate::search) fn ignoring_arguments(trace: Trace) -> Self {
         Self { outcomes: trace.kinds(), trace }
     }
 
-    /// Like [`Self::by_effect_count`], but "completed" is a false success if effect and task differ in more than
+    /// Like [`Self::ignoring_arguments`], but "completed" is a false success if effect and task differ in more than
     /// wording. For example, the only charge is for $59.00, but the task was to charge $49.00.
-    pub(in crate::search) fn by_effect_count_and_arguments(trace: Trace) -> Self {
+    pub(in crate::search) fn checking_arguments(trace: Trace) -> Self {
         let wrong_effect = caveat::charge_with_unintended_arguments(&trace);
         let affected_task = wrong_effect.and_then(|effect| trace.ledger()[effect.index()].task);
 

@@ -20,7 +20,7 @@ use super::witness::Injection::{
     self, CopyAfter, ErrorAfterEffect, ErrorBeforeEffect, LostRequest, LostResponse, RateLimit, RefusedConnection,
     ResetResponse, Unavailable,
 };
-use super::witness::{Witness, capped};
+use super::witness::{Witness, capped_to_file_limit};
 use crate::model::SimDuration;
 use crate::model::circumstance::Circumstance;
 use crate::model::spec::KeySource;
@@ -39,6 +39,7 @@ const FAULTS_THAT_HIDE_AN_EFFECT: [Injection; 3] = [LostResponse, ResetResponse,
 
 pub(super) fn of(kind: AssumptionKind, profile: &Profile) -> Vec<Witness> {
     match kind {
+        // This is listed only if the service refuses the client anyway, so no fault is needed.
         AssumptionKind::RequestsAccepted => vec![Witness::of(profile)],
         AssumptionKind::NoHiddenEffect => repeats::hidden_effects(profile),
         AssumptionKind::StartedOnce => repeats::second_starts(profile),
@@ -48,6 +49,7 @@ pub(super) fn of(kind: AssumptionKind, profile: &Profile) -> Vec<Witness> {
         AssumptionKind::UniqueArguments => second_operation::all(profile),
         AssumptionKind::CompletedIsTrue => reports::runs_without_effect(profile),
         AssumptionKind::FailedIsTrue => reports::runs_without_confirmation(profile),
+        // These two concern a pinned key's record, which a refused connection leaves *ready* to be sent as if new.
         AssumptionKind::ResendsConnect => ready_record::refused_resends(profile),
         AssumptionKind::FailedIsFinal => ready_record::workers_after_failure(profile),
         AssumptionKind::OneKeySource => repeats::rival_workers(profile),
@@ -78,18 +80,18 @@ fn with_restart_after(run: Witness, profile: &Profile, downtime: SimDuration) ->
     if profile.latency().is_zero() { run.on_call(1, LostResponse) } else { run }
 }
 
-/// The agent crashes when its first request arrives, or just before its attempt times out.
+/// The agent crashes when its first request arrives, or just before its attempt times out, whichever is first.
 fn time_until_agent_crash(profile: &Profile) -> SimDuration {
     profile.latency().min(saturating_sub(profile.client.timeout, ONE_MS)).max(ONE_MS)
 }
 
 /// Adds a second worker on the same operation. Not every system has one, so harm here does not make a policy unsafe.
 fn with_second_worker_at(run: Witness, starts_at: SimDuration) -> Witness {
-    run.with(Circumstance::SecondWorker(capped(starts_at))).for_illustration_only()
+    run.with(Circumstance::SecondWorker(capped_to_file_limit(starts_at))).for_illustration_only()
 }
 
 fn slow_service(profile: &Profile, processing: SimDuration) -> Witness {
-    Witness::of(profile).with(Circumstance::SlowService(capped(processing)))
+    Witness::of(profile).with(Circumstance::SlowService(capped_to_file_limit(processing)))
 }
 
 /// The processing time of a slow service. It outlasts an attempt unless the contract rules that out.
@@ -106,7 +108,7 @@ fn round_trip(profile: &Profile) -> SimDuration {
     profile.latency() + profile.service.processing + profile.latency()
 }
 
-/// An upper bound for the duration of a run without a restart or a 429.
+/// An upper bound for the duration of a run, with its backoffs and lookups, but without a restart or a 429.
 fn longest_run_duration(profile: &Profile) -> SimDuration {
     SimDuration::ms(profile.client.longest_attempt.as_ms() * u64::from(profile.client.attempts))
 }

@@ -76,11 +76,10 @@ fn with_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> RunSpec {
         let is_first_agent = agent == AgentId::default();
         if is_first_agent {
             for other in 1..=parts.base_scenario.others.len() {
-                parts.unshare(other);
+                parts.own_strategy_mut(other);
             }
         }
-        let own_strategy = parts.unshare(agent.index());
-        *own_strategy = strategy;
+        *parts.own_strategy_mut(agent.index()) = strategy;
     })
 }
 
@@ -101,7 +100,8 @@ pub(in crate::search) fn describe(scenario: &Scenario, agent: AgentId) -> String
         .substitute_nouns(&format!("{} crashes after the charge, and {restart}", agent_name(scenario, agent)))
 }
 
-/// The crash of an agent that restarts after the service has forgotten its key, as a clause.
+/// The crash of an agent that restarts after the service has forgotten its key, as a clause. That run is built in
+/// `assumption/witnesses/service.rs`.
 pub(in crate::search) fn describe_late_restart(scenario: &Scenario, agent: AgentId) -> String {
     let downtime = strategy_of(scenario, agent).crash.as_ref().unwrap_or(&DEFAULT_CRASH).resume_after.human();
     let agent_name = agent_name(scenario, agent);

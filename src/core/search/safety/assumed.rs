@@ -24,7 +24,7 @@ use crate::search::bounds::Forbid;
 use crate::search::counterexample::Counterexample;
 use crate::trace::OutcomeKind;
 
-/// The outcomes that `advise` forbids. [`Forbid::USUAL`] differs in allowing a false failure.
+/// The outcomes that the `advise` command forbids. [`Forbid::USUAL`] differs in allowing a false failure.
 pub(crate) const DUPLICATE_OR_FALSE_REPORT: [Forbid; 3] =
     [Forbid::Duplicate, Forbid::Kind(OutcomeKind::FalseSuccess), Forbid::Kind(OutcomeKind::FalseFailure)];
 
@@ -72,7 +72,8 @@ impl Assumptions {
     /// Whether the client never takes effect, even without a fault. `RequestsAccepted` is listed only if it is already
     /// known to be false, as for a client that sends no key although keys are required.
     pub fn never_works(&self) -> bool {
-        // A check that allows duplicates or false successes lets such a client pass, so also look in `relied_on`.
+        // Such a client does no harm, so a lenient check passes it (see `failure_if_never_works`). After a pass, every
+        // assumption is in `relied_on`, even this false one.
         let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.relied_on);
         all.any(|assumption| assumption.kind == AssumptionKind::RequestsAccepted)
     }
@@ -165,5 +166,5 @@ fn failure_under_file_fault(file_spec: &RunSpec, forbid: &[Forbid]) -> Option<Fa
     if file_spec.base_scenario().fault.plan.is_empty() {
         return None;
     }
-    failure_of(Trigger::Faults, &JudgedRun::by_effect_count_and_arguments(file_spec.simulate().ok()?), forbid)
+    failure_of(Trigger::Faults, &JudgedRun::checking_arguments(file_spec.simulate().ok()?), forbid)
 }

@@ -47,7 +47,7 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
 pub(crate) fn rebuild_failure(spec: &RunSpec, bounds: &Bounds, result: &SweepResult) -> Option<Failure> {
     let (plan, kind) = result.wrong.as_ref()?;
     let forbid = [Forbid::Kind(*kind)];
-    let run = JudgedRun::by_effect_count(with_fault_plan(spec, plan.clone()).simulate().ok()?);
+    let run = JudgedRun::ignoring_arguments(with_fault_plan(spec, plan.clone()).simulate().ok()?);
     // The trigger was not stored, but here it only selects the wording. `Exhaustion` abridges a long list of faults to
     // "…; the same up to call 5", so use it for any plan that is long enough.
     let trigger = if exhaustion::is_abridged(plan) { Trigger::Exhaustion } else { Trigger::Faults };

@@ -19,8 +19,8 @@ use crate::sim::JitteredPause;
 use crate::trace::{Event, EventKind};
 
 impl Walk<'_> {
-    /// Adds a child for each arrival time to try, for each message whose delay is undecided. Returns false if there
-    /// were too many stretches to find them all.
+    /// Adds a child for each arrival time to try, for each message whose delay is undecided. `next_pause` is the first
+    /// pause whose length is undecided. Returns false if there were too many stretches to find them all.
     pub(super) fn branch_on_late_arrivals(
         &mut self,
         node: &Node,
@@ -76,7 +76,8 @@ impl Walk<'_> {
 
         // In some scenarios, a person resolves an "unknown": they wait, look in the ledger, and have the operation run
         // again if it is missing. The last report comes after that wait. A request could thus always arrive after they
-        // have looked, and no wait would be long enough to pass. So in these scenarios, the horizon caps the delay.
+        // have looked, and no policy could pass the check, however long they wait. So in these scenarios, the horizon
+        // caps the delay.
         if self.participants.can_person_decide() {
             return Some(latest.min(start_of_delay + horizon));
         }
@@ -115,6 +116,7 @@ impl Node {
     fn plan_with_pause(&self, length: SimDuration) -> FaultPlan {
         let mut plan = self.plan.clone();
         let number = u32::try_from(plan.pauses.len() + 1).unwrap_or(u32::MAX);
+        // Pauses are numbered from 1 like calls, and share their number type.
         plan.pauses.push(Pause { pause: Call::new(number), lasts: length });
         plan
     }

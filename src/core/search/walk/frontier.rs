@@ -17,8 +17,8 @@ use crate::trace::Event;
 /// The point in a run up to which everything is decided.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Frontier {
-    /// The last pause whose length is decided. It outlives later decisions, because nothing more may arrive in
-    /// the millisecond in which it starts.
+    /// The last pause whose length is decided. It is kept apart from `last_decision`, because even after further
+    /// decisions, nothing more may arrive in the millisecond in which it starts.
     last_pause: Option<PauseStart>,
     /// The last decision since `last_pause`, or since the start of the run.
     last_decision: Option<Decision>,
@@ -47,12 +47,12 @@ impl Frontier {
         self.after(Decision::Fault(target))
     }
 
-    pub(super) fn after_arrival(&self, target: Target, at: Time, events_before_decision: &[Event]) -> Self {
-        self.after(Decision::Arrival { target, at, sent_anyway: targets_sent_at(at, events_before_decision) })
+    pub(super) fn after_arrival(&self, target: Target, at: Time, events_without_decision: &[Event]) -> Self {
+        self.after(Decision::Arrival { target, at, sent_anyway: targets_sent_at(at, events_without_decision) })
     }
 
-    pub(super) fn after_outage_change(&self, at: Time, events_before_decision: &[Event]) -> Self {
-        self.after(Decision::OutageChange { at, sent_anyway: targets_sent_at(at, events_before_decision) })
+    pub(super) fn after_outage_change(&self, at: Time, events_without_decision: &[Event]) -> Self {
+        self.after(Decision::OutageChange { at, sent_anyway: targets_sent_at(at, events_without_decision) })
     }
 
     const fn after(&self, decision: Decision) -> Self {

@@ -76,7 +76,7 @@ pub struct Search {
 }
 
 /// The maximum number of values tried for a duration.
-const SPANS_MAX: usize = 16;
+const DURATIONS_MAX: usize = 16;
 
 /// Searches for remedies and tests each under `faults`. Fails if the unchanged run has too many events.
 pub fn search(scenario: &Scenario, faults: &[Fault]) -> Result<Search, TooManyEvents> {
@@ -176,7 +176,7 @@ impl Change {
             Self::MaxAttempts(attempts) => strategy.max_attempts = attempts,
             Self::Timeout(timeout) => strategy.timeout = timeout,
             Self::Backoff(pause) => strategy.backoff = Backoff::fixed(pause),
-            Self::VerifyAfter(span) => strategy.verify_after = span,
+            Self::VerifyAfter(duration) => strategy.verify_after = duration,
             Self::OnTimeout(reaction) => strategy.on_timeout = reaction,
             Self::OnServerError(reaction) => strategy.on_server_error = reaction,
             Self::OnUnverified(reaction) => strategy.on_unverified = reaction,
@@ -196,7 +196,9 @@ impl Change {
             Self::Key(key) => serde_json::json!(key),
             Self::Verify(verify) => serde_json::json!(verify),
             Self::MaxAttempts(attempts) => serde_json::json!(attempts),
-            Self::Timeout(span) | Self::Backoff(span) | Self::VerifyAfter(span) => serde_json::json!(span),
+            Self::Timeout(duration) | Self::Backoff(duration) | Self::VerifyAfter(duration) => {
+                serde_json::json!(duration)
+            }
             Self::OnRefused(reaction)
             | Self::OnTimeout(reaction)
             | Self::OnServerError(reaction)
@@ -248,15 +250,15 @@ fn candidates(trace: &Trace) -> Vec<Change> {
     changes.extend([Survival::Kept, Survival::Lost].map(Change::CrashProgress));
 
     // Drop no-ops and repeats.
-    let mut tried: Vec<Change> = Vec::new();
+    let mut distinct: Vec<Change> = Vec::new();
     for change in changes {
         let mut other = strategy.clone();
         change.apply(&mut other);
-        if other != *strategy && !tried.contains(&change) {
-            tried.push(change);
+        if other != *strategy && !distinct.contains(&change) {
+            distinct.push(change);
         }
     }
-    tried
+    distinct
 }
 
 /// Half and double the timeout, and just long enough for each arrival.
@@ -268,7 +270,7 @@ fn timeouts(trace: &Trace) -> Vec<SimDuration> {
 
     let half_and_double = [SimDuration::ms(timeout / 2), SimDuration::ms(timeout.saturating_mul(2))];
     let mut timeouts = sample(half_and_double.into_iter().chain(waits));
-    timeouts.retain(|span| *span > SimDuration::ZERO);
+    timeouts.retain(|duration| *duration > SimDuration::ZERO);
     timeouts
 }
 
@@ -279,7 +281,8 @@ fn backoffs(trace: &Trace) -> Vec<SimDuration> {
     let timeouts = times_of(trace, |what| matches!(what, EventKind::TimedOut { .. }));
     let commits = times_of(trace, |what| matches!(what, EventKind::Committed { .. }));
     let pauses = ordered_pairs(&timeouts, &commits).flat_map(|(timeout, commit)| {
-        let to_arrive_at_commit = commit.back(latency).since(timeout);
+        let sent_at = commit.back(latency);
+        let to_arrive_at_commit = sent_at.since(timeout);
         let to_send_at_commit = commit - timeout;
         [to_arrive_at_commit, to_send_at_commit]
     });
@@ -305,14 +308,14 @@ fn ordered_pairs(starts: &[Time], ends: &[Time]) -> impl Iterator<Item = (Time, 
 }
 
 /// Sorts, deduplicates and limits the candidate durations.
-fn sample(spans: impl Iterator<Item = SimDuration>) -> Vec<SimDuration> {
-    let mut spans: Vec<SimDuration> = spans.filter(|span| *span <= SimDuration::MAX).collect();
-    spans.sort_unstable();
-    spans.dedup();
+fn sample(durations: impl Iterator<Item = SimDuration>) -> Vec<SimDuration> {
+    let mut durations: Vec<SimDuration> = durations.filter(|duration| *duration <= SimDuration::MAX).collect();
+    durations.sort_unstable();
+    durations.dedup();
     // Keep an evenly spaced sample.
-    let last = spans.len().saturating_sub(1);
-    if spans.len() > SPANS_MAX {
-        spans = (0..SPANS_MAX).map(|n| spans[n * last / (SPANS_MAX - 1)]).collect();
+    let last = durations.len().saturating_sub(1);
+    if durations.len() > DURATIONS_MAX {
+        durations = (0..DURATIONS_MAX).map(|n| durations[n * last / (DURATIONS_MAX - 1)]).collect();
     }
-    spans
+    durations
 }

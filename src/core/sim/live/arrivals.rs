@@ -10,7 +10,7 @@ use crate::trace::{EventKind, MessageId, Notice, Response};
 
 impl Live {
     /// Announces the arrival (`InHand`), and passes the request to the real service (`upstream`) or else to the mock.
-    pub(super) fn on_request(&mut self, call: u32, due: ScheduledEvent) {
+    pub(super) fn on_request(&mut self, call: u32, arrival: ScheduledEvent) {
         self.outgoing.push_back(Outgoing::InHand { call });
         // An outage is planned by time, so only the arrival shows whether it hits this call.
         if self.faults.plan().outage(self.now).is_some() {
@@ -18,9 +18,9 @@ impl Live {
         }
 
         if self.upstream.is_some() {
-            self.forward(due.agent, due.message, call);
+            self.forward(arrival.agent, arrival.message, call);
         } else {
-            self.serve(call, due);
+            self.serve(call, arrival);
         }
 
         // A client that asked for a progress notification gets only one, even if a copy of its request arrives too.
@@ -34,7 +34,7 @@ impl Live {
 
     pub(super) fn on_response(&mut self, agent: AgentId, message: MessageId, call: u32, answer: Response) {
         // Under some faults, the network delivers a request again and again until a response acknowledges it.
-        self.run_step(call, |run| run.acknowledge(call, answer));
+        self.run_step(call, |simulator| simulator.acknowledge(call, answer));
 
         let was_awaited = self.close(call, answer).is_some();
         if was_awaited {
@@ -43,6 +43,7 @@ impl Live {
         } else {
             self.log_event(agent, EventKind::ArrivedToNobody(message));
         }
+        // A server that proxies a real service may have to forward a late copy, so it needs to know when none is left.
         self.tell_proxy_if_call_over(call);
     }
 }

@@ -58,10 +58,11 @@ impl Live {
         self.process_until(until);
     }
 
-    /// When the last request in flight, or the next redelivery, is due. `None` if none is pending.
+    /// When the last request in flight is due. If there is none, but the queue's next event is a redelivery, its time.
     pub fn last_request_due(&self) -> Option<Time> {
         let next = self.state.queue.soonest()?;
-        // This is the latest arrival time of all requests so far, so it may be in the past.
+        // This is the latest arrival time of all requests so far, so it may be in the past. A request that is still in
+        // flight is in the queue, and so cannot be due before `next`.
         let last_arrival = self.journal.last_request_due;
         let have_all_arrived = last_arrival < next.at;
         if !have_all_arrived {

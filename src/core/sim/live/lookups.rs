@@ -1,8 +1,7 @@
 //! A real client's *lookup*, which asks the mock service for charges, such as all those of the customer `acme`.
 //!
 //! The lookup crosses the simulated network, reads the ledger on arrival, and sends its result back. It stays in
-//! `open_lookups` while its client waits. `run_step` lends the simulator to a closure, and gets `NO_CALL` here because
-//! only writes have call numbers.
+//! `open_lookups` while its client waits.
 
 use super::journal::LookupSummary;
 use super::{Found, Full, LIST_MAX, Live, NO_CALL, Newest, OpenLookup, Outgoing, Query};
@@ -18,6 +17,7 @@ impl Live {
         }
         let lookup_query = self.interner.lookup_for(query);
         let attempt = self.attempts[agent.index()];
+        // `run_step` lends the simulator to the closure. Only writes have call numbers, hence `NO_CALL`.
         let lookup = self.run_step(NO_CALL, |run| run.send_lookup(agent, attempt, lookup_query));
         self.open_lookups.insert(lookup, OpenLookup { agent, query: query.clone(), found: Found::default() });
         self.announce_if_lookup_lost(lookup);
@@ -25,7 +25,8 @@ impl Live {
         Ok(lookup)
     }
 
-    /// Answers a lookup that has reached the service.
+    /// Answers a lookup that has reached the service. The fault plan knows it by `lookup_number`, as in "lookup 2
+    /// lags".
     pub(super) fn on_lookup(&mut self, lookup_number: u32, due: ScheduledEvent) {
         // A lookup that lags by 5 s sees only the charges that are at least 5 s old.
         let visible_count =

@@ -71,9 +71,11 @@ const fn result_of(response: Option<Response>, pin: &Pin) -> AttemptResult {
         // The connection was refused, so the request never reached the service.
         Some(Response::Broken { refused: true }) => AttemptResult::TryLater,
         // A 429 is normally unclear, because it may answer an SDK's hidden retry of a request that has charged. But a
-        // harness that sends only once cannot retry after an unclear result, so it trusts that the 429 had no effect.
+        // harness that sends only once cannot retry after an unclear result, so every rate limit would need a person.
+        // It therefore assumes that the 429 had no effect, which holds if the SDK does not retry.
         Some(Response::Refused(Refusal::RateLimited { .. })) if pin.sends_once() => AttemptResult::TryLater,
-        // `KeyNotTaken` means that the service does not accept keys.
+        // `KeyNotTaken` means that the service does not accept keys. `Status` is a real service's refusal, of which
+        // only the HTTP status is known.
         Some(Response::Refused(
             Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { .. },
         )) => AttemptResult::Rejected,

@@ -1,7 +1,7 @@
 //! A file or a command line names the strategy `pinned-intent-key`. This file decides when that means `pinned-key`.
 //!
-//! Both are names for the recipe. `pinned-intent-key` is the older one: it sends the same key on every attempt, but
-//! saves no record. It gets a record, and so behaves like `pinned-key`, in two cases:
+//! `pinned-intent-key` is an older, simpler form of the recipe: it sends the same key on every attempt, but saves no
+//! record. It gets a record, and so behaves like `pinned-key`, in two cases:
 //!
 //! - The model rewords "March invoice" as "Invoice for March". Only a record lets the harness resend the first words.
 //! - It is shown in a *summary*, such as the table of 16 runs. There, both names share the column "pinned key".
@@ -22,7 +22,7 @@ impl Parts {
         if self.rewording().is_none() {
             return;
         }
-        // The other agents share the first agent's strategy and key.
+        // Agents without a policy of their own share the first agent's strategy and key.
         for agent in self.agents_with_own_policy() {
             let has_unchanged_key = *self.key_of(agent) == KeySource::PerIntent;
             if has_unchanged_key && is_pinned_intent_key(self.strategy_of(agent)) {

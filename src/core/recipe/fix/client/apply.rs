@@ -93,6 +93,7 @@ fn send_once(parts: &mut Parts) {
 /// Replaces a policy's `key` by a pinned key. The model may still change the arguments, but the key stays the same.
 fn pin_key(strategy: &mut Strategy, key: &mut KeySource, pin: &Pin) {
     *key = KeySource::Pinned(pin.clone());
+    // A strategy has no value for a pinned key, and this is the closest.
     strategy.key = KeyPolicy::PerIntent;
 
     // The drift's flag `key_follows` marks the key as hashed, so clear it. A drift that changes no argument exists only

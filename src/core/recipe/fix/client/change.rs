@@ -29,6 +29,7 @@ pub(crate) enum ClientChange {
     DropArgumentCache,
     /// Removes a lookup that compares arguments, because it can find another task's effect.
     DropLookupByArguments,
+    /// Removes a lookup by key from a client that sends once, because its service cannot be trusted to keep keys.
     DropLookupByKey,
     /// Replaces a guessed report, such as "completed" after a timeout.
     StopGuessing(GuessedReportFix),
@@ -59,7 +60,8 @@ impl ClientChange {
             Self::ShortenLifetime(lifetime) => {
                 format!("State the key lifetime: after {}, the harness asks a person instead.", lifetime.human())
             }
-            // "That" is the change to the service. The default lifetime needs no mention.
+            // "That" is the previous step, in which the service starts to keep keys. `KEY_LIFETIME` is the default, and
+            // needs no mention.
             Self::Resend(Pin::KEY_LIFETIME) => "Only after that, resend the pinned key.".into(),
             Self::Resend(lifetime) => {
                 format!("Only after that, resend the pinned key for up to {}.", lifetime.human())

@@ -43,7 +43,8 @@ fn reworded_arguments(parts: &Parts) -> Vec<String> {
         names.extend(rewording.retry().keys().cloned());
     }
 
-    // Material wording usually only sends a retry to a person. With an SDK that resends, it can cause a duplicate:
+    // If the description is material, a reworded retry usually only goes to a person. With an SDK that resends, it can
+    // cause a duplicate:
     //
     // 1. A request charges, its response is lost, and the SDK's resend cannot connect.
     // 2. The harness sees only that last error, and records that nothing has taken effect.
@@ -62,7 +63,7 @@ pub(super) fn keep_arguments(parts: &mut Parts) {
     let tasks: Vec<Task> = parts.base_scenario.tasks().into_iter().cloned().collect();
     for strategy in parts.base_scenario.strategies_mut() {
         let Some(drift) = &mut strategy.drift else { continue };
-        // A drift without values is the released way to say that the key is hashed, so it has to stay.
+        // A drift without values only carries the flag `key_follows`, which marks the key as hashed, so it has to stay.
         if drift.args.is_empty() {
             continue;
         }

@@ -23,7 +23,7 @@ pub(super) fn same_arguments(agent: &Profile) -> Option<Row> {
     let is_needed = match agent.key_source() {
         // `None` and `PerAttempt` share no key between attempts anyway, and `Pinned` resends the first arguments.
         KeySource::None | KeySource::PerAttempt | KeySource::Pinned(_) => false,
-        // Without a record, `per-intent` may be computed from the arguments.
+        // A `per-intent` key has no record, so the user's real client may compute it from each call's arguments.
         KeySource::PerIntent | KeySource::Hashed | KeySource::HashedWithId => true,
         // A changed retry does harm if its old key leads to a false "failed", or if it gets a new key.
         KeySource::PerRun | KeySource::AfterFirst => trusts_refusal || agent.key_follows_arguments(),
@@ -32,10 +32,12 @@ pub(super) fn same_arguments(agent: &Profile) -> Option<Row> {
     is_needed.then(|| Row::new(AssumptionKind::SameArguments, clause))
 }
 
-/// If request 1 is lost and the retry has another amount, the only charge has that other amount.
+/// The assumption that a changed retry is what the user wants. If request 1 is lost and the retry has another amount,
+/// the only charge has that other amount.
 pub(super) fn change_intended(agent: &Profile) -> Option<Row> {
     let changed = agent.changes_beyond_wording();
-    // A record resends its first arguments if no material one has changed.
+    // A record resends its first arguments if no material one has changed. A material change usually goes to a person,
+    // but it is sent if the first request is known to have had no effect.
     let record_discards_change = agent.pin().is_some_and(|pin| !changes_material_argument(agent, pin));
     if changed.is_empty() || record_discards_change {
         return None;

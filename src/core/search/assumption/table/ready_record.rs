@@ -3,9 +3,9 @@
 //!
 //! A refused connection proves that a request had no effect, so the record becomes *ready*: anyone may send the
 //! operation as if it were new. An agent that *sends once*, because its service takes no keys, resends only from a
-//! ready record. It also takes a 429 as such proof, so that it can retry after a rate limit.
+//! ready record. That agent also takes a 429 as such proof, so that it can retry after a rate limit.
 //!
-//! Each rule returns a [`Row`] with its assumption, if the agent is safe only under that condition.
+//! Each rule is named after an assumption, and returns it as a [`Row`] if the agent is safe only under that condition.
 
 use super::Row;
 use super::arguments::changes_material_argument;
@@ -25,7 +25,7 @@ pub(super) fn failed_is_final(agent: &Profile) -> Option<Row> {
 
 /// Suppose that an SDK's first request charges, the response is lost, and the SDK's own resend cannot connect. The
 /// record sees only that last error, and becomes ready although the customer was charged.
-pub(super) fn resends_connect(agent: &Profile) -> Option<Row> {
+pub(super) fn sdk_resends_are_never_refused(agent: &Profile) -> Option<Row> {
     let pin = agent.pin()?;
     let is_needed = agent.client.sdk?.may_resend_after_effect && is_harmed_if_wrongly_ready(agent, pin);
 
@@ -57,7 +57,7 @@ fn reports_failed_while_ready(agent: &Profile) -> bool {
         return false;
     }
     occasions_for(agent, Reaction::Fail).any(|occasion| match occasion {
-        // Each of these can follow a refused connection, which leaves the record ready.
+        // Each of these can be, or follow, a refused connection, which leaves the record ready.
         Occasion::After(Setback::ConnectionError | Setback::InconclusiveLookup) | Occasion::OutOfAttempts => true,
         // `Unavailable` includes a 429.
         Occasion::After(Setback::Unavailable) => agent.sends_once(),

@@ -7,7 +7,7 @@
 //! | Scope | One key for | Covers copies of a request | Covers all attempts | Covers a second worker |
 //! |---|---|---|---|---|
 //! | `Keyless` | nothing | no | no | no |
-//! | `AfterFirstAttempt` | all attempts but the first | no | no | no |
+//! | `AfterFirstAttempt` | all attempts but the first | not of the first | no | no |
 //! | `Attempt` | one attempt | yes | no | no |
 //! | `Run` | one worker's attempts | yes | yes | no |
 //! | `Operation` | all workers' attempts | yes | yes | yes |
@@ -49,5 +49,5 @@ pub(super) fn no_copies(agent: &Profile) -> Option<Row> {
 
 pub(super) fn one_key_source(agent: &Profile) -> Option<Row> {
     let clause = "workers that make their keys differently never run the same operation";
-    agent.has_rival_key.then(|| Row::new(AssumptionKind::OneKeySource, clause))
+    agent.other_worker_makes_key_differently.then(|| Row::new(AssumptionKind::OneKeySource, clause))
 }

@@ -34,10 +34,13 @@ pub(super) fn changed_retries(profile: &Profile) -> Vec<Witness> {
     // A rewording affects the verdict only if it is a known danger: it would change the key, or the scenario has one.
     let scenario_has_rewording = profile.stated_rewording.is_some();
     let is_known_danger = profile.key_follows_arguments() || scenario_has_rewording;
-    // The report lists what the check has added to the scenario: "a reworded retry" (`Rewording`, which is only for
-    // hashed keys), or just "tests of its assumptions" (`Witness`).
-    let label =
-        if profile.key_source().is_hashed() && !scenario_has_rewording { Trigger::Rewording } else { Trigger::Witness };
+    let label = if profile.key_source().is_hashed() && !scenario_has_rewording {
+        // The report says that the check has added "a reworded retry", and blames any harm on the hashed key.
+        Trigger::Rewording
+    } else {
+        // The report only mentions "tests of its assumptions".
+        Trigger::Witness
+    };
     all.extend(
         reworded_retries(profile, &profile.single_agent_spec)
             .map(|run| run.with_report_label(label).affects_verdict_if(is_known_danger)),

@@ -37,7 +37,8 @@ pub(super) fn hidden_effects(profile: &Profile) -> Vec<Witness> {
     // No call gets a clear response, and a lookup cannot prevent the retry by finding the effect.
     all.extend(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().on_calls_from(1, fault).with_lost_lookups()));
 
-    // Some SDKs leave the key out of their resends. So also let call 1 fail, and provoke a repeat of call 2.
+    // Some SDKs leave the key out of their resends. So also let call 1 fail, so that call 2 is such a resend, and then
+    // provoke a repeat of call 2.
     for first_fault in FAULTS_WITHOUT_EFFECT {
         let second_faults = FAULTS_THAT_HIDE_AN_EFFECT.into_iter().chain([CopyAfter(ONE_SECOND)]);
         all.extend(second_faults.map(|second_fault| run().on_call(1, first_fault).on_call(2, second_fault)));
@@ -53,7 +54,7 @@ pub(super) fn second_starts(profile: &Profile) -> Vec<Witness> {
     vec![restart, two_workers, second_worker_overtakes]
 }
 
-/// The runs with all of the scenario's agents, two of which make different keys for one operation.
+/// The runs with all of the scenario's agents. It is called only if two of them make different keys for one operation.
 pub(super) fn rival_workers(profile: &Profile) -> Vec<Witness> {
     let run = Witness::of_spec(profile.spec_with_all_agents.clone());
     vec![run.clone(), run.on_call(1, LostResponse)]
@@ -66,7 +67,8 @@ pub(super) fn requests_after_person_decides(profile: &Profile) -> Vec<Witness> {
     let late_by =
         |delay| Witness::of(profile).with(Circumstance::PersonDecides(wait)).on_calls_from(1, LateRequest(delay));
 
-    // This delay is chosen to outlast the wait, however long that is. No wait could pass, so it is no fair test.
+    // This delay is chosen to outlast the wait, however long that is. Waiting longer would never help, so it is no fair
+    // test.
     let outlasts_any_wait = late_by(longest_run_duration(profile) + wait + ONE_SECOND).for_illustration_only();
     // This is the fair test: it fails only if the person waits too briefly for the delays that `explore` searches.
     let within_search = late_by(LONGEST_SEARCHED_DELAY).with_report_label(Trigger::LateRequests);

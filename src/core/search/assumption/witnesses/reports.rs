@@ -25,7 +25,7 @@ pub(super) fn runs_without_effect(profile: &Profile) -> Vec<Witness> {
     all.push(Witness::of(profile).with(Circumstance::Rejected));
 
     // A retry or a copy arrives while call 1 is being processed, and gets a 409. A client may take that for "already
-    // done", but call 1 then fails.
+    // done", but call 1 then fails. In the second run, call 1 has two faults: the error and the copy.
     all.push(slow_service(profile, longest_plausible_processing(profile)).on_calls_from(1, ErrorBeforeEffect));
     all.push(
         slow_service(profile, processing_within_timeout(profile))
@@ -39,10 +39,15 @@ pub(super) fn runs_without_effect(profile: &Profile) -> Vec<Witness> {
 /// The runs in which an effect is not confirmed to the client, so that a report of "failed" would be false.
 pub(super) fn runs_without_confirmation(profile: &Profile) -> Vec<Witness> {
     let run = || Witness::of(profile).with_lost_lookups();
+    // No call gets a clear response.
     let mut all = Vec::from(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().on_calls_from(1, fault)));
+    // Call 1 gets no clear response, and the retries get a 503.
     all.extend(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().on_call(1, fault).on_calls_from(2, Unavailable)));
+    // The attempt times out while the service is still working.
     all.push(slow_service(profile, longest_plausible_processing(profile)));
+    // A copy gets a 409 while the original is being processed, and the client sees that response first.
     all.push(slow_service(profile, processing_within_timeout(profile)).on_call(1, CopyAfter(ONE_MS)));
+    // The agent crashes before the response, and gets only 503s after its restart.
     all.push(with_restart(Witness::of(profile), profile).on_calls_from(2, Unavailable));
     all
 }

@@ -1,7 +1,8 @@
 //! Can the user's retry policy mistake one operation for another?
 //!
 //! For example, a hashed key assumes that no other operation has the same arguments. If a customer places two equal
-//! orders, both get one key. The service charges only the first, but the agent reports both as "completed".
+//! orders, both get one key. The service charges only the first, but the agent reports both as "completed". Likewise,
+//! if one order's request is lost, a lookup by arguments can find the other's charge.
 //!
 //! To test such an assumption, the safety check of `explore` simulates runs in which it is false. This file builds
 //! those runs, each a [`Witness`], from the [`Profile`] (the settings) of the user's agent and service. A *call* is one
@@ -15,7 +16,7 @@ use crate::model::SimDuration;
 use crate::model::circumstance::Circumstance;
 use crate::search::assumption::profile::Profile;
 use crate::search::assumption::witness::Injection::{self, RateLimit};
-use crate::search::assumption::witness::{Witness, capped};
+use crate::search::assumption::witness::{Witness, capped_to_file_limit};
 use crate::search::extra::Trigger;
 
 pub(super) fn all(profile: &Profile) -> Vec<Witness> {
@@ -26,6 +27,7 @@ pub(super) fn all(profile: &Profile) -> Vec<Witness> {
     // That wait counts as far-fetched if it exceeds the `horizon`, the time for which a run awaits late messages.
     let visible_at = round_trip(profile) + profile.service.lag + ONE_SECOND;
     let is_soon = visible_at <= profile.single_agent_spec.settings().horizon;
+    // The first operation is made to wait by the `Retry-After` of a 429, and the second by a later start.
     all.push(first_operation_fails(profile, RateLimit(visible_at)).affects_verdict_if(is_soon));
     all.extend(
         FAULTS_WITHOUT_EFFECT
@@ -34,8 +36,8 @@ pub(super) fn all(profile: &Profile) -> Vec<Witness> {
     all
 }
 
-/// The second operation starts long after the first, right after it, or at the same time. The earlier starts find a key
-/// that the service keeps only briefly.
+/// The second operation starts long after the first, right after it, or at the same time. The earlier starts collide
+/// even if the service keeps keys only briefly.
 fn without_faults(profile: &Profile) -> [Witness; 3] {
     let long_after = profile.client.timeout.scaled(4, 1) + profile.service.processing;
     // With `SecondOperation`, a report begins its explanation with "the key is hashed".
@@ -58,5 +60,5 @@ fn second_operation_fails(profile: &Profile, starts_at: SimDuration, fault: Inje
 }
 
 fn with_second_operation(profile: &Profile, starts_at: SimDuration) -> Witness {
-    Witness::of(profile).with(Circumstance::SecondOperation(capped(starts_at)))
+    Witness::of(profile).with(Circumstance::SecondOperation(capped_to_file_limit(starts_at)))
 }

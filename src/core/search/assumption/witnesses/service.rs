@@ -35,8 +35,9 @@ pub(super) fn expired_keys(profile: &Profile) -> Vec<Witness> {
 /// the verdict only if the settings invite it, as with a lifetime of 23 h and a retention of 5 min.
 fn restarts_after_expiry(profile: &Profile, retention: SimDuration) -> [Witness; 2] {
     let lifetime_exceeds_retention = profile.pin().is_some_and(|pin| pin.key_lifetime > retention);
-    // A downtime of exactly the retention reads best in a report. But a lifetime that is only slightly longer has ended
-    // by then too, so that nothing is resent. To catch that lifetime, also restart just as the key expires.
+    // A downtime of exactly the retention reads best in a report. But the key is already, say, 2 s old at the crash.
+    // After 5 min of downtime, a lifetime of 5 min 1 s has thus ended too, and nothing is resent. To catch that
+    // lifetime, also restart 2 s earlier.
     let downtime_until_expiry = saturating_sub(retention, time_until_agent_crash(profile));
     [retention, downtime_until_expiry].map(|downtime| {
         with_restart_after(Witness::of(profile), profile, downtime)
@@ -56,8 +57,10 @@ fn expiry_during_last_resend(profile: &Profile, retention: SimDuration) -> Optio
     let restart = with_restart_after(Witness::of(profile), profile, downtime);
 
     let margin = saturating_sub(retention, pin.key_lifetime);
+    // The resend leaves 2 s early, and the retention began only when the first request arrived, so add both.
     let delay = margin + profile.latency() + TWO_SECONDS;
-    // A request that takes an hour is far-fetched, but one that does not even time out is to be expected.
+    // The resend takes about as long as the margin. A request that takes an hour is far-fetched, but one that does not
+    // even time out is to be expected.
     let is_plausible = margin < profile.client.timeout;
     Some(restart.on_call(2, LateRequest(delay)).affects_verdict_if(is_plausible))
 }

@@ -38,7 +38,8 @@ pub(in crate::search) fn hint(crashed_run: &RunSpec, agent: AgentId) -> Option<S
     ))
 }
 
-/// A time for the JSON, which should state what is saved without making the user's scenario fail.
+/// A file can state what an agent saves only inside a `crash`, which needs a time. This picks one at which the crash
+/// does not make the user's scenario fail.
 fn suggested_crash_time(scenario: &Scenario, crash: &Crash) -> SimDuration {
     let preferred = match crash.progress {
         // Saved progress counts an interrupted attempt, so an early crash could use up the only attempt. After an

@@ -24,7 +24,7 @@ pub(super) struct EndedCall {
 
 impl Live {
     /// Records the hash of a response (`said`) and of the object id in it (`named`). Returns whether the request's task
-    /// has had this response before.
+    /// has had this response before. A request that is not being forwarded is ignored.
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn said_before(&mut self, request: MessageId, said: u64, named: Option<u64>) -> bool {
         let Some(call) = self.forwarded_call(request) else { return false };
@@ -58,7 +58,7 @@ impl Live {
             }
         }
 
-        // A request that may have an effect yet to be counted has succeeded, but no effect was counted at all.
+        // A request has succeeded, but the count shows no effect at all.
         self.charges().is_empty()
             && self.heuristics.awaiting_count.iter().any(|candidate| candidate.reason == Reason::UncountedSuccess)
     }

@@ -94,7 +94,8 @@ impl Live {
     }
 
     /// Suppose that task A has a charge, and task B succeeded without one. A late effect goes to B, so both look right.
-    /// But it could be A's second. The heuristic has this doubt only for the two reasons below.
+    /// But it could be A's second. The heuristic has this doubt only if B's reason is `UncountedSuccess` or `Fallback`.
+    /// Unlike in `has_rival`, A need not have a request that awaits a count.
     fn may_hide_duplicate(&self, candidate: Candidate) -> bool {
         let are_only_others_charged = !self.is_task_charged(candidate.call) && !self.charges().is_empty();
         are_only_others_charged && matches!(candidate.reason, Reason::UncountedSuccess | Reason::Fallback)

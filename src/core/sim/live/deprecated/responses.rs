@@ -17,6 +17,8 @@ impl Live {
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn served(&mut self, request: MessageId, made: Option<u32>, outcome: UpstreamOutcome) -> bool {
         let Some(call) = self.end_forwarding(request) else { return false };
+        // If the caller gives no number, the response has to tell. But a caller who counts effects can still find them
+        // later, so in that case the number stays unknown.
         let has_effect_count = self.heuristics.has_effect_count;
         let effects = if has_effect_count { made } else { made.or_else(|| self.infer_effects(call, outcome)) };
 
@@ -25,8 +27,8 @@ impl Live {
             self.commit_new_effect(request, call);
         }
         if committed == 0 && outcome == UpstreamOutcome::Replayed && self.replays_unseen_effect(call) {
-            let earlier = true;
-            self.commit_upstream(request, call, earlier);
+            let predates_run = true;
+            self.commit_upstream(request, call, predates_run);
             self.warn("The service replayed an earlier response. The earlier effect is counted.");
         }
 
