@@ -147,9 +147,10 @@ impl SpecAdvice {
             return policy;
         }
 
-        // Even the recommended client is unsafe, for example until the service changes, so the full search would always
-        // fail in CI. Give the saved file one lost response instead, if the client survives that. If a file has a
-        // fault, `retryscope check` runs only that. So it passes now, and fails if the client later retries unsafely.
+        // Even the recommended client is unsafe, for example until the service changes, so a full search with `explore`
+        // would always fail in CI. Give the saved file one lost response instead, if the client survives that.
+        // `retryscope check` judges only the file's own run, so it passes now, and fails if the client later retries
+        // unsafely.
         let with_fault = policy.with_fault(lost_response());
         let passes_check = with_fault.simulate().is_ok_and(|run| run.unmet_expectations().is_empty());
         if passes_check { with_fault } else { policy }
