@@ -305,11 +305,11 @@ fn form_posts_that_redirect_are_separate_tasks() {
 }
 
 #[test]
-fn successive_requests_inside_an_sdk_span_of_a_tool_are_separate_tasks() {
+fn one_sdk_request_of_a_tool_that_succeeds_twice_is_a_duplicate() {
     let run = tool("a1", "pay", &json!({"customer": "acme"}), 0..5_000);
     let sdk = Span { times: 0..4_000, ..success("a2", 0).under("a1").client };
     let requests = [success("a3", 100).under("a2"), success("a4", 2_000).under("a2")];
-    assert_eq!(verdicts(&log(&requests, &[run, sdk])), "2 once");
+    assert_eq!(verdicts(&log(&requests, &[run, sdk])), "1 duplicate");
 }
 
 #[test]

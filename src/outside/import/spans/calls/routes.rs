@@ -7,7 +7,7 @@
 //! - One follows the other's success in the same run of a tool. If `pay` gets the responses 500, 201 and 201, its
 //!   second request is a retry, but its third is another charge.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 
 use super::Builder;
 use crate::evidence::Fingerprint;
@@ -22,7 +22,6 @@ impl Builder<'_> {
         // The adjusted route of the first request inside each tool, by the tool's `trace_and_route`. The second loop
         // gives it to those runs of the tool that have no request inside.
         let mut first_inner_routes: HashMap<Fingerprint, Fingerprint> = HashMap::new();
-        let mut spans_after_success: HashSet<SpanIndex> = HashSet::new();
 
         for node_index in 0..self.calls.nodes.len() {
             let call_span = self.calls.nodes[node_index].span;
@@ -37,9 +36,6 @@ impl Builder<'_> {
             let wrapper_route = spans[wrapper].request().map(|request| request.route);
             let earlier_successes = success_counts.entry((wrapper, node.route)).or_default();
             node.route = Fingerprint::of((wrapper_route, node.route, *earlier_successes));
-            if *earlier_successes > 0 {
-                spans_after_success.insert(call_span);
-            }
             if node.call.succeeded() {
                 *earlier_successes += 1;
             }
@@ -47,11 +43,12 @@ impl Builder<'_> {
         }
 
         // If `pay` times out, its request may have no span, so `pay` itself is the call. In the retry, the call is the
-        // `POST /charges` inside `pay`. The two routes would differ, so the first `pay` takes the route of that POST. A
-        // request that follows a success stays another task.
+        // `POST /charges` inside `pay`. The two routes would differ, so the first `pay` takes the route of that POST.
+        //
+        // This also joins the requests inside an SDK's own `POST /charges` span, even after a success. The tool asked
+        // the SDK for one charge, so a second one is a duplicate.
         for node in &mut self.calls.nodes {
             if node.is_from_tool
-                && !spans_after_success.contains(&node.span)
                 && let Some(&route) = first_inner_routes.get(&trace_and_route(&spans[node.span]))
             {
                 node.route = route;
