@@ -361,6 +361,7 @@ impl Live {
         self.run_step_for_task(call, self.task_of_next_charge(call), action)
     }
 
+    /// Like `run_step`, but the caller chooses the task to which a charge in this step belongs.
     #[expect(
         clippy::disallowed_methods,
         reason = "`Participants::new` is enough: a live run has no circumstance, and its clients make their own keys"
@@ -387,17 +388,20 @@ impl Live {
             }
         }
 
-        if let Some(open) = self.open_calls.get_mut(&call) {
-            if let Some(lost_in_this_step) = self.journal.lost_response {
-                open.lost_response = Some(lost_in_this_step);
-            }
-            // The lost message may be the request or a response. Either way, a copy in flight can still bring a
-            // response.
-            if self.journal.has_lost_message && !self.is_in_flight(call) {
-                self.outgoing.push_back(Outgoing::Lost { call });
-            }
-        }
+        self.announce_if_call_lost(call);
         result
+    }
+
+    /// After a step, tells the server if a client waits in vain. A lost response is kept in case the client reconnects.
+    fn announce_if_call_lost(&mut self, call: u32) {
+        let Some(open) = self.open_calls.get_mut(&call) else { return };
+        if let Some(lost_in_this_step) = self.journal.lost_response {
+            open.lost_response = Some(lost_in_this_step);
+        }
+        // Whether the step lost the request or a response, a copy in flight can still bring a response.
+        if self.journal.has_lost_message && !self.is_in_flight(call) {
+            self.outgoing.push_back(Outgoing::Lost { call });
+        }
     }
 
     fn log_event(&mut self, agent: AgentId, what: EventKind) {

@@ -64,7 +64,7 @@ impl<R: Recorder> Run<'_, R> {
         let planned = match self.faults.call_at_index(sent.fault_index).map(|fault| fault.request) {
             None => MessageDelivery::Delivered,
             Some(RequestDelivery::Once(single)) if single != MessageDelivery::Reset => single,
-            Some(unusual) => return self.send_faulty_request(agent, sent.call, unusual),
+            Some(unusual) => return self.send_repeated_or_broken_request(agent, sent.call, unusual),
         };
         let SentCall { attempt, call, key, args, .. } = sent;
         let request = Payload::Request { attempt, call, copy_of: None, key, args };
@@ -149,9 +149,9 @@ impl<R: Recorder> Run<'_, R> {
 
     // ── Copies, leases and broken connections ────────────────────────────────────────────────────
 
-    /// The slow path: a request that is copied, leased, reset or refused.
+    /// The slow path: a request that is repeated (copied or leased), or whose connection is reset or refused.
     #[inline(never)]
-    fn send_faulty_request(&mut self, agent: AgentId, call: u32, planned: RequestDelivery) {
+    fn send_repeated_or_broken_request(&mut self, agent: AgentId, call: u32, planned: RequestDelivery) {
         let SentCall { attempt, key, args, .. } = self.sent_call(call);
         let on_time = self.now + self.scenario.network.latency;
         let request = |copy_of| Payload::Request { attempt, call, copy_of, key, args };

@@ -121,8 +121,7 @@ impl Queue {
         self.latest_first.is_empty()
     }
 
-    /// Whether anything is scheduled for a call.
-    pub(super) fn holds_call(&self, call: u32) -> bool {
+    pub(super) fn has_event_for_call(&self, call: u32) -> bool {
         self.latest_first.iter().any(|due| match due.what {
             // An expiring lease counts, because it redelivers the request.
             Scheduled::Request(number)

@@ -1,14 +1,14 @@
 //! The record that a pinning harness keeps of one operation.
 //!
-//! A *call* here is one execution of the tool. It spans an agent's retries, until the agent reports or restarts.
+//! An *invocation* is one execution of the tool. It spans an agent's retries, until the agent reports or restarts.
 //!
-//! For example, a first call saves a key (the state is `Ready`), sends it (`Sending`) and times out (`Unknown`). A
-//! second call sends the same key again or, if the service may have forgotten it, is blocked. A person can then resolve
-//! the record as `Completed` or `Failed`.
+//! For example, a first invocation saves a key (the state is `Ready`), sends it (`Sending`) and times out (`Unknown`).
+//! A second invocation sends the same key again or, if the service may have forgotten it, is blocked. A person can then
+//! resolve the record as `Completed` or `Failed`.
 //!
 //! The real implementation of these rules is the library `once`, and `tests/external/starter/test_simulator.py`
 //! compares every decision with it. Tags such as S4 serve only to find the same rule in the table in `once.py`: S is
-//! for the start of a call, F for the finish of an attempt, and R for a person's resolution.
+//! for the start of an invocation, F for the finish of an attempt, and R for a person's resolution.
 
 use crate::model::{AgentId, ArgsId, SimDuration, Time};
 use crate::trace::Key;
@@ -45,11 +45,11 @@ pub(super) struct PendingAttempt {
     pub(super) in_flight_until: Time,
 }
 
-/// What one call remembers across its retries.
+/// What one invocation remembers across its retries.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Invocation {
     pub(super) started_at: Time,
-    /// The key that this call has sent or waited for.
+    /// The key that this invocation has sent or waited for.
     pub(super) known_key: Option<Key>,
 }
 
@@ -59,15 +59,15 @@ impl Invocation {
     }
 }
 
-/// The record's answer to a call that wants to make an attempt.
+/// The record's answer to an invocation that wants to make an attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RecordDecision {
     Send,
-    /// The call asks again at this time, or when the record changes.
+    /// The invocation asks again at this time, or when the record changes.
     Wait(Time),
-    /// The record is completed or failed, so the call reports that and sends nothing.
+    /// The record is completed or failed, so the invocation reports that and sends nothing.
     ReturnStoredResult,
-    /// The service may have forgotten the key, so a resend could charge again. The call reports unknown.
+    /// The service may have forgotten the key, so a resend could charge again. The invocation reports unknown.
     KeyExpired,
 }
 
@@ -90,12 +90,13 @@ pub(super) enum Resolution {
     Failed,
 }
 
-/// How long a call waits for an earlier attempt's result before it sends its own: 10 s if attempts time out after 30 s.
+/// How long an invocation waits for an earlier attempt's result before it sends its own: 10 s if attempts time out
+/// after 30 s.
 pub const fn wait_before_resend(timeout: SimDuration) -> SimDuration {
     SimDuration::ms(timeout.as_ms() / 3)
 }
 
-/// A call stops waiting at least this long before its key expires, so that it can still send the key.
+/// An invocation stops waiting at least this long before its key expires, so that it can still send the key.
 pub(crate) const SENDING_MARGIN: SimDuration = SimDuration::secs(1);
 
 impl Record {
@@ -112,24 +113,25 @@ impl Record {
         }
     }
 
-    /// Whether a call must pin a new key (S2). `is_same_write` means that the call has the record's material arguments.
-    pub(super) fn needs_new_key(&self, call: Invocation, is_same_write: bool) -> bool {
+    /// Whether an invocation must pin a new key (S2). `is_same_write` means that the invocation has the record's
+    /// material arguments.
+    pub(super) fn needs_new_key(&self, invocation: Invocation, is_same_write: bool) -> bool {
         match self.state {
-            // Under the old key, the service may replay its rejection, so a new call needs a new key. A call that has
-            // sent or waited for the old key is not new, and gets the failure as its answer.
-            RecordState::Failed => call.known_key != Some(self.key),
-            // Nothing has taken effect, so a call may correct the amount. But the service may refuse new arguments
-            // under the old key.
+            // Under the old key, the service may replay its rejection, so a new invocation needs a new key. An
+            // invocation that has sent or waited for the old key is not new, and gets the failure as its answer.
+            RecordState::Failed => invocation.known_key != Some(self.key),
+            // Nothing has taken effect, so an invocation may correct the amount. But the service may refuse new
+            // arguments under the old key.
             RecordState::Ready => !is_same_write,
             RecordState::Sending | RecordState::Unknown | RecordState::Completed => false,
         }
     }
 
-    /// Whether a call answers from the record (S4), is blocked by an expired key (S6), waits (S7) or sends (S5, S8).
+    /// Whether an invocation may send its next attempt. `patience` is the result of [`wait_before_resend`].
     pub(super) fn decide(
         &self,
-        call: Invocation,
-        lifetime: SimDuration,
+        invocation: Invocation,
+        key_lifetime: SimDuration,
         patience: SimDuration,
         now: Time,
     ) -> RecordDecision {
@@ -139,7 +141,7 @@ impl Record {
             RecordState::Sending | RecordState::Unknown => {}
         }
 
-        let expires_at = self.key_first_sent_at + lifetime;
+        let expires_at = self.key_first_sent_at + key_lifetime;
         if now >= expires_at {
             // S6: a resend could take effect again, so only an attempt in flight can still settle the outcome.
             return match self.in_flight(now).map(|attempt| attempt.in_flight_until).max() {
@@ -150,9 +152,9 @@ impl Record {
 
         // S7: give an attempt in flight some time to finish, unless the key would expire meanwhile.
         if let Some(newest_start) = self.in_flight(now).map(|attempt| attempt.started_at).max() {
-            // With a patience of 10 s, a call at 00:04 waits until 00:10 for an attempt from 00:00. If newer attempts
-            // start meanwhile, it waits until 00:14 at most, which is 10 s after the call itself.
-            let until = newest_start.min(call.started_at) + patience;
+            // With a patience of 10 s, an invocation at 00:04 waits until 00:10 for an attempt from 00:00. If newer
+            // attempts start meanwhile, it waits until 00:14 at most, which is 10 s after the invocation itself.
+            let until = newest_start.min(invocation.started_at) + patience;
             let leaves_time_to_send = until + SENDING_MARGIN < expires_at;
             if now < until && leaves_time_to_send {
                 return RecordDecision::Wait(until);
@@ -175,8 +177,7 @@ impl Record {
         self.state = RecordState::Sending;
     }
 
-    /// Stores what an attempt has proved. A completed record stays so (F1), and a rejection fails it only if no other
-    /// attempt may have had an effect (F5, F6). F4, for a result that comes after the record has failed, is left out.
+    /// Stores what an attempt has proved. F4, for a result that comes after the record has failed, is not simulated.
     pub(super) fn finish(&mut self, agent: AgentId, number: u32, result: AttemptResult) {
         self.pending.retain(|attempt| (attempt.agent, attempt.number) != (agent, number));
         self.revision += 1;
@@ -212,10 +213,10 @@ impl Record {
             return true;
         }
 
-        // This uses `<=`, because an attempt that times out at this very instant has not stored its result yet.
-        let is_in_flight = self.pending.iter().any(|attempt| now <= attempt.in_flight_until);
+        // Unlike `in_flight`, this includes an attempt that times out at this very instant.
+        let expects_result = self.pending.iter().any(|attempt| now <= attempt.in_flight_until);
         let has_changed = version_seen != self.version(now);
-        if self.state == RecordState::Completed || is_in_flight || has_changed {
+        if self.state == RecordState::Completed || expects_result || has_changed {
             return false; // R3, R4: an attempt has taken effect, or may do so unseen by the person.
         }
         // A ready record already says that nothing has taken effect, so it stays as it is.

@@ -141,6 +141,7 @@ impl Store {
                 Self::decide_in_progress(contract, known, None)
             }
             (KeyState::Charged(charge), Repeat::Replay) => StoreDecision::Replay(Some(charge)),
+            // The request crashed, but this service treats it as finished.
             (KeyState::Stuck, Repeat::Replay) => StoreDecision::Replay(None),
             (KeyState::Failed, Repeat::Replay) => StoreDecision::ReplayError,
             (KeyState::Charged(_) | KeyState::Stuck | KeyState::Failed, Repeat::Conflict) => {
@@ -149,7 +150,7 @@ impl Store {
         }
     }
 
-    /// Decides how to handle a retry while the first request is in progress. `ends_at` is its end, if it has one.
+    /// Decides how to handle a retry while the first request is in progress. `ends_at` is `None` if it crashed.
     #[expect(clippy::inline_always, reason = "keeps the decision in registers on the hot path")]
     #[inline(always)]
     fn decide_in_progress(contract: &Contract, known: &KeyEntry, ends_at: Option<Time>) -> StoreDecision {

@@ -86,7 +86,8 @@ impl Trace {
         if self.knows_contract() { self.spec.warnings() } else { Vec::new() }
     }
 
-    /// Whether this is an observed run without a report. The client may have reported somewhere else.
+    /// Whether an observed run in fact has no report, whereas [`Trace::knows_report`] says whether it could have one.
+    /// Without a report, the outcome cannot be judged.
     pub fn misses_report(&self) -> bool {
         self.observed().is_some() && self.tally().report().is_none()
     }

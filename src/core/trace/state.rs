@@ -282,19 +282,14 @@ impl State {
 
     /// Records that an agent learned of a charge. If it has seen another one before, it knows of a duplicate.
     fn learn_charge(&mut self, agent: AgentId, charge: ChargeId) {
-        // One real client can work on several tasks, and then two different charges need not be a duplicate.
-        let has_uncounted_tasks = self.has_uncounted_tasks();
+        // If a real client works on several tasks, two different charges need not be a duplicate. `charges_by_task`
+        // counts only one task of such a client, so its sum then falls short of `new_charges`.
+        let are_all_tasks_counted = self.charges_by_task.iter().sum::<u32>() as usize >= self.new_charges;
         let agent = &mut self.agents[agent.index()];
         let previous = agent.last_charge_seen.replace(charge);
-        if !has_uncounted_tasks && previous.is_some_and(|previous| previous != charge) {
+        if are_all_tasks_counted && previous.is_some_and(|previous| previous != charge) {
             agent.learn(Belief::Several);
         }
-    }
-
-    /// Whether a real client was charged for several tasks, of which `charges_by_task` counts only one. For example,
-    /// two tasks with one charge each give a sum of 1, but 2 new charges.
-    fn has_uncounted_tasks(&self) -> bool {
-        self.new_charges > self.charges_by_task.iter().sum::<u32>() as usize
     }
 
     fn update_activity(&mut self, agent: AgentId) {

@@ -90,12 +90,11 @@ pub fn sentence(trace: &Trace, event: &Event) -> String {
 
 fn with_agent_prefix(trace: &Trace, event: &Event, text: String, vocabulary: &impl Vocabulary) -> String {
     // A charge from before the run (`Stood`) and the run's end belong to no agent.
-    let speaks_of_agent = !matches!(event.what, EventKind::Stood { .. } | EventKind::Ended { .. });
-    if trace.agents().len() > 1 && speaks_of_agent {
-        format!("[{}] {text}", vocabulary.agent(event.agent))
-    } else {
-        text
+    let is_about_whole_run = matches!(event.what, EventKind::Stood { .. } | EventKind::Ended { .. });
+    if is_about_whole_run || trace.agents().len() <= 1 {
+        return text;
     }
+    format!("[{}] {text}", vocabulary.agent(event.agent))
 }
 
 /// Like [`sentence`], without the agent prefix.

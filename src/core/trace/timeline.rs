@@ -130,7 +130,8 @@ impl Timeline {
                 EndedWait::Attempt(index, end) => self.attempts[index].ended = Some((event.at, end)),
                 EndedWait::Lookup(index, end) => self.lookups[index].ended = Some((event.at, end)),
             });
-            self.index_event(log, event, contract, latency);
+            self.index_event(log, event, latency);
+            self.update_expiries(log, event, contract);
             let is_last_of_instant = log.events.get(self.events_processed + 1).is_none_or(|next| next.at > event.at);
             if is_last_of_instant {
                 self.record_changes(event.at);
@@ -183,7 +184,7 @@ impl Timeline {
     }
 
     /// Adds an event to the lists that it belongs in. `self.latest_state` already includes the event.
-    fn index_event(&mut self, log: &Log, event: &Event, contract: &Contract, latency: SimDuration) {
+    fn index_event(&mut self, log: &Log, event: &Event, latency: SimDuration) {
         let at = event.at;
         let agent = event.agent;
         let this_event = ActionSubject::Other(self.events_processed);
@@ -212,8 +213,6 @@ impl Timeline {
                     nth,
                 });
                 self.add_service_action(at, this_event, Prominence::Detailed);
-                self.expiries.release_lock(at, request);
-                self.expiries.store_key(log, at, request, contract);
             }
             EventKind::AttemptStarted { attempt: number, key, times_out_at } => {
                 let task = self.latest_state.agents[agent.index()].task;
@@ -231,34 +230,15 @@ impl Timeline {
                 self.add_agent_action(event, ActionSubject::Attempt(self.attempts.len() - 1), prominence);
             }
             EventKind::Sent(message) => self.index_message(event, &message, latency),
-            EventKind::Failed { request, replayed } => {
-                self.add_service_action(at, this_event, Prominence::Major);
-                self.expiries.release_lock(at, request);
-                // Some services store the key with an error too. Replaying the error does not extend the retention.
-                if !replayed && contract.stores == StoredOutcomes::Everything {
-                    self.expiries.store_key(log, at, request, contract);
-                }
-            }
-            EventKind::ServiceCrashed { request, key_recorded } => {
-                self.add_service_action(at, this_event, Prominence::Major);
-                // If the service treats the key that a crash left behind as still in progress, the key stays locked.
-                if key_recorded && contract.unfinished == UnfinishedKey::InProgress {
-                    self.expiries.take_lock(log, at, request, contract);
-                } else {
-                    self.expiries.release_lock(at, request);
-                }
-            }
-            EventKind::Began { request, .. } => {
-                self.add_service_action(at, this_event, Prominence::Minor);
-                self.expiries.take_lock(log, at, request, contract);
-            }
-            EventKind::Replayed { .. }
+            EventKind::Failed { .. }
+            | EventKind::ServiceCrashed { .. }
+            | EventKind::Replayed { .. }
             | EventKind::Refused { .. }
             | EventKind::Unheard { .. }
             | EventKind::ReadFailed { .. }
             | EventKind::Held { until: None, .. } => self.add_service_action(at, this_event, Prominence::Major),
             // A request that is held behind another with its key is routine, unless it waits forever.
-            EventKind::Held { .. } | EventKind::Read { .. } => {
+            EventKind::Held { .. } | EventKind::Began { .. } | EventKind::Read { .. } => {
                 self.add_service_action(at, this_event, Prominence::Minor);
             }
             EventKind::Paused { .. } => self.add_agent_action(event, this_event, Prominence::Minor),
@@ -280,6 +260,34 @@ impl Timeline {
                 self.add_agent_action(event, this_event, Prominence::Major);
             }
             any_event!(Arrived | ArrivedToNobody | TimedOut | LookupTimedOut | Reported | Ended) => {}
+        }
+    }
+
+    /// Tracks when the service will forget a stored key, and when an unfinished request's lock on its key will expire.
+    fn update_expiries(&mut self, log: &Log, event: &Event, contract: &Contract) {
+        let at = event.at;
+        match event.what {
+            EventKind::Began { request, .. } => self.expiries.take_lock(log, at, request, contract),
+            EventKind::Committed { request, .. } => {
+                self.expiries.release_lock(at, request);
+                self.expiries.store_key(log, at, request, contract);
+            }
+            EventKind::Failed { request, replayed } => {
+                self.expiries.release_lock(at, request);
+                // Some services store the key with an error too. Replaying the error does not extend the retention.
+                if !replayed && contract.stores == StoredOutcomes::Everything {
+                    self.expiries.store_key(log, at, request, contract);
+                }
+            }
+            EventKind::ServiceCrashed { request, key_recorded } => {
+                // If the service treats the key that a crash left behind as still in progress, the key stays locked.
+                if key_recorded && contract.unfinished == UnfinishedKey::InProgress {
+                    self.expiries.take_lock(log, at, request, contract);
+                } else {
+                    self.expiries.release_lock(at, request);
+                }
+            }
+            _ => {}
         }
     }
 

@@ -37,7 +37,7 @@ impl Trace {
     pub fn unused_faults(&self) -> Vec<String> {
         let plan = &self.scenario().fault.plan;
         let mut warnings: Vec<String> = plan.calls.iter().filter_map(|fault| self.unused_call_fault(fault)).collect();
-        // Without a known contract, as in traffic to a real service, lookups cannot be told from other reads.
+        // Lookups can be told from other reads only if the contract is known, which a real service's is not.
         if self.knows_contract() {
             warnings.extend(plan.lookups.iter().filter_map(|fault| self.unused_lookup_fault(fault)));
         }

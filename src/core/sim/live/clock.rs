@@ -49,29 +49,33 @@ impl Live {
         }
 
         judge(self);
+        // Every event names an agent. An event of the whole run names the first.
         self.log_event(AgentId(0), EventKind::Ended { never_landed: dropped_messages });
     }
 
-    /// Fast-forwards through the events up to and including `until`. Unlike [`Live::advance`], this leaves the clock at
-    /// the last event.
+    /// Delivers the messages that are due by `until`, for a server that will not wait for them in real time. Unlike
+    /// [`Live::advance`], this leaves the clock at the last event.
     pub fn land(&mut self, until: Time) {
         self.process_until(until);
     }
 
-    /// When the last request in flight is due. If there is none, but the queue's next event is a redelivery, its time.
+    /// A late request can still charge, so the server asks this before it ends the run. Returns when the last request
+    /// in flight is due, or else the time of an imminent redelivery. `None` if there is neither.
     pub fn last_request_due(&self) -> Option<Time> {
-        let next = self.state.queue.soonest()?;
-        // This is the latest arrival time of all requests so far, so it may be in the past. A request that is still in
-        // flight is in the queue, and so cannot be due before `next`.
-        let last_arrival = self.journal.last_request_due;
-        let have_all_arrived = last_arrival < next.at;
-        if !have_all_arrived {
-            return Some(last_arrival);
+        let next_event = self.state.queue.soonest()?;
+
+        // Everything that was due before the next event has already arrived.
+        let is_request_in_flight = self.journal.latest_request_arrival >= next_event.at;
+        if is_request_in_flight {
+            return Some(self.journal.latest_request_arrival);
         }
 
-        // Some faults deliver a request again if it has no response within a time limit, its *lease*.
-        let is_redelivery_next = matches!(next.what, Scheduled::LeaseEnds { .. });
-        if is_redelivery_next { Some(next.at) } else { None }
+        // A message broker redelivers a request if its *lease* ends without a response. Only a lease that ends next
+        // counts, because an earlier event could still bring that response.
+        match next_event.what {
+            Scheduled::LeaseEnds { .. } => Some(next_event.at),
+            _ => None,
+        }
     }
 
     pub(super) fn process_until(&mut self, until: Time) {

@@ -126,16 +126,16 @@ impl Faults {
             PlanStart::AfterCalls(skipped) => call - skipped,
         };
 
-        // `Every` and `Chance` use only the plan's first entry, so they ignore `entry`.
-        let index = self.plan.calls[..self.scenario_entries].iter().position(|entry| match self.schedule {
-            FaultSchedule::AsPlanned => entry.call.get() == call_in_plan,
-            FaultSchedule::Every(n) => call_in_plan.is_multiple_of(n.max(1)),
-            FaultSchedule::Chance(probability) => {
-                let random_fraction =
-                    draw::share(draw::bits(u64::from(seed), Stream::CallFault, u64::from(call_in_plan)));
-                random_fraction < probability
-            }
-        })?;
+        let entries = &self.plan.calls[..self.scenario_entries];
+        if entries.is_empty() {
+            return None;
+        }
+        let index = match self.schedule {
+            FaultSchedule::AsPlanned => entries.iter().position(|entry| entry.call.get() == call_in_plan)?,
+            FaultSchedule::Every(n) if call_in_plan.is_multiple_of(n.max(1)) => 0,
+            FaultSchedule::Chance(probability) if random_fraction(seed, call_in_plan) < probability => 0,
+            FaultSchedule::Every(_) | FaultSchedule::Chance(_) => return None,
+        };
 
         // If the plan runs as it is written, `new` has already copied its entries to `injected`.
         let runs_as_written = self.schedule == FaultSchedule::AsPlanned && self.plan_start == PlanStart::FirstCall;
@@ -177,4 +177,8 @@ impl Faults {
         }
         self.is_trace_stale = true;
     }
+}
+
+fn random_fraction(seed: u32, call: u32) -> f64 {
+    draw::share(draw::bits(u64::from(seed), Stream::CallFault, u64::from(call)))
 }

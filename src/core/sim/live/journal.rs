@@ -56,10 +56,10 @@ pub(super) struct Journal {
     pub(super) ledger: Vec<Entry>,
     pub(super) charges_per_task: Vec<u32>,
     /// The latest arrival time of any request sent so far. It may be in the future.
-    pub(super) last_request_due: Time,
+    pub(super) latest_request_arrival: Time,
     pub(super) longest_request_delay: SimDuration,
 
-    // The live run sets the first two before every step, and each other one before any step that reads it.
+    // The live run sets these before a step.
     call: u32,
     task: TaskId,
     /// Whether the step's charge is known only from a real service's replay, as for a key from before the run.
@@ -84,7 +84,7 @@ impl Journal {
             tally: Tally::default(),
             ledger: Vec::new(),
             charges_per_task: Vec::new(),
-            last_request_due: Time::ZERO,
+            latest_request_arrival: Time::ZERO,
             longest_request_delay: SimDuration::ZERO,
             call: 0,
             task: TaskId::default(),
@@ -113,17 +113,20 @@ impl Journal {
         self.charges_per_task[index]
     }
 
-    fn on_sent(&mut self, message: &mut Message) {
+    /// Makes a lookup's result message show the matches of the client's own query.
+    fn fill_in_lookup_result(&self, message: &mut Message) {
         if let Payload::Finding { found, more, .. } = &mut message.payload
             && let Some(lookup) = self.latest_lookup
         {
             *found = lookup.first_match;
             *more = lookup.has_several_matches;
         }
+    }
 
+    fn note_delay_or_loss(&mut self, message: &Message) {
         match (message.payload, message.delivery) {
             (Payload::Request { .. }, Delivery::Arrives(at)) => {
-                self.last_request_due = self.last_request_due.max(at);
+                self.latest_request_arrival = self.latest_request_arrival.max(at);
                 self.longest_request_delay = self.longest_request_delay.max(at.since(message.sent_at));
             }
             // No client waits for a copy, so its loss does not count.
@@ -156,7 +159,10 @@ impl Recorder for Journal {
                     *found = lookup.first_match;
                 }
             }
-            EventKind::Sent(message) => self.on_sent(message),
+            EventKind::Sent(message) => {
+                self.fill_in_lookup_result(message);
+                self.note_delay_or_loss(message);
+            }
             // No response will come: the service has crashed, is down, or holds the request forever.
             EventKind::ServiceCrashed { .. } | EventKind::Unheard { .. } | EventKind::Held { until: None, .. } => {
                 self.has_lost_message = true;

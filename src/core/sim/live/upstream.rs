@@ -178,7 +178,7 @@ impl Live {
 
     /// Whether any message of a call is in flight or being processed.
     pub(super) fn is_in_flight(&self, call: u32) -> bool {
-        self.state.queue.holds_call(call) || self.forwarded_calls().any(|forwarded| forwarded == call)
+        self.state.queue.has_event_for_call(call) || self.forwarded_calls().any(|forwarded| forwarded == call)
     }
 
     /// A call is over once its client has stopped waiting, and none of its messages is in flight.

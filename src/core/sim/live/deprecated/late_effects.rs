@@ -64,6 +64,9 @@ impl Live {
     }
 
     /// Attributes `made` effects that were counted late, giving each task one before any gets two.
+    ///
+    /// That can hide a duplicate: an effect that goes to task B may really be task A's second. Either of two signs of
+    /// this mistake makes the verdict unknown.
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn made_late(&mut self, made: u32) {
         let Some(fallback) = self.heuristics.fallback else { return };
@@ -74,12 +77,12 @@ impl Live {
             if candidate.reason == Reason::Fallback {
                 self.warn(UNEXPLAINED_EFFECT);
             }
-            may_hide_duplicate |= self.may_hide_duplicate(candidate);
+            may_hide_duplicate |= self.is_weak_guess_beside_charged_task(candidate);
             self.commit_new_effect(candidate.request, candidate.call);
             credited_tasks.extend(self.task_if_charged(candidate.call));
         }
 
-        if may_hide_duplicate || credited_tasks.iter().any(|task| self.has_rival(*task)) {
+        if may_hide_duplicate || credited_tasks.iter().any(|task| self.other_charged_task_awaits_count(*task)) {
             self.mark_unknown_because(TASK_UNCERTAIN);
         }
     }
@@ -93,17 +96,15 @@ impl Live {
         }
     }
 
-    /// Suppose that task A has a charge, and task B succeeded without one. A late effect goes to B, so both look right.
-    /// But it could be A's second. The heuristic has this doubt only if B's reason is `UncountedSuccess` or `Fallback`.
-    /// Unlike in `has_rival`, A need not have a request that awaits a count.
-    fn may_hide_duplicate(&self, candidate: Candidate) -> bool {
+    /// The first sign: B gets its first charge although A has one, and B's request was counted as having no effect, or
+    /// is only the fallback.
+    fn is_weak_guess_beside_charged_task(&self, candidate: Candidate) -> bool {
         let are_only_others_charged = !self.is_task_charged(candidate.call) && !self.charges().is_empty();
         are_only_others_charged && matches!(candidate.reason, Reason::UncountedSuccess | Reason::Fallback)
     }
 
-    /// Whether another task has both a charge and a request whose effect may yet be counted. The effect that went to
-    /// `credited` could then be that task's second.
-    fn has_rival(&self, credited: TaskId) -> bool {
+    /// The second sign: after B was `credited`, A has a charge and also a request that could have caused the effect.
+    fn other_charged_task_awaits_count(&self, credited: TaskId) -> bool {
         let mut awaiting_tasks =
             self.heuristics.awaiting_count.iter().filter_map(|candidate| self.task_if_charged(candidate.call));
         awaiting_tasks.any(|task| task != credited)

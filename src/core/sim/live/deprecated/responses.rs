@@ -17,10 +17,13 @@ impl Live {
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn served(&mut self, request: MessageId, made: Option<u32>, outcome: UpstreamOutcome) -> bool {
         let Some(call) = self.end_forwarding(request) else { return false };
-        // If the caller gives no number, the response has to tell. But a caller who counts effects can still find them
-        // later, so in that case the number stays unknown.
         let has_effect_count = self.heuristics.has_effect_count;
-        let effects = if has_effect_count { made } else { made.or_else(|| self.infer_effects(call, outcome)) };
+        let effects = match made {
+            Some(made) => Some(made),
+            // A later count can still show the effects, so do not guess.
+            None if has_effect_count => None,
+            None => self.infer_effects(call, outcome),
+        };
 
         let committed = effects.unwrap_or(0);
         for _ in 0..committed {
