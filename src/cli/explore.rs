@@ -148,7 +148,7 @@ pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
     if args.table {
         return print_table(args.format);
     }
-    let fault_names = args.bounds().names();
+    let fault_names = args.requested_bounds().names();
     if fault_names.is_empty() {
         return Err("--no-copies leaves out every kind in --outcomes; add another kind".to_owned().into());
     }
@@ -179,8 +179,7 @@ pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
         }
     }
 
-    let json_lines = policies.len() > 1;
-    let mut text = render(&searches, args, json_lines);
+    let mut text = render(&searches, args);
     if let Some(counterexample) = searches.iter().find_map(|(_, search)| search.failure())
         && let (Some(out), Some(file)) = (out, &args.out)
     {
@@ -215,7 +214,7 @@ impl ExploreArgs {
         Ok(policies)
     }
 
-    fn bounds(&self) -> Bounds {
+    fn requested_bounds(&self) -> Bounds {
         let kinds: Vec<FaultKind> = if self.outcomes.is_empty() {
             FaultKind::USUAL.to_vec()
         } else {
@@ -249,7 +248,8 @@ impl ExploreArgs {
         self.outcomes.contains(&FaultSelector::All) || self.outcomes.contains(&fault)
     }
 
-    /// Whether the user has set a bound, or asked for a report with the counts of the search.
+    /// Whether to inject faults even into a policy that fails without any. The user asks for that by setting a bound,
+    /// or by choosing a report that has the search's statistics.
     fn needs_full_search(&self) -> bool {
         let has_limit = self.calls.is_some() || self.faults.is_some() || self.pauses.is_some();
         let selects_faults = !self.outcomes.is_empty() || !self.delays.is_empty() || self.no_copies;
@@ -274,7 +274,7 @@ impl ExploreArgs {
 /// The bounds that the user asked for, or smaller ones that are enough to break the policy. Fails if the search is too
 /// large (not *affordable*) to run without `--force`.
 fn bounds_to_search(spec: &RunSpec, args: &ExploreArgs) -> Result<Bounds, String> {
-    let bounds = args.bounds();
+    let bounds = args.requested_bounds();
 
     // If the policy fails without any fault, a short report shows only that failure.
     let faultless = Bounds { faults: 0, pauses: 0, ..bounds.clone() };
@@ -317,8 +317,9 @@ fn run_with_progress(search: &mut Exploration<'_>, label: &str, stop: &AtomicBoo
     });
 }
 
-/// Formats searches, each with its file name. With `json_lines`, JSON has one line per search.
-fn render(searches: &[(Option<Text>, Exploration<'_>)], args: &ExploreArgs, json_lines: bool) -> String {
+/// Formats searches, each with its file name. If several files were given, JSON has one line per search.
+fn render(searches: &[(Option<Text>, Exploration<'_>)], args: &ExploreArgs) -> String {
+    let json_lines = args.files.iter().chain(&args.scenario).count() > 1;
     let searches = searches.iter().map(|(file, search)| (file.as_deref(), search));
     match args.format {
         CiFormat::Text => searches

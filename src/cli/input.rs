@@ -81,7 +81,7 @@ pub fn scenario(file: &Path) -> Result<Scenario, String> {
     ))
 }
 
-/// Reads a scenario file.
+/// Reads any scenario file, including those that [`scenario`] refuses.
 pub(super) fn read_spec(file: &Path) -> Result<RunSpec, String> {
     parse_spec(file, &text(file)?)
 }
@@ -134,7 +134,7 @@ pub(super) fn read_record_or_simulate(file: &Path) -> Result<FileRun, String> {
         return Ok(FileRun { has_explicit_horizon: run.scenario().horizon != Scenario::HORIZON, run });
     }
 
-    let text = read_text(file, reader)?;
+    let text = decode_utf8(file, read_within_limit(file, reader)?)?;
     let run = simulate_text(file, &text)?;
     let horizon = json::Document::parse(&text).ok().and_then(|document| document.read_at("horizon").ok());
     Ok(FileRun { run, has_explicit_horizon: matches!(horizon, Some(serde_json::Value::String(_))) })
@@ -186,11 +186,7 @@ pub(super) fn read_all<T>(files: &[PathBuf], read: impl Fn(&Path) -> Result<T, S
 
 /// Reads a whole text file, or standard input for `-`.
 pub fn text(file: &Path) -> Result<String, String> {
-    read_text(file, open_text(file)?)
-}
-
-fn read_text(file: &Path, reader: impl Read) -> Result<String, String> {
-    decode_utf8(file, read_within_limit(file, reader)?)
+    decode_utf8(file, read_text_bytes(file)?)
 }
 
 pub(super) fn decode_utf8(file: &Path, bytes: Vec<u8>) -> Result<String, String> {
@@ -245,7 +241,7 @@ pub fn in_file(file: &Path, errors: json::Errors) -> String {
     lines.join("\n")
 }
 
-/// Formats the errors of a file that should be of the `wanted` kind.
+/// Formats the errors of a file that should be of the `wanted` kind. This is the released name of `describe_errors`.
 pub fn in_a(wanted: Kind, file: &Path, errors: json::Errors) -> String {
     describe_errors(wanted, file, errors)
 }

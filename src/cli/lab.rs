@@ -57,7 +57,7 @@ pub fn open(options: &LabOptions) -> Result<u8, Failure> {
 
     // `--faults` asks for a table, with one setup for each row.
     let setups = options.table_runs(&setup);
-    if setups.is_empty() { run_once(options, &lab, setup) } else { fault_table::run(options, &lab, &setups) }
+    if setups.is_empty() { show_single_run(options, &lab, setup) } else { fault_table::run(options, &lab, &setups) }
 }
 
 fn listen(options: &LabOptions, setup: Setup) -> Result<Lab, String> {
@@ -80,7 +80,7 @@ fn listen(options: &LabOptions, setup: Setup) -> Result<Lab, String> {
 }
 
 /// Shows a single run in the TUI, or prints its events as they happen and then its summary.
-fn run_once(options: &LabOptions, lab: &Lab, setup: Setup) -> Result<u8, Failure> {
+fn show_single_run(options: &LabOptions, lab: &Lab, setup: Setup) -> Result<u8, Failure> {
     let expected = setup.scenario.expect.clone();
     let record = options.out.as_deref().map(|file| RecordFile::begin(file, &lab.engine)).transpose()?;
     if options.format.is_none() && on_a_terminal() {
@@ -88,6 +88,40 @@ fn run_once(options: &LabOptions, lab: &Lab, setup: Setup) -> Result<u8, Failure
     }
 
     let signals = &Signals::capture();
+    let is_json = options.format == Some(LabFormat::Json);
+    let mut summary = run_printing_events(options, lab, signals, setup, record)?;
+
+    // A client that could not start gets no text summary. JSON is still printed, and the start error is then returned
+    // below, as `lab_error`.
+    if !is_json && let Some(error) = client_start_error(&lab.engine) {
+        return Err(error.into());
+    }
+    // Take this run's error now, because the next step may start another run. If the client gave up, that step
+    // tries it without a fault, and marks the summary as failed if the client cannot complete even then.
+    let lab_error = lab.engine.error();
+    fault_free::confirm_client_can_complete(options, lab, signals, slice::from_mut(&mut summary))?;
+    print(&if is_json { summary.json() } else { summary.text(expected.as_ref()) })?;
+    if let Some(error) = lab_error {
+        return Err(error.into());
+    }
+    if let Some(status) = signals.status() {
+        return Ok(status);
+    }
+
+    // Without a client command, the verdict sets the exit status only on request, as with `--strict` or `--expect`.
+    let has_client = !options.session.client.is_empty();
+    let is_judged = has_client || lab.engine.options().demands_verdict();
+    Ok(if is_judged && summary.failure(expected.as_ref()).is_some() { EXIT_FAILED } else { EXIT_OK })
+}
+
+/// Serves requests until the run ends, and prints each event as it happens.
+fn run_printing_events(
+    options: &LabOptions,
+    lab: &Lab,
+    signals: &Signals,
+    setup: Setup,
+    record: Option<RecordFile>,
+) -> Result<RunSummary, Failure> {
     let is_json = options.format == Some(LabFormat::Json);
     let mut log = EventLog::new(is_json, stdout(), setup.scenario);
     print(&log.address(&lab.url()))?;
@@ -114,32 +148,11 @@ fn run_once(options: &LabOptions, lab: &Lab, setup: Setup) -> Result<u8, Failure
     // After `| head` has closed the pipe, a client command keeps running, because the exit status still matters.
     let should_stop = || is_stdout_closed.get() && !has_client;
     let result = follow(&mut session, signals, on_poll, should_stop);
-    let mut summary = RunSummary::new(&lab.engine, result.map_err(Failure::Output)?);
-
-    // A client that could not start gets no text summary. JSON is still printed, and the start error is then returned
-    // below, as `lab_error`.
-    if !is_json && let Some(error) = client_start_error(&lab.engine) {
-        return Err(error.into());
-    }
-    // Take this run's error now, because the next step may start another run. If the client gave up, that step
-    // tries it without a fault, and marks the summary as failed if the client cannot complete even then.
-    let lab_error = lab.engine.error();
-    fault_free::confirm_client_can_complete(options, lab, signals, slice::from_mut(&mut summary))?;
-    print(&if is_json { summary.json() } else { summary.text(expected.as_ref()) })?;
-    if let Some(error) = lab_error {
-        return Err(error.into());
-    }
-    if let Some(status) = signals.status() {
-        return Ok(status);
-    }
-
-    // Without a client command, the verdict sets the exit status only on request, as with `--strict` or `--expect`.
-    let is_judged = has_client || lab.engine.options().demands_verdict();
-    Ok(if is_judged && summary.failure(expected.as_ref()).is_some() { EXIT_FAILED } else { EXIT_OK })
+    Ok(RunSummary::new(&lab.engine, result.map_err(Failure::Output)?))
 }
 
-/// Runs the client once in the lab's current run, without an event log. `fault_table` and `fault_free` use this.
-fn run_client(options: &LabOptions, lab: &Lab, signals: &Signals) -> Result<RunSummary, Failure> {
+/// Runs the client command for a row of `--faults`, or for the extra run without a fault. It prints no events.
+fn run_for_summary_only(options: &LabOptions, lab: &Lab, signals: &Signals) -> Result<RunSummary, Failure> {
     let time_limit = options.session.within.unwrap_or(CLIENT_TIMEOUT);
     let session_options = SessionOptions { within: Some(time_limit), ..options.session.clone() };
     let mut session = Session::start(lab, session_options, Output::Passed)?;

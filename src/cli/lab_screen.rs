@@ -40,8 +40,8 @@ pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<
     app.go_live(Box::new(feed));
     let screen_status = terminal::run_tui(runtime_with_saving(app), display)?;
 
-    // The user has quit. Poll once more to learn whether the run had finished by itself. It is enough that it is
-    // *ending*: it has met an end condition, although it may still be closing.
+    // The user has quit. Poll once more to learn whether the run had finished by itself. `is_ending` is true as soon as
+    // an end condition is met, even if the session is still closing.
     let mut session = session.borrow_mut();
     session.poll_ended();
     let had_finished = session.is_ending();

@@ -11,7 +11,8 @@ use retryscope_core::model::{Text, json};
 use retryscope_outside::internal::files;
 use retryscope_platform::files::{create_private_dirs, state_dir};
 use retryscope_screen::internal::{
-    EarlierQuiz, QuestionScore, WorkshopQuiz, is_quiz_finished, question_scores, quiz_results, unsaved_quizzes,
+    EarlierQuiz, QuestionScore, WorkshopQuiz, is_quiz_finished, question_scores, quiz_results as answers_per_question,
+    unsaved_quizzes,
 };
 use serde::{Deserialize, Serialize};
 
@@ -49,7 +50,7 @@ impl QuizResults {
     fn of(quiz: &LessonState) -> Self {
         let topics = quiz.items().map(|(beat, _question, _poll)| beat.title.clone());
         let items = topics
-            .zip(quiz_results(quiz))
+            .zip(answers_per_question(quiz))
             .map(|(about, QuestionScore { right, of: answered })| QuestionResult { about, answered, right });
         Self { title: quiz.lesson.title.clone(), unfinished: !is_quiz_finished(quiz), items: items.collect() }
     }
@@ -120,9 +121,10 @@ fn write_to_state_dir(stem: &str, content: &str) -> Option<PathBuf> {
 }
 
 /// The newest `quiz-before*.json` of the last 12 hours in the current folder. Files that cannot be read are skipped.
+/// A workshop that skips its first quiz compares its second quiz with these results.
 pub(super) fn recent_first_quiz() -> Option<EarlierQuiz> {
     let mut files: Vec<_> =
-        fs::read_dir(".").ok()?.flatten().filter_map(|entry| as_recent_first_quiz(&entry)).collect();
+        fs::read_dir(".").ok()?.flatten().filter_map(|entry| time_and_name_if_candidate(&entry)).collect();
     files.sort_unstable();
 
     files.into_iter().rev().find_map(|(_, name)| {
@@ -137,7 +139,7 @@ pub(super) fn recent_first_quiz() -> Option<EarlierQuiz> {
 }
 
 /// The modification time and the name of the file, if it is a recent `quiz-before*.json`.
-fn as_recent_first_quiz(entry: &DirEntry) -> Option<(SystemTime, String)> {
+fn time_and_name_if_candidate(entry: &DirEntry) -> Option<(SystemTime, String)> {
     let name = entry.file_name().into_string().ok()?;
     let stem = name.strip_suffix(".json")?;
     if !stem.starts_with(FIRST_QUIZ_STEM) {

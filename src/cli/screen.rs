@@ -78,16 +78,15 @@ impl WalkthroughArgs {
         }
     }
 
-    /// Whether the options select a run instead of the lesson.
+    /// Whether to start on a run instead of the lesson. The summary needs a run too, whose settings its cells share.
     pub(super) fn asks_for_a_run(&self) -> bool {
         let which = &self.which;
         let names_preset = which.strategy.is_some() || which.fault.is_some() || which.contract.is_some();
         let has_file_of_run = which.file().is_some_and(|(_, kind)| kind != Kind::Lesson);
-        names_preset || has_file_of_run || self.at.is_some() || self.asks_for_the_matrix()
+        names_preset || has_file_of_run || self.at.is_some() || self.asks_for_summary()
     }
 
-    /// Whether the options select the summary, which is also called the matrix.
-    pub(super) const fn asks_for_the_matrix(&self) -> bool {
+    pub(super) const fn asks_for_summary(&self) -> bool {
         self.matrix || !self.sets.strategies.is_empty() || !self.sets.faults.is_empty()
     }
 }
@@ -161,7 +160,7 @@ fn first_screen(args: &WalkthroughArgs, lesson: LessonState, selected_run: Optio
     if let Some(at) = args.at {
         app.set_clock(at);
     }
-    if args.asks_for_the_matrix() {
+    if args.asks_for_summary() {
         let strategies = args.sets.strategies();
         let faults = args.sets.faults();
         app.show_matrix(Sets { strategies, faults, every_strategy: false, every_fault: false });

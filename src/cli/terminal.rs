@@ -45,12 +45,12 @@ fn save(app: &App, request: SaveRequest) -> Result<String, String> {
 
 /// Runs a TUI and returns its exit status.
 pub(super) fn run_tui(mut program: impl Program, options: &LookOptions) -> Result<u8, Failure> {
-    run_with(options, |choice| screen::run(&mut program, choice))
+    prepare_and_run(options, |choice| screen::run(&mut program, choice))
 }
 
-/// Runs the TUI that can show a lesson, and returns its exit status.
+/// Like [`run_tui`], with the walkthrough's extras, such as large headlines and the report of a saved quiz.
 pub(super) fn run_walkthrough(runtime: &mut Runtime, options: &LookOptions) -> Result<u8, Failure> {
-    let status = run_with(options, |choice| screen::run_walkthrough(runtime, choice))?;
+    let status = prepare_and_run(options, |choice| screen::run_walkthrough(runtime, choice))?;
     // Ctrl-C saves an open quiz and quits at once, so no screen has shown the result of that save.
     let unreported_save = screen::result_of_interrupt_save(screen::app_of(runtime));
     match unreported_save {
@@ -62,7 +62,10 @@ pub(super) fn run_walkthrough(runtime: &mut Runtime, options: &LookOptions) -> R
 }
 
 /// Starts the thread pool, and then calls `run`, telling it whether the theme may follow the terminal.
-fn run_with(options: &LookOptions, run: impl FnOnce(ThemeChoice) -> Result<u8, tui::Error>) -> Result<u8, Failure> {
+fn prepare_and_run(
+    options: &LookOptions,
+    run: impl FnOnce(ThemeChoice) -> Result<u8, tui::Error>,
+) -> Result<u8, Failure> {
     progress::start_thread_pool(None).map_err(Failure::Screen)?;
     let choice = if options.theme.is_some() { ThemeChoice::Fixed } else { ThemeChoice::Automatic };
     run(choice).map_err(|error| Failure::Screen(error.to_string()))

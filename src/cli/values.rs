@@ -107,26 +107,20 @@ impl Which {
         }
     }
 
-    /// Like `run`, for showing on screen.
-    ///
-    /// The summary screen shows `pinned-key` in place of the older `pinned-intent-key`. A run of
-    /// `--strategy pinned-intent-key` would differ from its own cell there, so it is upgraded in the same way.
+    /// Like `run`, except that `--strategy pinned-intent-key` gains a record, as `pinned-key` has. The summary screen
+    /// makes the same change, and a run on screen must match its cell there.
     pub(super) fn trace_for_screen(&self) -> Result<Trace, String> {
         if self.file().is_some() {
             return self.run();
         }
-        upgrade_pinned_intent_key(&self.spec_from_presets()?).simulate().map_err(|error| error.to_string())
+        let spec = self.spec_from_presets()?;
+        spec.with_summary_strategy(&spec.base_scenario().strategy).simulate().map_err(|error| error.to_string())
     }
 
     /// The run that `--strategy`, `--fault` and `--contract` select.
     pub(super) fn spec_from_presets(&self) -> Result<RunSpec, String> {
         spec_from_presets(self.strategy.clone(), self.fault.clone(), self.contract.as_ref())
     }
-}
-
-/// The run as the summary has it: `pinned-intent-key` gains a record, and any other preset is unchanged.
-fn upgrade_pinned_intent_key(spec: &RunSpec) -> RunSpec {
-    spec.with_summary_strategy(&spec.base_scenario().strategy)
 }
 
 impl SetOptions {

@@ -47,7 +47,7 @@ pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<Fil
     }
     let Listing { files, mut errors, non_json_count, tool_results, .. } = listing;
     // An agent may save long tool results in files of their own. Those are skipped without being read.
-    let mut not_logs: Vec<&Path> = tool_results.iter().map(PathBuf::as_path).collect();
+    let mut files_without_log: Vec<&Path> = tool_results.iter().map(PathBuf::as_path).collect();
 
     // `--trace` keeps only one trace of a file, so the file may have any size.
     let size_limit = if options.selection.trace.is_some() { u64::MAX } else { FILE_BYTES_MAX };
@@ -63,7 +63,7 @@ pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<Fil
             };
             match result {
                 Ok(ReadOutcome::Imported) => {}
-                Ok(ReadOutcome::NotALog) => not_logs.push(file.path.as_path()),
+                Ok(ReadOutcome::NotALog) => files_without_log.push(file.path.as_path()),
                 Err(error) => errors.push(error),
             }
             // Count the whole file as done, even if reading it stopped early.
@@ -76,15 +76,15 @@ pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<Fil
         let skipped = counted(non_json_count, "file");
         analysis.warnings.push(Text::new(&format!("Skipped {skipped} of another type than JSON.")));
     }
-    analysis.warnings.extend(not_logs_warning(&not_logs));
-    analysis.summary.skipped_files = non_json_count + not_logs.len();
+    analysis.warnings.extend(files_without_log_warning(&files_without_log));
+    analysis.summary.skipped_files = non_json_count + files_without_log.len();
     if analysis.summary.files == 0 && errors.is_empty() {
         errors.extend(paths.iter().map(|path| FileError::new(path, "the directory has no log")));
     }
     (analysis, errors)
 }
 
-fn not_logs_warning(paths: &[&Path]) -> Option<Text> {
+fn files_without_log_warning(paths: &[&Path]) -> Option<Text> {
     const NAMED_MAX: usize = 3;
     if paths.is_empty() {
         return None;
@@ -119,7 +119,8 @@ fn read(listed: &ListedFile, importer: &mut Importer, meter: &mut Meter<'_>) -> 
 
     let mut head = Vec::new();
     text.by_ref().take(HEAD_BYTES).read_to_end(&mut head).map_err(|error| file_error(error.into()))?;
-    // A record starts with `{"run":{`. The field name alone is not enough, because a log's event may have a `run` too.
+    // `possible_kinds` goes by field names, but a log's event may have a `run` too. So also require a record's first
+    // characters, `{"run":{`.
     let is_record = input::possible_kinds(head.as_slice()) == [input::Kind::Record] && starts_with_run(&head);
 
     let text = Cursor::new(head).chain(text);

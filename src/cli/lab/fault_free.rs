@@ -6,7 +6,7 @@ use std::io::{Write as _, stderr};
 
 use retryscope_outside::internal::lab::fault_free::{apply_fault_free_run, needs_fault_free_run, start_fault_free_run};
 
-use super::{LabOptions, run_client};
+use super::{LabOptions, run_for_summary_only};
 use crate::cli::output::Failure;
 use crate::lab::Lab;
 use crate::lab::session::Signals;
@@ -31,7 +31,7 @@ pub(in crate::cli) fn confirm_client_can_complete(
 
     _ = writeln!(stderr(), "Running the client once more, to check that it completes without a fault.");
     start_fault_free_run(&lab.engine);
-    let fault_free = run_client(options, lab, signals)?;
+    let fault_free = run_for_summary_only(options, lab, signals)?;
     if signals.status().is_none() {
         for run in runs {
             apply_fault_free_run(run, &fault_free);

@@ -8,7 +8,7 @@ use std::io::{Write as _, stderr};
 use retryscope_outside::internal::lab::client_start_error;
 use retryscope_outside::internal::lab::early_reset::{has_streamed_call, stop_streaming};
 
-use super::{LabFormat, LabOptions, fault_free, run_client};
+use super::{LabFormat, LabOptions, fault_free, run_for_summary_only};
 use crate::cli::output::{EXIT_FAILED, EXIT_OK, Failure, print};
 use crate::lab::engine::Setup;
 use crate::lab::session::Signals;
@@ -35,7 +35,7 @@ pub(super) fn run(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u
         {
             lab.engine.compare_with(baseline);
         }
-        runs.push(run_client(options, lab, signals)?);
+        runs.push(run_for_summary_only(options, lab, signals)?);
         if let Some(status) = signals.status() {
             return Ok(status);
         }

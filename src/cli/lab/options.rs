@@ -292,10 +292,17 @@ impl LabOptions {
         let time_scale = self.time_scale;
         let annotations = self.mcp.annotations;
         let errors = self.mcp.errors();
-        Ok(Setup { scenario: scale::scaled(self.scenario()?, time_scale), when, lost, annotations, errors, time_scale })
+        Ok(Setup {
+            scenario: scale::scaled(self.build_scenario()?, time_scale),
+            when,
+            lost,
+            annotations,
+            errors,
+            time_scale,
+        })
     }
 
-    fn scenario(&self) -> Result<Scenario, String> {
+    fn build_scenario(&self) -> Result<Scenario, String> {
         let mut scenario = if let Some(file) = &self.scenario {
             input::scenario(file)?
         } else {
@@ -306,7 +313,7 @@ impl LabOptions {
             Scenario { contract, ..Scenario::new(unused_strategy, fault) }
         };
 
-        // Latency is simulated only with a scenario file, and never on top of the real network to `--upstream`.
+        // Remove the simulated latency if no scenario file asks for it, or if `--upstream` adds a real network.
         if self.scenario.is_none() || self.upstream.is_some() {
             scenario.network.latency = SimDuration::ZERO;
         }
@@ -351,9 +358,8 @@ impl LabOptions {
             options.any_path_writes = parse_patterns(&self.patterns)?;
         }
 
-        // `Options` has no public fields for the following. `has_match` and `contract` tell a typed option from its
-        // default, for example so that a hint does not suggest an option that was already given. `has_match` is `None`
-        // only if there is no command line.
+        // `Options` has no public fields for the following. With `has_match` and `contract`, the lab's hints can avoid
+        // suggesting an option that the user has already given.
         let command_options = CommandOptions {
             at_most_once: self.at_most_once,
             error_body: self.error_body.as_deref().map(text_or_file).transpose()?,

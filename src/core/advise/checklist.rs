@@ -35,26 +35,8 @@ impl SpecAdvice {
         let run = self.recommended();
         let scenario: &Scenario = run.settings();
         let Scenario { contract, strategy, .. } = scenario;
-        let pin = run.key().pin();
-        let uses_key = contract.stores_keys() && strategy.key != KeyPolicy::None;
-        let mut items: Vec<String> = Vec::new();
-
-        // Any key that is reused needs an operation ID. If it is not pinned yet, it also needs a record.
-        let [name_the_operation, pin_the_key, ..] = recipe::STEPS;
-        let lacks_record = uses_key && pin.is_none() && strategy.key != KeyPolicy::PerAttempt;
-        let needs_operation_id = pin.is_some() || lacks_record;
-        if needs_operation_id {
-            items.push(name_the_operation.into());
-        }
-        if lacks_record {
-            items.push(pin_the_key.into());
-        }
-        // A retry that changes a *material* argument is refused, and goes to a person. If the pin has no list of them,
-        // all arguments are material, even a description that the model rewords.
-        let is_every_argument_material = pin.is_some_and(|pin| pin.material.is_none());
-        if harness_may_resend_key(&run) && is_every_argument_material {
-            items.push("State the material arguments, or every reworded retry goes to a person.".into());
-        }
+        let uses_key = uses_key(scenario);
+        let mut items = record_precautions(&run);
 
         // A key that reaches the service twice.
         let sdk_resends_key = strategy.transport.as_ref().is_some_and(|sdk| sdk.repeats_key);
@@ -83,7 +65,7 @@ impl SpecAdvice {
             None if had_sdk_before_fix => {}
             None => items.push("Check that no SDK or proxy retries on its own.".into()),
         }
-        if needs_operation_id && is_task_restarted(scenario) {
+        if needs_operation_id(&run) && is_task_restarted(scenario) {
             items
                 .push("Pass the operation ID down from the caller, so that a restarted task gets the same key.".into());
         }
@@ -104,6 +86,33 @@ impl SpecAdvice {
         let Some(changes) = self.changes() else { return false };
         changes.client().iter().any(|change| matches!(change, ClientChange::ShortenLifetime(_)))
     }
+}
+
+/// Whether the client sends a key, and the service stores it.
+fn uses_key(scenario: &Scenario) -> bool {
+    scenario.contract.stores_keys() && scenario.strategy.key != KeyPolicy::None
+}
+
+/// A key that belongs to the whole operation, not to one attempt, needs an ID for that operation.
+fn needs_operation_id(run: &RunSpec) -> bool {
+    let scenario = run.settings();
+    run.key().pin().is_some() || (uses_key(scenario) && scenario.strategy.key != KeyPolicy::PerAttempt)
+}
+
+/// How to set up the record that pins the key.
+fn record_precautions(run: &RunSpec) -> Vec<String> {
+    if !needs_operation_id(run) {
+        return Vec::new();
+    }
+    let [name_the_operation, pin_the_key, ..] = recipe::STEPS;
+    let Some(pin) = run.key().pin() else { return vec![name_the_operation.into(), pin_the_key.into()] };
+
+    let mut items = vec![name_the_operation.into()];
+    let is_every_argument_material = pin.material.is_none();
+    if is_every_argument_material && harness_may_resend_key(run) {
+        items.push("State the material arguments, or every reworded retry goes to a person.".into());
+    }
+    items
 }
 
 /// Whether the harness can send the operation again without making a new key for each attempt.

@@ -21,7 +21,7 @@ const CHUNKS_PER_STEP: usize = 32;
 pub struct CiSearch {
     bounds: Bounds,
     /// Whether the command has `--no-copies`, which takes copied requests out of `bounds`.
-    has_no_copies_option: bool,
+    skips_copies: bool,
 }
 
 impl SpecAdvice {
@@ -29,14 +29,14 @@ impl SpecAdvice {
     pub fn ci_search(&self) -> Option<CiSearch> {
         // If the recommended policy is safe without a change to the service, no fault has to be left out.
         if self.results().is_recommendation_safe() {
-            return Some(CiSearch { bounds: self.bounds(), has_no_copies_option: false });
+            return Some(CiSearch { bounds: self.bounds(), skips_copies: false });
         }
 
         let recommended_run = self.recommended();
         let widest_first = [
             self.search_avoiding_service_weaknesses(&recommended_run),
             // `LOSSES` has no copies, so this search needs no `--no-copies`.
-            CiSearch { bounds: Bounds { kinds: LOSSES.to_vec(), ..self.bounds() }, has_no_copies_option: false },
+            CiSearch { bounds: Bounds { kinds: LOSSES.to_vec(), ..self.bounds() }, skips_copies: false },
         ];
         widest_first.into_iter().find(|search| search.is_passed_by(&recommended_run))
     }
@@ -58,17 +58,16 @@ impl SpecAdvice {
             _ => Delays::Critical,
         };
 
-        // A copy is harmless only if the service recognises it as a repeat, even while the original is running. The
-        // recommended client gives up resending if the service cannot be relied on to recognise repeats.
-        let may_miss_repeats = never_resends;
-        let has_no_copies_option = may_miss_repeats || runs_repeats_concurrently(&run.settings().contract);
-        CiSearch { bounds: Bounds { delays, ..self.bounds() }, has_no_copies_option }
+        // No client survives a copy if the service may miss the repeat, which is why a client is told never to resend.
+        // The same holds if the service runs the copy while the original is still running.
+        let skips_copies = never_resends || runs_repeats_concurrently(&run.settings().contract);
+        CiSearch { bounds: Bounds { delays, ..self.bounds() }, skips_copies }
     }
 }
 
 impl CiSearch {
     fn is_passed_by(&self, run: &RunSpec) -> bool {
-        let mut search = if self.has_no_copies_option {
+        let mut search = if self.skips_copies {
             run.exploration_without_copies(self.bounds.clone(), DUPLICATE_OR_FALSE_REPORT.to_vec())
         } else {
             run.exploration(self.bounds.clone(), DUPLICATE_OR_FALSE_REPORT.to_vec())
@@ -90,7 +89,7 @@ impl CiSearch {
     /// The options of the command.
     pub fn options(&self) -> String {
         let mut options = vec![self.bounds.options()];
-        if self.has_no_copies_option {
+        if self.skips_copies {
             options.push("--no-copies".to_owned());
         }
         if let Delays::Listed(delays) = &self.bounds.delays {
@@ -109,7 +108,7 @@ impl CiSearch {
             ));
         }
         let mut left_out = Vec::new();
-        if self.has_no_copies_option {
+        if self.skips_copies {
             left_out.push("copied requests".to_owned());
         }
         if let Delays::Listed(delays) = &self.bounds.delays {

@@ -116,20 +116,24 @@ impl Question {
 
     /// The text of the matching answer, or the scenario's own value if none matches.
     pub fn answer_text(&self, scenario: &Scenario) -> String {
-        let strategy = &scenario.strategy;
         let effect = scenario.task.effect();
 
         // A listed answer may match the key, but it would not mention that the file changes the arguments in a retry.
         if self.id == CLIENT_KEY
-            && let Some(text) = custom_drift_text(strategy)
+            && let Some(text) = custom_drift_text(&scenario.strategy)
         {
             return effect.substitute_nouns(text);
         }
         if let Some(index) = self.given(scenario) {
             return effect.substitute_nouns(&self.answers[index].say);
         }
+        self.unlisted_answer_text(scenario)
+    }
 
-        // The scenario has a value that no listed answer has.
+    /// Describes a value that no listed answer has, such as a retention of 5 minutes.
+    fn unlisted_answer_text(&self, scenario: &Scenario) -> String {
+        let strategy = &scenario.strategy;
+        let effect = scenario.task.effect();
         match self.id.as_str() {
             CLIENT_KEY if strategy.key == KeyPolicy::AfterFirst => effect.substitute_nouns("a key on retries only"),
             ATTEMPTS => {

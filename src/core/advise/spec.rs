@@ -93,10 +93,11 @@ impl SpecAdvice {
 
     /// What has to change. `None` if the policy is safe, or if [`Self::with_fix`] has not run.
     pub fn changes(&self) -> Option<Changes> {
-        self.needs_fix().then(|| Changes::to_pass_safety_check(&self.spec))
+        self.has_checked_recipe().then(|| Changes::to_pass_safety_check(&self.spec))
     }
 
-    pub(super) const fn needs_fix(&self) -> bool {
+    /// False for a safe policy, and for any policy before [`Self::with_fix`].
+    const fn has_checked_recipe(&self) -> bool {
         !matches!(self.results.mend, Remedy::Unneeded)
     }
 
@@ -139,10 +140,13 @@ impl SpecAdvice {
         self.extra_runs.get_or_init(|| ExtraRuns::of(&ready_for_fault_injection(&self.spec), &self.bounds()))
     }
 
-    /// The run to save and to check in CI: the fixed client, or else the policy that is safe already.
+    /// The run to save and to check in CI: the fixed client, or else the current policy.
     pub fn recommended(&self) -> RunSpec {
-        let policy =
-            if self.needs_fix() { recipe::fixed_client(&self.spec) } else { ready_for_fault_injection(&self.spec) };
+        let policy = if self.has_checked_recipe() {
+            recipe::fixed_client(&self.spec)
+        } else {
+            ready_for_fault_injection(&self.spec)
+        };
         if self.results.is_recommendation_safe() {
             return policy;
         }
@@ -159,7 +163,7 @@ impl SpecAdvice {
     /// The `Scenario` that comes closest to [`Self::recommended`].
     pub fn recommended_scenario(&self) -> Scenario {
         let recommended = faultless(&self.recommended());
-        if self.needs_fix() { recipe::closest_scenario(&recommended) } else { recommended.to_scenario() }
+        if self.has_checked_recipe() { recipe::closest_scenario(&recommended) } else { recommended.to_scenario() }
     }
 }
 
@@ -225,9 +229,10 @@ fn add_failure_under_file_fault(results: &mut SweepResult, file_run: &RunSpec) {
     }
 
     if results.wrong.is_none() {
-        // The search found no failure, so it cannot have tried this plan. Count it as tried and as failed.
-        results.plans += 1;
-        results.wrongs += 1;
+        // The search found no failure, so it cannot have tried this plan.
+        let SweepResult { plans: tried_plans, wrongs: failed_plans, .. } = results;
+        *tried_plans += 1;
+        *failed_plans += 1;
     }
     results.wrong = Some((file_plan.clone(), outcome));
 }

@@ -97,13 +97,13 @@ impl From<Grade> for GradedSubmission {
 }
 
 impl ChallengeSpec {
-    /// Grades the current run of a `break` or `read` challenge. `None` if it does no harm, or differs from the target.
-    /// For a solution, this may run a search to find the par.
+    /// Grades the current run of a `break` or `read` challenge. `None` if there is no feedback yet, because the run
+    /// does no harm (`break`) or differs from the target (`read`). A solution may start a search for the par.
     pub fn judge_run(&self, trace: &Trace) -> Option<Grade> {
         self.judge_run_against(trace, || self.best_moves().map(|best| best.count()))
     }
 
-    /// Like [`Self::judge_run`]. It asks for the par only if the run is a solution.
+    /// Like [`Self::judge_run`], but the caller supplies the par, which can save the search.
     pub fn judge_run_against(&self, trace: &Trace, par: impl FnOnce() -> Option<usize>) -> Option<Grade> {
         let moves = self.rules.moves_in(trace.spec());
         let Some(feedback) = self.describe_success(trace, moves) else { return self.judge_missed_goal(trace) };
@@ -112,7 +112,7 @@ impl ChallengeSpec {
         if let Some(excess) = self.describe_exceeded_limit(plan.len(), moves) {
             return Some(Grade::unsolved(format!("{feedback} {excess}")));
         }
-        // With `"without": ["copies"]`, a copied request is no solution. With `bestWithout`, it only lowers the mark.
+        // A fault in `without` is no solution. A fault in `discouraged_faults`, below, only lowers the mark.
         if self.rules.without.iter().any(|exclusion| exclusion.occurs_in(plan)) {
             let excluded = Exclusion::describe(&self.rules.without);
             return Some(Grade::unsolved(format!("That works too. Now do it without {excluded}.")));

@@ -53,14 +53,14 @@ pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
         return None;
     }
 
-    let by_wider_search = match policy_search::find(run, stop) {
+    let with_new_answers_allowed = match policy_search::find(run, stop) {
         Remedy::Policy(fix) => rerun(run, fix, Vec::new()),
         Remedy::Answers { answers, scenario, mend: fix } => {
             rerun(&scenario, fix, required_actions(&answers, &scenario))
         }
         Remedy::Unneeded | Remedy::None => None,
     };
-    by_wider_search.or_else(|| rerun(run, policy_search::least_harmful(run, stop)?, Vec::new()))
+    with_new_answers_allowed.or_else(|| rerun(run, policy_search::least_harmful(run, stop)?, Vec::new()))
 }
 
 /// Test 1: the variants of the scenario's policy that pass the search.

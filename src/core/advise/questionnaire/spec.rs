@@ -86,10 +86,13 @@ pub fn answered_spec(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json
         // The patch says only `"key": "pinned"`. Fill in the key's options as the recipe would.
         changed = changed.with_intent_key_pinned();
     }
+    Ok(with_updated_names(&changed, &flat))
+}
 
-    // A strategy or a contract that has changed must not keep the name of its old preset.
+/// A strategy or a contract that has changed must not keep the name of its old preset.
+fn with_updated_names(changed: &RunSpec, original: &RunSpec) -> RunSpec {
     let is_hashed = *changed.key() == KeySource::Hashed;
-    Ok(changed.with(|parts| {
+    changed.with(|parts| {
         let scenario = &mut parts.base_scenario;
         // The base scenario shows hashed and pinned keys as `per-intent`, so either could match the preset
         // `pinned-intent-key`. That name suits a pinned key, but not a hashed one.
@@ -98,11 +101,11 @@ pub fn answered_spec(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json
         } else {
             preset_name_or(&scenario.strategy, CUSTOM_CLIENT_NAME)
         };
-        if !is_same_service(&scenario.contract, &flat.base_scenario().contract) {
+        if !is_same_service(&scenario.contract, &original.base_scenario().contract) {
             scenario.contract.name = Text::new("your-service");
             scenario.contract.source = None;
         }
-    }))
+    })
 }
 
 /// Removes the settings that came with the previous key. The answer `hashed` adds a `drift`, which rewords the retry,

@@ -20,7 +20,7 @@ use crate::search::safety::assumed::harm_of;
 impl SpecAdvice {
     /// The verdict, followed by its details.
     pub fn verdict_lines(&self) -> Vec<String> {
-        if self.results().is_safe() { self.lines_if_safe() } else { self.lines_if_not_safe() }
+        if self.results().is_safe() { self.lines_if_safe() } else { self.lines_if_unsafe_or_unknown() }
     }
 
     fn lines_if_safe(&self) -> Vec<String> {
@@ -29,28 +29,28 @@ impl SpecAdvice {
         let mut lines = vec![format!("Safe{if_clauses}."), self.meaning_of_safe()];
         let better_strategy = assumptions.alternative();
         lines.extend(better_strategy);
-        lines.extend([self.not_tested(), self.describe_search()]);
+        lines.extend([self.not_tested(), self.describe_bounds_briefly()]);
         lines
     }
 
-    fn lines_if_not_safe(&self) -> Vec<String> {
+    fn lines_if_unsafe_or_unknown(&self) -> Vec<String> {
         let failure = self.failure();
         let mut lines = vec![self.negative_verdict()];
         lines.extend(failure.iter().map(|failure| format!("Example: {}.", failure.describe())));
         lines.extend(self.assumptions().describe_failed());
         if let Some(failure) = failure {
             // Only a failure after a crash has a hint, which says what the agent should save.
-            lines.push(failure.hint().unwrap_or_else(|| self.describe_search()));
+            lines.push(failure.hint().unwrap_or_else(|| self.describe_bounds_briefly()));
         }
         lines
     }
 
-    fn describe_search(&self) -> String {
+    fn describe_bounds_briefly(&self) -> String {
         let extra_runs = coverage::extra_events(self.extra_runs()).join(", ");
         format!("Searched {}, plus {extra_runs}.", self.bounds().brief(self.spec().settings()))
     }
 
-    /// The verdict on a policy that is not called safe.
+    /// The first line of the verdicts "Not safe" and "Unknown".
     pub fn negative_verdict(&self) -> String {
         let outcomes = &self.results().now;
         if let Some(problem_without_faults) = outcomes.baseline_problem() {
@@ -82,7 +82,7 @@ impl SpecAdvice {
         format!("Not tested: {untested}.")
     }
 
-    /// The complete bounds of the check.
+    /// The long form of the "Searched …" line, for a report's "Bounds:" line and its JSON.
     pub fn describe_bounds(&self) -> String {
         coverage::describe_bounds(&ready_for_fault_injection(self.spec()), &self.bounds(), self.extra_runs())
     }

@@ -74,7 +74,7 @@ impl Game {
         Ok(game)
     }
 
-    /// The moves that turn a circumstance on or off before the run. Turning one off needs no trick.
+    /// The moves that turn a circumstance on or off before the run. At the move limit, they can only turn one off.
     fn switches(&self) -> impl Iterator<Item = Move> {
         let rules = self.challenge.rules();
         let can_turn_on = self.trick_count() < rules.move_limit as usize;

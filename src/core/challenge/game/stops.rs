@@ -45,9 +45,9 @@ impl Game {
             self.now = self.now.max(at);
             self.stop = stop;
             if let Stop::Message(id) = stop
-                && !self.is_awaited(self.trace.message(id))
+                && self.is_abandoned_response(self.trace.message(id))
             {
-                // The agent no longer waits for this response, so deliver it without asking.
+                // Deliver it without asking the player.
                 self.let_through_unchanged();
 
                 if !self.needs_stop_for_release() {
@@ -56,11 +56,11 @@ impl Game {
                 self.stop = Stop::Timer;
             }
 
-            // A single move can only be "proceed", so make it for the player.
             let has_choice = self.moves().len() > 1;
             if has_choice {
                 return Ok(());
             }
+            // The only move is "proceed", so make it for the player.
             self.let_through_unchanged();
         }
     }
@@ -176,16 +176,15 @@ impl Game {
         })
     }
 
-    /// Whether the receiver of a message still waits for it. The service always does.
-    fn is_awaited(&self, message: &Message) -> bool {
-        let Some(request) = message.answers() else { return true };
+    /// Whether the message is a response for which its agent no longer waits, as after a timeout.
+    fn is_abandoned_response(&self, message: &Message) -> bool {
+        let Some(request) = message.answers() else { return false };
         let past = self.trace.during(Time::ZERO, self.now).iter();
         let mut since_request =
             past.skip_while(|event| !matches!(event.what, EventKind::Sent(sent) if sent.id == request));
-        let has_stopped_waiting = since_request.any(|event| {
+        since_request.any(|event| {
             event.agent == message.agent
                 && matches!(event.what, any_event!(TimedOut | LookupTimedOut | Resending | HarnessCrashed | Reported))
-        });
-        !has_stopped_waiting
+        })
     }
 }

@@ -95,27 +95,28 @@ impl ChallengeSpec {
         let best = self.best_standard_fix();
         // A lower score is better. Scores compare by how often a person is asked, and then by the number of calls.
         let better_score = best.map(|best| best.score).filter(|best_score| *best_score < score);
-        let lacks_margin = self.lacks_margin(spec);
-        // If no standard policy survives the ordinary events, the best mark cannot depend on them.
+        let lacks_margin = self.lacks_margin_by_choice(spec);
+        // The best mark requires surviving the ordinary events only if a standard policy survives them.
         let ordinary_events_matter = best.is_some_and(|best| best.survives_ordinary_events);
         let ordinary_failure = if ordinary_events_matter && !lacks_margin { self.ordinary_failure(spec) } else { None };
 
-        // The feedback names only the first reason for missing the best mark.
-        let mut feedback =
-            vec![format!("Correct in all {} runs. It {}.", thousands(run_count), self.describe_score(score))];
-        if lacks_margin {
-            feedback.push(NO_MARGIN.to_owned());
+        let reason_to_deny_best_mark = if lacks_margin {
+            Some(NO_MARGIN.to_owned())
         } else if let Some(failure) = &ordinary_failure {
             let outcome = harm(failure.counterexample.kind);
-            feedback.push(format!("But an ordinary event ends in {outcome} ({}).", failure.describe()));
-        } else if let Some(better_score) = better_score {
-            feedback.push(format!("The best solution {}.", self.describe_score(better_score)));
-        }
+            Some(format!("But an ordinary event ends in {outcome} ({}).", failure.describe()))
+        } else {
+            better_score.map(|better| format!("The best solution {}.", self.describe_score(better)))
+        };
+        let earns_best_mark = reason_to_deny_best_mark.is_none();
+
+        let mut feedback =
+            vec![format!("Correct in all {} runs. It {}.", thousands(run_count), self.describe_score(score))];
+        feedback.extend(reason_to_deny_best_mark);
         if let Some(failure) = exhaustion_failure {
             feedback.push(format!("But if every attempt fails, it ends in {}.", harm(failure.counterexample.kind)));
         }
 
-        let earns_best_mark = better_score.is_none() && !lacks_margin && ordinary_failure.is_none();
         let grade =
             Grade { score: Some(score), at_par: earns_best_mark, told: feedback.join(" "), counterexample: None };
         GradedSubmission { grade, counterexample: None, failure: ordinary_failure }
@@ -125,14 +126,14 @@ impl ChallengeSpec {
     ///
     /// Such a resend causes a duplicate only if it is slow. If the challenge excludes late requests, no run shows that,
     /// and without this check the longest lifetime would get the best score.
-    fn lacks_margin(&self, policy: &RunSpec) -> bool {
+    fn lacks_margin_by_choice(&self, policy: &RunSpec) -> bool {
         let Some(longest_safe) = lifetime::longest(policy) else { return false };
         let offers_safe_lifetime = self.rules.key_lifetimes.iter().any(|offered| *offered <= longest_safe);
         offers_safe_lifetime && lifetime::lacks_margin(policy)
     }
 
-    /// The first wrong run in which an agent crashes, or in which every attempt fails (*exhaustion*). A crash always
-    /// comes first: if its run needs a change to the service, the cause is a setting that the other runs share.
+    /// The first wrong run in which an agent crashes, or in which every attempt fails (*exhaustion*). If both go
+    /// wrong, it returns the crash.
     fn crash_or_exhaustion_failure(&self, spec: &RunSpec) -> Option<Failure> {
         ExtraRuns::for_challenge(spec, &self.search_bounds()).failure(&any_wrong_outcome())
     }
@@ -177,7 +178,7 @@ impl ChallengeSpec {
         if has_excluded_lookup || !ends_by_asking_person(strategy) {
             return None;
         }
-        if self.lacks_margin(policy) || !self.survives_one_move(policy) {
+        if self.lacks_margin_by_choice(policy) || !self.survives_one_move(policy) {
             return None;
         }
         Some(RatedFix { score: self.score(policy), survives_ordinary_events: self.ordinary_failure(policy).is_none() })
