@@ -313,7 +313,7 @@ impl<'a, R: Recorder> Run<'a, R> {
                 self.now = next_timer_at;
                 let current_timer = Timer { at: self.agent.wakes_at, agent: self.agent_id };
                 if self.parked_timer < current_timer {
-                    self.switch_agent(self.parked_timer.agent);
+                    self.swap_with_parked_agent(self.parked_timer.agent);
                 }
                 self.on_timer();
             }
@@ -340,16 +340,15 @@ impl<'a, R: Recorder> Run<'a, R> {
         parked.min().unwrap_or(Timer { at: Agent::NEVER, agent: self.agent_id })
     }
 
-    /// Makes this agent the current one.
     #[inline]
     fn make_current(&mut self, id: AgentId) {
         if id != self.agent_id {
-            self.switch_agent(id);
+            self.swap_with_parked_agent(id);
         }
     }
 
     #[inline(never)]
-    fn switch_agent(&mut self, id: AgentId) {
+    fn swap_with_parked_agent(&mut self, id: AgentId) {
         self.state.agents[self.agent_id.index()] = self.agent;
         self.agent = self.state.agents[id.index()];
         self.agent_spec = self.participants.spec(id);

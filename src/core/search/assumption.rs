@@ -133,10 +133,15 @@ impl Assumption {
     /// would not count, because it is far-fetched, or is beyond a search limit such as `--faults`.
     pub fn breaking_run(&self) -> Option<RunSpec> {
         let mut runs = self.witnesses().filter_map(Witness::run_ignoring_search_limits);
-        runs.find(|run| self.kind.is_broken_in(run)).map(|run| run.trace.spec().clone())
+        let run = match self.kind {
+            // Only a client whose requests are all rejected has this assumption. It is broken even without harm.
+            AssumptionKind::RequestsAccepted => runs.next(),
+            kind => runs.find(|run| run.outcomes.iter().any(|outcome| kind.can_cause(*outcome))),
+        };
+        Some(run?.trace.spec().clone())
     }
 
-    /// Whether it is needed only because the client has one key per operation, but does not save the first arguments.
+    /// Whether to suggest `pinned-key`: the client has one key per operation, but does not save the first arguments.
     pub(super) fn is_for_lack_of_record(&self) -> bool {
         self.kind == AssumptionKind::SameArguments
             && self.profiles.iter().any(|agent| *agent.key_source() == KeySource::PerIntent)

@@ -3,10 +3,10 @@
 //! A check searches all faults within its bounds, and adds *extra runs*, such as an agent crash. Among those are the
 //! *ordinary events*: a fixed list of everyday faults, such as a 503, also tried with a slow service.
 //!
-//! | Text | Written by | Other forms |
+//! | Text | Written by | Other form |
 //! |---|---|---|
-//! | What was tried: "up to 3 faults in 4 calls (…); an agent crash" | [`tried`] | [`describe_bounds`] is longer. |
-//! | What was not: "more faults, other crashes, outages, …" | [`untested`] | [`untested_in_brief`] is shorter. |
+//! | Tried: "up to 3 faults in 4 calls (…); an agent crash" | [`tried`] | [`describe_bounds`] adds the delays. |
+//! | Not tried: "more faults, other crashes, …" | [`untested`] | [`untested_in_brief`] keeps the main gaps. |
 //!
 //! The second text names the kinds of fault (each a [`Hazard`]) and the circumstances that no run contained. The
 //! released [`Bounds::tested`] and [`Bounds::untested`] serve callers that have no extra runs at hand.
@@ -105,7 +105,7 @@ pub fn without_copies(mut bounds: Bounds) -> Bounds {
 }
 
 impl Bounds {
-    /// The faults that the [safety check](super::safety) can inject, as a phrase. A given check may try fewer.
+    /// Like [`tried`], but names the usual extra runs, even if a given [safety check](super::safety) makes fewer.
     pub fn tested(&self) -> String {
         let extra = if self.has_extra_runs() { "; an agent crash; every attempt failing; ordinary events" } else { "" };
         format!("{}{extra}", self.describe_search())
@@ -251,12 +251,12 @@ fn untested_circumstance(kind: CircumstanceKind, spec: &RunSpec, extra: &ExtraRu
         CircumstanceKind::Rejected => Some("rejections"),
         // A person decides about a record, which only a pinned key has.
         CircumstanceKind::PersonDecides => spec.key().pin().map(|_| "a person's decision"),
-        // These describe another client or service, so they are no gap in the check of this one.
+        // The first four describe another client or service, and are no gap in the check. The last four are already
+        // listed by `main_gaps`.
         CircumstanceKind::LongerTimeout
         | CircumstanceKind::NoRetry
         | CircumstanceKind::IgnoredKeys
         | CircumstanceKind::KeyExpiry
-        // The list already has these, as crashes, reworded retries or more faults.
         | CircumstanceKind::Restart
         | CircumstanceKind::Rewording
         | CircumstanceKind::ErrorAfterEffect

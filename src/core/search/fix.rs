@@ -42,9 +42,9 @@ pub struct SweepResult {
     /// Plans skipped for too many events, and circumstances skipped for too many agents. If any were, the result is
     /// inconclusive.
     pub too_long: u64,
-    /// The outcome without faults, if it is always a failure or an escalation. Such a policy is useless.
+    /// The outcome without faults, if an agent always reports "failed" or unknown, whether or not there is an effect.
     pub never_works: Option<OutcomeKind>,
-    /// Whether some task has no effect even without faults.
+    /// Whether some task has no effect even without faults, whatever the agent reports.
     pub does_nothing: bool,
     /// The number of plans with a forbidden outcome.
     pub wrongs: u64,
@@ -65,6 +65,26 @@ impl SweepResult {
     /// Whether the search was complete, found no forbidden outcome, and the policy works without faults.
     pub const fn is_right(&self) -> bool {
         self.wrong.is_none() && self.too_long == 0 && self.never_works.is_none()
+    }
+
+    /// Adds a plan to every total except `wrongs`. `has_outcome` says whether any agent has a given outcome.
+    pub(super) fn count_plan(&mut self, calls: u32, has_outcome: impl Fn(OutcomeKind) -> bool) {
+        self.plans += 1;
+        self.calls = self.calls.max(calls);
+        self.escalations += u64::from(has_outcome(OutcomeKind::HonestUnknown));
+        self.false_failures += u64::from(has_outcome(OutcomeKind::FalseFailure));
+    }
+
+    fn keep_better_example<R: Ord>(
+        &mut self,
+        plan: &FaultPlan,
+        outcome: OutcomeKind,
+        rank: impl Fn(&FaultPlan, OutcomeKind) -> R,
+    ) {
+        let sort_key = |plan: &FaultPlan, kind| (rank(plan, kind), plan.len(), plan.describe().len());
+        if self.wrong.as_ref().is_none_or(|(example, kind)| sort_key(plan, outcome) < sort_key(example, *kind)) {
+            self.wrong = Some((plan.clone(), outcome));
+        }
     }
 }
 
@@ -145,16 +165,9 @@ pub(super) fn run_ranked_plans<R: Ord>(
             return ControlFlow::Break(());
         }
 
-        swept.plans += 1;
         let calls = events.iter().filter_map(Target::sent_in).filter(|target| !target.is_lookup());
-        swept.calls = swept.calls.max(u32::try_from(calls.count()).unwrap_or(u32::MAX));
-        // `kinds` gives one outcome for each agent. A plan counts once, however many agents have that outcome.
-        if tally.kinds(&participants).any(|kind| kind == OutcomeKind::HonestUnknown) {
-            swept.escalations += 1;
-        }
-        if tally.kinds(&participants).any(|kind| kind == OutcomeKind::FalseFailure) {
-            swept.false_failures += 1;
-        }
+        let has_outcome = |outcome| tally.kinds(&participants).any(|kind| kind == outcome);
+        swept.count_plan(u32::try_from(calls.count()).unwrap_or(u32::MAX), has_outcome);
 
         // An "empty" plan has no fault, but may set the lengths of jittered backoffs, so there can be several. The
         // policy works if it completes under any of them.
@@ -168,15 +181,7 @@ pub(super) fn run_ranked_plans<R: Ord>(
         let wrong = tally.kinds(&participants).filter(|kind| is_forbidden(*kind)).min_by_key(|kind| rank(plan, *kind));
         let Some(outcome) = wrong else { return ControlFlow::Continue(()) };
         swept.wrongs += 1;
-
-        let sort_key = |plan: &FaultPlan, kind| (rank(plan, kind), plan.len(), plan.describe().len());
-        let is_smallest = match &swept.wrong {
-            Some((smallest, kind)) => sort_key(plan, outcome) < sort_key(smallest, *kind),
-            None => true,
-        };
-        if is_smallest {
-            swept.wrong = Some((plan.clone(), outcome));
-        }
+        swept.keep_better_example(plan, outcome, &rank);
         if until == Until::FirstFailure { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
 
@@ -234,8 +239,8 @@ pub fn all_right(
     safe_fixes.collect()
 }
 
-/// The candidate that fails the fewest single-fault plans, which are the likeliest. Ties go to the fewest failures
-/// overall, then the fewest escalations, calls and changed settings.
+/// A fallback if no candidate is safe: the one that does best without faults, and then fails the fewest single-fault
+/// plans. Ties go to the fewest failures overall, escalations, calls and changed settings, then the longer-lived key.
 pub fn least_wrong(
     scenario: &Scenario,
     bounds: &Bounds,

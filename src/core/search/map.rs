@@ -247,14 +247,13 @@ impl Map {
         for index in first..end {
             let row = index / columns;
             let column = index % columns;
+            // For speed, copy the spec once for each row, and edit that copy for each cell.
             if index == first || column == 0 {
                 varied = spec.with(|parts| self.y.parameter.set(&mut parts.base_scenario, self.y.values[row]));
                 row_backoff = varied.base_scenario().strategy.backoff;
             }
-            // Unlike `with`, this edits the run in place.
             varied.change_scenario(|scenario| {
-                // Setting a large backoff also raises its cap. Undo that, so that the previous cell cannot affect this
-                // one.
+                // Reset the backoff, because a large value in the previous cell has also raised its cap.
                 scenario.strategy.backoff = row_backoff;
                 self.x.parameter.set(scenario, self.x.values[column]);
             });

@@ -93,10 +93,10 @@ pub fn odds_in_time(
     cut: f64,
     stop: &AtomicBool,
 ) -> Option<Result<Odds, TooManyEvents>> {
-    odds_of_spec(&RunSpec::from_scenario(scenario.clone()), chances, cut, stop)
+    odds_within_work_limit(&RunSpec::from_scenario(scenario.clone()), chances, cut, stop)
 }
 
-pub(super) fn odds_of_spec(
+pub(super) fn odds_within_work_limit(
     spec: &RunSpec,
     chances: &Chances,
     cut: f64,
@@ -195,6 +195,7 @@ impl Branch {
 }
 
 /// A random choice, at which a branch divides.
+#[derive(Clone, Copy)]
 enum Choice {
     /// Which fault a call or a lookup gets, if any.
     FaultOf(Target),
@@ -206,9 +207,8 @@ enum Choice {
 /// ```text
 /// visit                        for each range of the branch's random delay:
 /// └─ simulate_and_descend      runs the plan, and finds the next random choice
-///    ├─ none:      add_leaf
-///    ├─ a pause:   visit, with the pause as the random delay
-///    └─ a message: visit_each_fault, which ends in a visit for each
+///    ├─ visit_each_option      calls `visit` with a pause as the random delay, or with each fault of a message
+///    └─ add_leaf               if the branch is pruned, or no choice is left
 /// ```
 ///
 /// To avoid copies, all levels edit one plan. The level that chooses a pause or a fault removes it again afterwards.
@@ -257,18 +257,19 @@ impl Tree<'_> {
         }
 
         let probability = branch.probability(self.chances);
-        let Some(choice) = self.next_choice(branch) else {
-            // A pause whose length is not in the plan was drawn by the simulator (shortcut 2).
-            let are_all_pauses_planned = self.simulator.jittered_pauses().len() <= plan.pauses.len();
-            return self
-                .add_leaf(Branch { is_exact: branch.is_exact && are_all_pauses_planned, ..branch }, probability);
-        };
-        let is_likely_enough = probability >= self.cut;
-        if !is_likely_enough {
-            // Prune the branch (shortcut 1).
-            return self.add_leaf(Branch { is_exact: false, ..branch }, probability);
+        match self.next_choice(branch) {
+            Some(choice) if probability >= self.cut => self.visit_each_option(plan, branch, choice),
+            // Prune the unlikely branch (shortcut 1).
+            Some(_) => self.add_leaf(Branch { is_exact: false, ..branch }, probability),
+            None => {
+                // The leaf is exact only if the plan sets the length of every pause (shortcut 2).
+                let are_all_pauses_planned = self.simulator.jittered_pauses().len() <= plan.pauses.len();
+                self.add_leaf(Branch { is_exact: branch.is_exact && are_all_pauses_planned, ..branch }, probability);
+            }
         }
+    }
 
+    fn visit_each_option(&mut self, plan: &mut FaultPlan, branch: Branch, choice: Choice) {
         match choice {
             Choice::LengthOf(pause) => {
                 let source = DelaySource::FirstPause { pause, starts_at: self.events[pause.event_index as usize].at };

@@ -177,12 +177,12 @@ impl ExtraRuns {
         Self::of(&RunSpec::from_scenario(scenario.clone()), bounds)
     }
 
+    /// Like [`Self::new`], for a [`RunSpec`].
     pub(crate) fn of(spec: &RunSpec, bounds: &Bounds) -> Self {
-        if bounds.has_extra_runs() { Self::all(spec, bounds) } else { Self::without_runs(spec) }
+        if bounds.has_extra_runs() { Self::simulate_all(spec, bounds) } else { Self::only_listing_assumptions(spec) }
     }
 
-    /// Lists the policy's assumptions, but makes no extra run.
-    pub(super) fn without_runs(spec: &RunSpec) -> Self {
+    pub(super) fn only_listing_assumptions(spec: &RunSpec) -> Self {
         Self { assumptions: assumption::of(spec), ..Self::default() }
     }
 
@@ -207,7 +207,7 @@ impl ExtraRuns {
         extra
     }
 
-    pub(super) fn all(spec: &RunSpec, bounds: &Bounds) -> Self {
+    pub(super) fn simulate_all(spec: &RunSpec, bounds: &Bounds) -> Self {
         Self::crashes_and_exhaustion(spec, bounds)
             .with_ordinary_events(spec, bounds)
             .with_tests_of_assumptions(spec, bounds)
@@ -256,16 +256,12 @@ impl ExtraRuns {
 
     /// The worst outcome after a crash. `None` if no such run was made.
     pub fn after_crash(&self) -> Option<OutcomeKind> {
-        self.worst(|trigger| matches!(trigger, Trigger::Crash(_)))
+        worst_of(self.runs.iter().filter(|extra| matches!(extra.trigger, Trigger::Crash(_))))
     }
 
     /// The worst outcome if every attempt fails. `None` if no such run was made.
     pub fn after_exhaustion(&self) -> Option<OutcomeKind> {
-        self.worst(|trigger| trigger == Trigger::Exhaustion)
-    }
-
-    fn worst(&self, is_included: impl Fn(Trigger) -> bool) -> Option<OutcomeKind> {
-        worst_of(self.runs.iter().filter(|extra| is_included(extra.trigger)))
+        worst_of(self.runs.iter().filter(|extra| extra.trigger == Trigger::Exhaustion))
     }
 
     /// The first run that ends in a forbidden duplicate or false report. One that the client can prevent comes first.

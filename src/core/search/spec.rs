@@ -50,7 +50,7 @@ impl RunSpec {
         cut: f64,
         stop: &AtomicBool,
     ) -> Option<Result<Odds, TooManyEvents>> {
-        odds::odds_of_spec(self, chances, cut, stop)
+        odds::odds_within_work_limit(self, chances, cut, stop)
     }
 
     /// Estimates the probability of each outcome from `runs` runs with random faults.

@@ -60,7 +60,7 @@ pub(super) fn every_plan_while(
     let mut walk = Walk::new(participants, bounds, &never_cancelled);
     let mut stack = vec![Node::default()];
     let mut too_long = 0;
-    while let Some((node, result)) = walk.next(&mut stack) {
+    while let Some((node, result)) = walk.visit_top_of(&mut stack) {
         match result {
             NodeResult::Distinct(tally) => {
                 let flow = visit(&node.plan, &tally, &walk.events);
@@ -104,11 +104,11 @@ pub(super) struct Walk<'a> {
     simulator: Simulator,
     /// Finds the delays at which the order of events changes.
     sweep: Sweep,
-    /// The run of the last step.
+    /// The run of the node that was visited last.
     pub(super) events: Vec<Event>,
     /// A buffer for the same run with one fault removed.
     events_without_fault: Vec<Event>,
-    /// Polled for cancellation within a step, which can take thousands of runs.
+    /// Polled for cancellation within a visit, which can take thousands of runs.
     is_cancelled: &'a (dyn Fn() -> bool + Sync),
 }
 
@@ -130,16 +130,16 @@ impl<'a> Walk<'a> {
     }
 
     /// Pops and simulates a node, then pushes its children with the first on top.
-    pub(super) fn next(&mut self, stack: &mut Vec<Node>) -> Option<(Node, NodeResult)> {
+    pub(super) fn visit_top_of(&mut self, stack: &mut Vec<Node>) -> Option<(Node, NodeResult)> {
         let node = stack.pop()?;
         let first_child = stack.len();
-        let result = self.step(&node, stack);
+        let result = self.visit(&node, stack);
         stack[first_child..].reverse();
         Some((node, result))
     }
 
     /// Simulates a node, and appends a child for each decision that can come next.
-    pub(super) fn step(&mut self, node: &Node, children: &mut Vec<Node>) -> NodeResult {
+    pub(super) fn visit(&mut self, node: &Node, children: &mut Vec<Node>) -> NodeResult {
         self.events.clear();
         let seed = self.participants.scenario.seed;
         if self.simulator.run_under(self.participants, &node.plan, seed, &mut self.events).is_err() {
@@ -149,13 +149,7 @@ impl<'a> Walk<'a> {
         // The next undecided pause moves every later event, so the children decide only what happens before it.
         let pause = self.next_pause_to_decide(node);
         let end_index = pause.map_or(self.events.len(), |pause| pause.event_index as usize);
-        let result = if pause.is_some() || node.has_unfinished_outage() || !node.undecided_delays.is_empty() {
-            NodeResult::Undecided
-        } else if self.every_fault_matters(&node.plan) {
-            NodeResult::Distinct(Tally::of(&self.events))
-        } else {
-            NodeResult::Redundant
-        };
+        let result = self.classify(node, pause);
 
         if node.plan.len() < self.bounds.faults as usize {
             self.branch_on_faults(node, end_index, children);
@@ -167,6 +161,17 @@ impl<'a> Walk<'a> {
             found_all_delays &= self.branch_on_pause(node, pause, children);
         }
         if found_all_delays { result } else { NodeResult::TooLong }
+    }
+
+    /// Whether the search should count the node's plan, which has just been simulated.
+    fn classify(&mut self, node: &Node, undecided_pause: Option<JitteredPause>) -> NodeResult {
+        if undecided_pause.is_some() || node.has_unfinished_outage() || !node.undecided_delays.is_empty() {
+            NodeResult::Undecided
+        } else if self.every_fault_matters(&node.plan) {
+            NodeResult::Distinct(Tally::of(&self.events))
+        } else {
+            NodeResult::Redundant
+        }
     }
 
     /// The first pause of the last run whose length is still random, if the bounds allow another pause to be decided.

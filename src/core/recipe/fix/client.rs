@@ -26,7 +26,7 @@ pub(crate) use change::ClientChange;
 /// The least timeout that is advised for a service which is too slow for the client's own.
 const LONG_TIMEOUT: SimDuration = SimDuration::secs(120);
 
-/// The parts of the recipe that any agent lacks, for the service as it is.
+/// The changes to advise for this run's own fault: each part of the recipe that an agent lacks.
 pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
     let timeout_change = needed_timeout(run).map(ClientChange::RaiseTimeout);
     // Compute the lifetime with the raised timeout, because resends must end at least one timeout before the service
@@ -42,7 +42,7 @@ pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
 
     if run.person_waits().is_some() {
         let changed_run = with_changes(run, &changes);
-        changes.extend(person::needed_wait(&changed_run).map(ClientChange::LetPersonWait));
+        changes.extend(person::wait_for_own_fault(&changed_run).map(ClientChange::LetPersonWait));
     }
     changes
 }
@@ -55,14 +55,14 @@ pub(super) fn recipe_for_all_faults(run: &RunSpec) -> Vec<ClientChange> {
 
     // `explore` also chooses its own delays, so the person's wait has to fit those instead.
     let changed_run = with_changes(run, &changes);
-    if let Some(wait) = person::wait_for_check(&changed_run) {
+    if let Some(wait) = person::wait_for_all_faults(&changed_run) {
         changes.retain(|change| !matches!(change, ClientChange::LetPersonWait(_)));
         changes.push(ClientChange::LetPersonWait(wait));
     }
     changes
 }
 
-/// `None` if every agent waits long enough for a request without faults.
+/// The timeout to advise. `None` if every agent waits long enough for a request without faults.
 fn needed_timeout(run: &RunSpec) -> Option<SimDuration> {
     let processing = run.settings().contract.processing;
     let latency = run.settings().network.latency;
@@ -88,7 +88,7 @@ fn needed_timeout(run: &RunSpec) -> Option<SimDuration> {
 /// The recipe for a service that keeps keys long enough for a resend. `lifetime` is `None` if they never expire.
 fn recipe_for_resending(run: &RunSpec, lifetime: Option<SimDuration>) -> Vec<ClientChange> {
     use ClientChange::{
-        EscalateAtEnd, ExcludeWordingFromMaterial, PinKey, RepeatKeyInSdk, ShortenLifetime, StopIfRefused,
+        EscalateAtEnd, ExcludeWordingFromMaterial, PinKey, RepeatKeyInSdk, ShortenLifetime, StopRetryingRefusal,
     };
     let mut changes = vec![PinKey];
     changes.extend(lifetime.map(ShortenLifetime));
@@ -99,7 +99,7 @@ fn recipe_for_resending(run: &RunSpec, lifetime: Option<SimDuration>) -> Vec<Cli
     // Resending a refused request is useless but harmless, so safety does not need this change. It is included in the
     // advice for a client that has to adopt a stable key anyway, and other clients are spared the extra step.
     if !sends_stable_keys(run) {
-        changes.push(StopIfRefused);
+        changes.push(StopRetryingRefusal);
     }
     changes.push(EscalateAtEnd);
     without_no_ops(run, changes)
@@ -124,7 +124,7 @@ fn safeguards_for_sending_once(run: &RunSpec) -> Vec<ClientChange> {
 fn changes_for_honest_reports(pinned: &RunSpec) -> Vec<ClientChange> {
     let mut changes = vec![ClientChange::DropArgumentCache, ClientChange::DropLookupByArguments];
     changes.extend(GuessedReportFix::all_for(pinned).map(ClientChange::StopGuessing));
-    changes.extend([ClientChange::EscalateFailedLookup, ClientChange::ReportRefusal]);
+    changes.extend([ClientChange::EscalateFailedLookup, ClientChange::StopCallingRefusalCompleted]);
     changes
 }
 

@@ -54,12 +54,13 @@ impl UnclearEvent {
 
     /// Retry if that can succeed for every agent, and otherwise report unknown.
     fn honest_reaction(self, pinned_run: &RunSpec) -> Reaction {
-        let can_succeed = pinned_run.agents().all(|agent| self.retry_can_succeed(pinned_run, agent));
+        let can_succeed = pinned_run
+            .agents()
+            .all(|agent| self.can_send_retry(pinned_run, agent) && self.can_retry_reveal_outcome(pinned_run, agent));
         if can_succeed { Reaction::Retry } else { Reaction::Escalate }
     }
 
-    fn retry_can_succeed(self, pinned_run: &RunSpec, agent: AgentId) -> bool {
-        let contract = &pinned_run.settings().contract;
+    fn can_send_retry(self, pinned_run: &RunSpec, agent: AgentId) -> bool {
         let (_, strategy, _) = pinned_run.settings().agent_settings(agent.index());
 
         // The harness does not resend once the key's lifetime has passed. An error can come at once, but a timeout
@@ -69,26 +70,25 @@ impl UnclearEvent {
         // The closure picks a length from the range that jitter allows.
         let shortest_backoff = strategy.backoff.pause(earlier_pauses, |shortest, _longest| shortest);
         let earliest_retry = shortest_attempt + shortest_backoff;
-        let is_too_late = pinned_run.key_of(agent).pin().is_some_and(|pin| earliest_retry >= pin.key_lifetime);
-        if is_too_late || strategy.max_attempts.get() == 1 {
-            return false;
-        }
+        let is_in_time = pinned_run.key_of(agent).pin().is_none_or(|pin| earliest_retry < pin.key_lifetime);
+        is_in_time && strategy.max_attempts.get() != 1
+    }
 
-        let retry_gets_same_response = match self {
-            // A request that is still running may yet fail and free its key, so a retry can get another response.
-            Self::Conflict => {
-                let may_mean_done = contract.repeat == Repeat::Conflict;
-                let may_mean_running = contract.in_progress == InProgress::Conflict;
-                may_mean_done && !may_mean_running
-            }
-            // A service that stores errors under the key replays the same error to every retry.
-            Self::ServerError => contract.stores == StoredOutcomes::Everything,
-            Self::Timeout | Self::BrokenConnection | Self::Unavailable => false,
+    fn can_retry_reveal_outcome(self, pinned_run: &RunSpec, agent: AgentId) -> bool {
+        let contract = &pinned_run.settings().contract;
+        let (_, strategy, _) = pinned_run.settings().agent_settings(agent.index());
+
+        let response_can_change = match self {
+            // It changes if a finished request is replayed, or if the conflict is with a running one, which may fail.
+            Self::Conflict => contract.repeat == Repeat::Replay || contract.in_progress == InProgress::Conflict,
+            // If only successes are stored under the key, the service processes the retry afresh.
+            Self::ServerError => contract.stores == StoredOutcomes::Successes,
+            Self::Timeout | Self::BrokenConnection | Self::Unavailable => true,
         };
         // A retry begins with the strategy's lookup, which can find the effect.
         let has_lookup =
             strategy.verify == Verify::ByKey && contract.reads.by_key && contract.reads.path == ReadPath::Works;
-        !retry_gets_same_response || has_lookup
+        response_can_change || has_lookup
     }
 }
 
@@ -102,7 +102,7 @@ impl UnclearEvent {
 /// | Timeout | `Fail` | `Retry` |
 /// | Server error | `Fail` | `Escalate`, which reports unknown |
 ///
-/// That takes two corrections, because the replacements differ.
+/// That takes two fixes, because the replacements differ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct GuessedReportFix {
     guess: Reaction,
@@ -112,7 +112,7 @@ pub(crate) struct GuessedReportFix {
 }
 
 impl GuessedReportFix {
-    /// All corrections for a run whose keys are pinned with their advised lifetime. The caller drops those that change
+    /// All fixes for a run whose keys are pinned with their advised lifetime. The caller drops those that change
     /// nothing.
     pub(super) fn all_for(pinned_run: &RunSpec) -> [Self; 4] {
         let honest_reactions = UnclearEvent::ALL.map(|event| event.honest_reaction(pinned_run));

@@ -12,7 +12,7 @@ use crate::trace::{Message, Payload, Trace};
 
 /// The wait that this run needs, which is the time that its slowest request takes. `None` if the person already waits
 /// that long, or if nobody has the operation run again.
-pub(super) fn needed_wait(run: &RunSpec) -> Option<SimDuration> {
+pub(super) fn wait_for_own_fault(run: &RunSpec) -> Option<SimDuration> {
     let current_wait = run.person_waits()?;
     let trace = run.simulate().ok()?;
     // The operation runs again only if its record accepts the decision.
@@ -39,7 +39,7 @@ fn request_transit_time(trace: &Trace, message: &Message) -> Option<SimDuration>
 
 /// The wait that passes the safety check of `explore`, which tries many faults besides the run's own. `None` if the
 /// person already waits that long, or if no person decides.
-pub(super) fn wait_for_check(run: &RunSpec) -> Option<SimDuration> {
+pub(super) fn wait_for_all_faults(run: &RunSpec) -> Option<SimDuration> {
     let settings = run.settings();
     // The slowest request that `explore` tries is one of these two. The `horizon` is its longest delay.
     let most_delayed = settings.horizon + settings.contract.processing;

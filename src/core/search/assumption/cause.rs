@@ -187,13 +187,6 @@ impl AssumptionKind {
         }
     }
 
-    /// Whether the policy broke in a `witness`: a run that was built so that this assumption does not hold.
-    pub(super) fn is_broken_in(self, witness: &JudgedRun) -> bool {
-        // `RequestsAccepted` is listed only for a client whose requests are all rejected, which is broken even without
-        // harm.
-        self == Self::RequestsAccepted || witness.outcomes.iter().any(|kind| self.can_cause(*kind))
-    }
-
     /// Changes a run so that the assumption holds, or so that the client no longer depends on it.
     fn enforce(self, parts: &mut Parts) {
         match self {

@@ -185,12 +185,13 @@ impl Profile {
         self.stated_rewording.clone().unwrap_or_else(|| Rewording::default_for(&self.single_agent_spec.settings().task))
     }
 
-    /// The arguments that the file changes in a retry.
-    pub(super) fn changed_arguments(&self) -> BTreeSet<&String> {
-        self.changed_arguments_where(|task, sent| *sent != task.args)
+    /// Whether a retry changes an argument that `pin` treats as material, which may even be a description.
+    pub(super) fn changes_material_argument(&self, pin: &Pin) -> bool {
+        let changed = self.changed_arguments_where(|task, sent| *sent != task.args);
+        changed.into_iter().any(|name| pin.is_material(name))
     }
 
-    /// The changed arguments that make a retry another write, such as the amount.
+    /// The changed arguments that really alter the effect, such as the amount, whatever a pin treats as material.
     pub(super) fn changes_beyond_wording(&self) -> BTreeSet<&String> {
         self.changed_arguments_where(is_beyond_rewording)
     }
@@ -363,11 +364,8 @@ impl Sdk {
         let has_trigger = may_resend_after_effect || retry_on.has(RetryTrigger::TooMany);
         let earlier_pauses = 0;
         let shortest_backoff = backoff.pause(earlier_pauses, |shortest, _longest| shortest);
-        let attempt_ends_first = shortest_backoff >= attempt_timeout;
-        if retries.get() == 0 || !has_trigger || attempt_ends_first {
-            return None;
-        }
-        Some(Self { resends: retries.get(), repeats_key: *repeats_key, may_resend_after_effect })
+        let can_resend = retries.get() > 0 && has_trigger && shortest_backoff < attempt_timeout;
+        can_resend.then_some(Self { resends: retries.get(), repeats_key: *repeats_key, may_resend_after_effect })
     }
 }
 

@@ -64,10 +64,10 @@ pub(super) fn of(kind: AssumptionKind, profile: &Profile) -> Vec<Witness> {
 /// Crashes the agent while it waits for its first response. `profile.crash` says how long it is down, and what
 /// survives.
 fn with_restart(run: Witness, profile: &Profile) -> Witness {
-    with_restart_after(run, profile, profile.crash.resume_after)
+    with_restart_after_downtime(run, profile, profile.crash.resume_after)
 }
 
-fn with_restart_after(run: Witness, profile: &Profile, downtime: SimDuration) -> Witness {
+fn with_restart_after_downtime(run: Witness, profile: &Profile, downtime: SimDuration) -> Witness {
     // Only a `per-run` key can be lost. A pinned key is in a database, and a derived key is computed again.
     let key = if *profile.key_source() == KeySource::PerRun { profile.crash.key } else { Survival::Kept };
     let run = run.with_crash(Crash {

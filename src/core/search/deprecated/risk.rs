@@ -67,7 +67,7 @@ impl Risk {
             if stopped() {
                 break;
             }
-            let Some((_, result)) = walk.next(&mut self.stack) else { return false };
+            let Some((_, result)) = walk.visit_top_of(&mut self.stack) else { return false };
             // A plan is distinct if each of its faults changes the run.
             if let NodeResult::Distinct(tally) = result
                 // No difference means the run itself, which is already counted.

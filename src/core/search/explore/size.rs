@@ -39,39 +39,21 @@ pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> 
     // No estimate is needed if even the worst case fits: the longest possible run, with two critical delays per event.
     let most_critical_delays = 2 * u64::from(EVENTS_MAX);
     plans_at_most(participants, bounds, most_critical_delays) <= Bounds::PLANS_MAX
-        || estimate_for(participants, bounds) <= Bounds::PLANS_MAX
+        || highest_estimate(participants, bounds) <= Bounds::PLANS_MAX
 }
 
 /// Estimates an upper bound on the number of plans. Stops counting above [`Bounds::PLANS_MAX`].
 pub fn estimate(scenario: &Scenario, bounds: &Bounds) -> u64 {
-    estimate_for(&RunSpec::from_scenario(scenario.clone()).participants(), bounds)
+    highest_estimate(&RunSpec::from_scenario(scenario.clone()).participants(), bounds)
 }
 
-fn estimate_for(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
+fn highest_estimate(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
     // Counting the critical delays of a long run could take minutes, so start with a rough estimate.
-    let mut highest = estimate_from_run_length(participants, bounds);
-    if highest > Bounds::PLANS_MAX {
-        return highest;
+    let rough = estimate_from_run_length(participants, bounds);
+    if rough > Bounds::PLANS_MAX {
+        return rough;
     }
-
-    // Then count the critical delays of each kind of late message, on the first call alone. If the user has listed the
-    // delays instead, their number is known already.
-    if bounds.delays == Delays::Critical {
-        for &kind in bounds.kinds.iter().filter(|kind| kind.is_late()) {
-            let one_late_message = Bounds { calls: 1, faults: 1, kinds: vec![kind], ..Bounds::default() };
-            let mut critical_delays = 0;
-            every_plan_while(participants, &one_late_message, |plan, _, _| {
-                // Each plan with the late message tries one delay.
-                if !plan.is_empty() {
-                    critical_delays += 1;
-                }
-                highest = highest.max(plans_at_most(participants, bounds, critical_delays));
-                if highest > Bounds::PLANS_MAX { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-            });
-        }
-    }
-
-    highest.max(estimate_after_one_fault(participants, bounds))
+    rough.max(estimate_from_first_call(participants, bounds)).max(estimate_after_one_fault(participants, bounds))
 }
 
 /// Estimates the number of plans from one run. It has an endless outage if the bounds include outages, else no fault.
@@ -88,16 +70,37 @@ fn estimate_from_run_length(participants: &Participants<'_>, bounds: &Bounds) ->
     plans_at_most(participants, bounds, critical_delays)
 }
 
+/// Estimates the number of plans by counting the critical delays of each kind of late message, on the first call alone.
+fn estimate_from_first_call(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
+    // Delays that the user has listed need no counting.
+    if matches!(bounds.delays, Delays::Listed(_)) {
+        return 0;
+    }
+    let mut highest = 0;
+    for &kind in bounds.kinds.iter().filter(|kind| kind.is_late()) {
+        let one_late_message = Bounds { calls: 1, faults: 1, kinds: vec![kind], ..Bounds::default() };
+        let mut critical_delays = 0;
+        every_plan_while(participants, &one_late_message, |plan, _, _| {
+            // Each plan with the late message tries one delay.
+            if !plan.is_empty() {
+                critical_delays += 1;
+            }
+            highest = highest.max(plans_at_most(participants, bounds, critical_delays));
+            if highest > Bounds::PLANS_MAX { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        });
+    }
+    highest
+}
+
 /// Estimates the number of plans if one fault makes the run much longer.
 ///
 /// For example, a stored error is replayed to every attempt. A policy with a thousand attempts then uses them all, and
 /// another late message can arrive between any two events.
 fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
-    let allows_second_fault = bounds.faults >= 2;
-    if !allows_second_fault {
+    if bounds.faults < 2 {
         return 0;
     }
-    // A late first fault would take a run for each of its delays, and `estimate_for` deals with those.
+    // A late first fault would take a run for each of its delays, and `estimate_from_first_call` deals with those.
     let kinds = bounds.kinds.iter().copied().filter(|kind| !kind.is_late()).collect();
     let first_fault = Bounds { calls: 1, faults: 1, kinds, pauses: 1, ..Bounds::default() };
     let other_faults = Bounds { faults: bounds.faults - 1, ..bounds.clone() };

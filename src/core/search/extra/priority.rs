@@ -38,13 +38,18 @@ pub(crate) fn needs_service_change(settings: &Scenario, plan: &FaultPlan) -> boo
     plan.calls.iter().any(|fault| match fault.request {
         // The network or a queue delivers the request again, so only the service can recognise the repeat.
         RequestDelivery::Copied { apart: delay, .. } | RequestDelivery::Leased { lease: delay, .. } => {
-            // `holds(delay)` means "lasts longer than `delay`".
-            let remembers_key = contract.stores_keys() && contract.retention.holds(delay);
-            !remembers_key || runs_repeats_concurrently(contract) || can_outlive_key(settings, delay)
+            is_key_unknown_after(contract, delay)
+                || runs_repeats_concurrently(contract)
+                || can_last_resend_outlive_key(settings, delay)
         }
-        RequestDelivery::Once(MessageDelivery::Delayed(delay)) => can_outlive_key(settings, delay),
+        RequestDelivery::Once(MessageDelivery::Delayed(delay)) => can_last_resend_outlive_key(settings, delay),
         RequestDelivery::Once(_) | RequestDelivery::Refused => false,
     })
+}
+
+/// Whether even a new key is unknown to the service, `delay` after it first arrived.
+fn is_key_unknown_after(contract: &Contract, delay: SimDuration) -> bool {
+    !contract.stores_keys() || !contract.retention.holds(delay)
 }
 
 /// Whether a service with keys can work on two requests with one key at the same time.
@@ -68,8 +73,9 @@ pub(crate) fn key_expiry_margin(settings: &Scenario) -> Option<SimDuration> {
     Some(timeouts.fold(SimDuration::ms(fraction_ms), SimDuration::max))
 }
 
-/// Whether a resend with this delay can arrive after the service has forgotten its key.
-fn can_outlive_key(settings: &Scenario, delay: SimDuration) -> bool {
+/// Whether the recipe's last resend, whose key is already old, arrives too late with this delay: over 1 h in the
+/// example above.
+fn can_last_resend_outlive_key(settings: &Scenario, delay: SimDuration) -> bool {
     let Some(margin) = key_expiry_margin(settings) else { return false };
     // If the margin takes up the whole retention, the recipe sends only once, and a late request is harmless.
     let recipe_resends = settings.contract.retention.holds(margin);

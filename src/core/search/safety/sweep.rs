@@ -84,7 +84,8 @@ impl ExtraRuns {
             }
 
             if *trigger == Trigger::Exhaustion && is_beyond_search(plan, bounds) {
-                add_to_totals(result, run, is_forbidden);
+                result.count_plan(exhaustion::MessageCount::of(&run.trace).calls, |kind| run.outcomes.contains(&kind));
+                result.wrongs += u64::from(harm.is_some());
             }
         }
     }
@@ -96,18 +97,4 @@ fn is_beyond_search(plan: &FaultPlan, bounds: &Bounds) -> bool {
     // The search of `advise` injects faults only into calls.
     let has_lookup_fault = !plan.lookups.is_empty();
     has_too_many_faults || has_lookup_fault
-}
-
-fn add_to_totals(result: &mut SweepResult, run: &JudgedRun, is_forbidden: fn(OutcomeKind) -> bool) {
-    result.plans += 1;
-    result.calls = result.calls.max(exhaustion::MessageCount::of(&run.trace).calls);
-    if run.outcomes.contains(&OutcomeKind::HonestUnknown) {
-        result.escalations += 1;
-    }
-    if run.outcomes.contains(&OutcomeKind::FalseFailure) {
-        result.false_failures += 1;
-    }
-    if run.outcomes.iter().copied().any(is_forbidden) {
-        result.wrongs += 1;
-    }
 }

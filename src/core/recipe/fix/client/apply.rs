@@ -57,8 +57,10 @@ impl ClientChange {
             {
                 strategy.on_unverified = Reaction::Escalate;
             }
-            Self::StopIfRefused if strategy.on_refused == Reaction::Retry => strategy.on_refused = Reaction::Fail,
-            Self::ReportRefusal if strategy.on_refused == Reaction::Completed => strategy.on_refused = Reaction::Fail,
+            Self::StopRetryingRefusal if strategy.on_refused == Reaction::Retry => strategy.on_refused = Reaction::Fail,
+            Self::StopCallingRefusalCompleted if strategy.on_refused == Reaction::Completed => {
+                strategy.on_refused = Reaction::Fail;
+            }
             Self::EscalateAtEnd => strategy.on_exhausted = OnExhausted::Escalate,
             // A guard above did not match, so this strategy does not have the defect.
             _ => {}

@@ -36,9 +36,9 @@ pub(crate) enum ClientChange {
     /// Reports unknown and asks a person, if a lookup fails.
     EscalateFailedLookup,
     /// Reports "failed" instead of retrying, if the service refuses the key or the arguments.
-    StopIfRefused,
+    StopRetryingRefusal,
     /// Reports "failed" instead of "completed" after such a refusal.
-    ReportRefusal,
+    StopCallingRefusalCompleted,
     EscalateAtEnd,
     /// Makes a person wait this long, so that they read the ledger only after the slowest request has taken effect.
     LetPersonWait(SimDuration),
@@ -83,8 +83,8 @@ impl ClientChange {
             Self::DropLookupByKey => "Drop the lookup by key.".into(),
             Self::StopGuessing(correction) => correction.sentence(run),
             Self::EscalateFailedLookup => "If the lookup fails, report unknown.".into(),
-            Self::StopIfRefused => "Stop if the key or the arguments are refused.".into(),
-            Self::ReportRefusal => "Report a refusal as \"failed\".".into(),
+            Self::StopRetryingRefusal => "Stop if the key or the arguments are refused.".into(),
+            Self::StopCallingRefusalCompleted => "Report a refusal as \"failed\".".into(),
             Self::EscalateAtEnd => "After the last attempt, report unknown.".into(),
         }
     }

@@ -6,7 +6,7 @@
 
 use super::Row;
 use crate::model::Text;
-use crate::model::spec::{KeySource, Pin};
+use crate::model::spec::KeySource;
 use crate::model::strategy::Reaction;
 use crate::model::strategy::habit::Setback;
 use crate::model::text::truncated_name;
@@ -36,19 +36,17 @@ pub(super) fn same_arguments(agent: &Profile) -> Option<Row> {
 /// the only charge has that other amount.
 pub(super) fn change_intended(agent: &Profile) -> Option<Row> {
     let changed = agent.changes_beyond_wording();
-    // A record resends its first arguments if no material one has changed. A material change usually goes to a person,
-    // but it is sent if the first request is known to have had no effect.
-    let record_discards_change = agent.pin().is_some_and(|pin| !changes_material_argument(agent, pin));
-    if changed.is_empty() || record_discards_change {
+    let can_send_change = match agent.pin() {
+        // A record sends new arguments only after a material change, once it knows that the first ones had no effect.
+        Some(pin) => agent.changes_material_argument(pin),
+        None => true,
+    };
+    if changed.is_empty() || !can_send_change {
         return None;
     }
     let names: Vec<&str> = changed.into_iter().map(String::as_str).collect();
     let names = truncated_name(&Text::new(&names.join(", ")));
     Some(Row::new(AssumptionKind::ChangeIntended, format!("a retry that changes {names} is meant to do so")))
-}
-
-pub(super) fn changes_material_argument(agent: &Profile, pin: &Pin) -> bool {
-    agent.changed_arguments().into_iter().any(|name| pin.is_material(name))
 }
 
 /// A lookup, a cache or a key that goes by the arguments alone mistakes a second, equal order for a repeat.

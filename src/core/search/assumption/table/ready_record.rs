@@ -8,7 +8,6 @@
 //! Each rule is named after an assumption, and returns it as a [`Row`] if the agent is safe only under that condition.
 
 use super::Row;
-use super::arguments::changes_material_argument;
 use super::reports::{Occasion, occasions_for};
 use crate::model::spec::Pin;
 use crate::model::strategy::Reaction;
@@ -36,7 +35,7 @@ pub(super) fn sdk_resends_are_never_refused(agent: &Profile) -> Option<Row> {
 /// Whether a record that is ready despite a charge can lead to a duplicate or a false report.
 fn is_harmed_if_wrongly_ready(agent: &Profile, pin: &Pin) -> bool {
     // If the next call changes a material argument, a ready record pins a new key, which charges again.
-    if changes_material_argument(agent, pin) || is_wording_material(agent, pin) {
+    if agent.changes_material_argument(pin) || is_wording_material(agent, pin) {
         return true;
     }
     // A ready record counts its key's age from zero again. The service does not, so it may forget the key first.

@@ -12,7 +12,7 @@
 
 use super::{
     ONE_MS, ONE_SECOND, TWO_SECONDS, longest_plausible_processing, round_trip, saturating_sub, slow_service,
-    time_until_agent_crash, with_restart, with_restart_after, with_second_worker_at,
+    time_until_agent_crash, with_restart, with_restart_after_downtime, with_second_worker_at,
 };
 use crate::model::{AgentId, SimDuration};
 use crate::search::assumption::profile::{Locking, Profile};
@@ -40,7 +40,7 @@ fn restarts_after_expiry(profile: &Profile, retention: SimDuration) -> [Witness;
     // lifetime, also restart 2 s earlier.
     let downtime_until_expiry = saturating_sub(retention, time_until_agent_crash(profile));
     [retention, downtime_until_expiry].map(|downtime| {
-        with_restart_after(Witness::of(profile), profile, downtime)
+        with_restart_after_downtime(Witness::of(profile), profile, downtime)
             .with_report_label(Trigger::LateRestart(AgentId::default()))
             .affects_verdict_if(lifetime_exceeds_retention)
     })
@@ -54,7 +54,7 @@ fn expiry_during_last_resend(profile: &Profile, retention: SimDuration) -> Optio
         return None;
     }
     let downtime = saturating_sub(pin.key_lifetime, time_until_agent_crash(profile) + TWO_SECONDS);
-    let restart = with_restart_after(Witness::of(profile), profile, downtime);
+    let restart = with_restart_after_downtime(Witness::of(profile), profile, downtime);
 
     let margin = saturating_sub(retention, pin.key_lifetime);
     // The resend leaves 2 s early, and the retention began only when the first request arrived, so add both.
