@@ -88,7 +88,7 @@ impl ChallengeSpec {
         search.problem_without_moves.is_none() && search.shortest_failure.is_none() && search.skipped_runs == 0
     }
 
-    /// A single move breaks most policies, so this rules them out much faster than the full search.
+    /// A quick filter before the full search: a single move is enough to break most policies.
     pub(super) fn survives_one_move(&self, run: &RunSpec) -> bool {
         let max_moves = self.rules.move_limit.min(1);
         let mut small_sets = self.circumstance_sets().into_iter().filter(|chosen| chosen.len() <= 1);
@@ -137,6 +137,7 @@ impl ChallengeSpec {
         sets
     }
 
+    /// Adds the `chosen` circumstances to `run`, and spends the remaining moves on faults.
     fn sweep(&self, run: &RunSpec, chosen: &[Circumstance], max_moves: u32, until: Until) -> SweepResult {
         let run = self.in_circumstances(run, chosen);
         self.simulate_plans(&run, &self.bounds_for(&run, chosen, max_moves), until)

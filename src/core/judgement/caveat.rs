@@ -61,6 +61,7 @@ pub fn late_request(trace: &Trace) -> Option<LateRequest> {
         return None;
     }
     let needed_horizon = horizon_needed(trace);
+    // The message in flight may be a response or a lookup, which cannot add an effect.
     let have_all_requests_arrived = needed_horizon <= trace.scenario().horizon;
     if have_all_requests_arrived {
         return None;

@@ -171,17 +171,7 @@ impl Resolver {
     fn add_beat(&mut self, path: &str, chapter_index: usize, chapter: &ChapterOutline, beat: Beat) {
         let mut staging = self.resolve_staging(path, chapter, &beat);
         self.check_beat_narration(path, &beat, &staging.page);
-        if let Some(note) = &beat.note {
-            self.check_text(format!("{path}.note"), note, limits::NOTE);
-        }
-        if let Some(question) = &beat.question {
-            self.check_question(&format!("{path}.question"), question);
-            // `future` says whether the stage shows the events after the beat's time.
-            if beat.future == Future::Shown {
-                let message = "found \"shown\" on a question, allowed: hidden, so that the answer is not given away";
-                self.error(format!("{path}.future"), message);
-            }
-        }
+        self.check_note_and_question(path, &beat);
 
         let Some(run) = self.stated_or_inherited_run(path, &beat) else { return };
         self.check_marks(path, &beat.mark, beat.screen, run);
@@ -261,13 +251,12 @@ impl Resolver {
         }
     }
 
-    /// If several beats state the same invalid run, only the first reports it.
-    ///
-    /// Some mistakes, such as `keyLifetime` without a pinned key, are dropped when the file becomes a spec. An earlier
-    /// beat may have stated that spec correctly, so such a mistake is always reported.
+    /// Reports the errors of a run, unless an earlier beat had the same invalid run.
     fn report_run_errors(&mut self, path: &str, spec: &RunSpec, errors: json::Errors) {
-        let is_already_reported = self.runs.iter().any(|run| run.spec == *spec) && spec.check().is_err();
-        if !is_already_reported {
+        let is_new_run = self.runs.iter().all(|run| run.spec != *spec);
+        // A spec can be valid although its JSON has a mistake, such as `keyLifetime` without a pinned key. An earlier
+        // beat with the same spec need not have made that mistake.
+        if is_new_run || spec.check().is_ok() {
             self.errors.extend(errors.under(&format!("{path}.run")));
         }
     }
@@ -304,6 +293,20 @@ impl Resolver {
             self.check_sentences(path, say, limit);
         } else if !is_optional {
             self.error(format!("{path}.say"), "missing field; a page needs a headline or a sentence");
+        }
+    }
+
+    fn check_note_and_question(&mut self, path: &str, beat: &Beat) {
+        if let Some(note) = &beat.note {
+            self.check_text(format!("{path}.note"), note, limits::NOTE);
+        }
+        if let Some(question) = &beat.question {
+            self.check_question(&format!("{path}.question"), question);
+            // `future` says whether the stage shows the events after the beat's time.
+            if beat.future == Future::Shown {
+                let message = "found \"shown\" on a question, allowed: hidden, so that the answer is not given away";
+                self.error(format!("{path}.future"), message);
+            }
         }
     }
 

@@ -8,7 +8,7 @@
 use super::BeatStaging;
 use crate::model::circumstance::{Circumstance, Rewording};
 use crate::model::spec::conversion::rewording_in;
-use crate::model::spec::{Policy, RunSpec};
+use crate::model::spec::{KeySource, Policy, RunSpec};
 use crate::model::{Scenario, Text};
 
 pub(super) fn upgrade_imitated_pins(beats: &mut [BeatStaging]) {
@@ -38,13 +38,12 @@ fn old_format_scenario(run: &RunSpec) -> Option<&Scenario> {
 fn upgrade_run(run: &mut RunSpec, captions: &[Text], rewordings: &[Rewording]) {
     let Some(scenario) = old_format_scenario(run) else { return };
 
-    // Only a bare `per-intent` can be an imitation. Any other key already says what is sent after a rewording.
-    if run.key().defines_reworded_retry(&scenario.strategy) {
-        return;
-    }
+    // A `drift` would change the arguments of a retry.
+    let resends_same_request = *run.key() == KeySource::PerIntent && scenario.strategy.drift.is_none();
     let has_retry_caption = captions.len() > 1;
     let is_pinned_key_preset = Policy::stands_for_recipe(&scenario.strategy);
-    if !has_retry_caption && !is_pinned_key_preset {
+    let imitates_pinned_key = resends_same_request && (has_retry_caption || is_pinned_key_preset);
+    if !imitates_pinned_key {
         return;
     }
 

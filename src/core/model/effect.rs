@@ -139,13 +139,13 @@ impl Effect {
     /// The requested action: `charge acme $49.00`, `an e-mail (ann@example.com)`.
     pub fn asked(&self, args: &Args) -> String {
         let what = self.object_of_verb(args);
-        if self.charges_somebody() { format!("{} {what}", self.noun) } else { what }
+        if self.has_charge_as_noun_and_verb() { format!("{} {what}", self.noun) } else { what }
     }
 
     /// The object of the verb: the displayed arguments, preceded by the noun unless this is a charge.
     fn object_of_verb(&self, args: &Args) -> String {
         match self.argument_texts(args).as_slice() {
-            shown if self.charges_somebody() => shown.join(" "),
+            shown if self.has_charge_as_noun_and_verb() => shown.join(" "),
             [] => self.noun_with_article(),
             shown => format!("{} ({})", self.noun_with_article(), shown.join(", ")),
         }
@@ -240,8 +240,8 @@ impl Effect {
         replace_phrases(sentence, &replacements)
     }
 
-    /// Whether the verb takes the customer as its object, as in `charges acme $49.00`.
-    fn charges_somebody(&self) -> bool {
+    /// Whether a phrase must omit the noun: `charges acme $49.00`, not `charges a charge (acme, $49.00)`.
+    fn has_charge_as_noun_and_verb(&self) -> bool {
         self.is_charge() && &*self.verb == "charges"
     }
 

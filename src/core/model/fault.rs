@@ -154,8 +154,8 @@ impl FaultPlan {
         self.calls.iter().find(|fault| fault.call.get() == call)
     }
 
-    /// The index of the entry for call number `call`, for [`Self::call_at_index`]. If there is no entry, it is
-    /// `u32::MAX`, at which that method finds nothing.
+    /// Like [`Self::call`], but gives an index that the simulator keeps, so as not to search again for each message.
+    /// If there is no entry, the index is `u32::MAX`, at which [`Self::call_at_index`] finds nothing.
     #[inline]
     pub(crate) fn index_of_call(&self, call: u32) -> u32 {
         let index = self.calls.iter().position(|fault| fault.call.get() == call);

@@ -1,9 +1,8 @@
 //! Finds the fix for one run that went wrong.
 //!
 //! [`Changes`] lists everything that the run's client and service should change, whatever the fault. This module sorts
-//! those changes into the ones that this run needs, and the ones that only other faults would need. The service's
-//! changes form a third list if they can wait. The module decides by simulating the run again, with the same faults and
-//! circumstances. A set of changes *corrects* the run if the outcome is then right, or an honest unknown.
+//! those changes into the three lists of a [`RunFix`], by simulating the run again with some of them. A set of changes
+//! *corrects* the run if the outcome is then right, or an honest unknown.
 //!
 //! For example, take a client that has a pinned key, but reports a timeout as "completed". Its fix is the one change
 //! `After a timeout, retry instead of reporting "completed".`
@@ -51,14 +50,16 @@ pub struct RunFix {
 /// Prefers a fix that the client can make alone. `None` if no fix could be confirmed by simulation.
 pub fn find(run: &RunSpec) -> Option<RunFix> {
     let changes = Changes::of(run);
-    let changes_service = !changes.fixed_client_survives(run);
-    let (applied, later): (Vec<FixChange>, Vec<FixChange>) = if changes_service {
-        (changes.all().collect(), Vec::new())
+    let client_is_enough = changes.fixed_client_survives(run);
+    let mut applied: Vec<FixChange> = changes.client_steps().collect();
+    let mut postponed = Vec::new();
+    if client_is_enough {
+        postponed.extend(changes.service_steps_then_resend());
     } else {
-        (changes.client_steps().collect(), changes.service_steps_then_resend().collect())
-    };
-    if changes_service && !is_corrected_by(run, &applied) {
-        return None;
+        applied.extend(changes.service_steps_then_resend());
+        if !is_corrected_by(run, &applied) {
+            return None;
+        }
     }
 
     let (needed, further) = split_by_need(run, &applied);
@@ -66,13 +67,13 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
     Some(RunFix {
         needed: sentences(needed),
         further: sentences(further),
-        closing_remark: if changes_service {
-            describe_client_limit(run, &changes)
-        } else {
+        closing_remark: if client_is_enough {
             describe_key_support(&changes)
+        } else {
+            describe_client_limit(run, &changes)
         },
-        remaining_service_changes: sentences(later),
-        changes_service,
+        remaining_service_changes: sentences(postponed),
+        changes_service: !client_is_enough,
         spec: with_fix(run, &applied),
     })
 }

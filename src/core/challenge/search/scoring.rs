@@ -35,36 +35,32 @@ impl ChallengeSpec {
     /// A search normally tries every delay that changes the order of events (`Critical`). A policy with one more timer
     /// has more such delays, so it would get more runs in which to ask a person. One fixed delay is fair to all.
     fn scoring_delays(&self) -> Delays {
-        // Earlier releases scored with the normal delays, and the grades of their challenges must not change.
-        if self.has_rules_of_earlier_releases() {
-            return Delays::Critical;
+        if self.rules.offers_circumstances_or_lifetimes() {
+            let three_timeouts = self.spec.base_scenario().strategy.timeout.scaled(3, 1);
+            Delays::Listed(vec![three_timeouts])
+        } else {
+            // The challenge may come from an earlier release, which offered neither. Its grades must not change.
+            Delays::Critical
         }
-        let three_timeouts = self.spec.base_scenario().strategy.timeout.scaled(3, 1);
-        Delays::Listed(vec![three_timeouts])
     }
 
     /// The challenge's own strategy, varied with each usual key, lookup and number of attempts. A variant with a pinned
     /// key is also listed once for each key lifetime that the player can choose.
     pub(in crate::challenge) fn standard_policies(&self) -> Vec<RunSpec> {
         let initial_run = self.initial_run();
-        // In earlier releases, a run was a bare `Scenario`, with no circumstance and no hashed or pinned key.
-        let is_old_challenge = self.has_rules_of_earlier_releases() && initial_run.is_bare_scenario();
+        // Some variants have a `PerIntent` key, which has no record. Pinning it lets a policy resend its first
+        // arguments after a rewording, and stop when its key expires. Earlier releases could not pin, and their
+        // grades must not change, so keys are pinned only if the rules or the run use a newer feature.
+        let pins_keys = self.rules.offers_circumstances_or_lifetimes() || !initial_run.is_bare_scenario();
 
         let mut policies = Vec::new();
         for strategy in candidates(initial_run.base_scenario()) {
             let variant = initial_run.with(|parts| parts.set_policy(Policy::of(strategy)));
-            // A variant with a `PerIntent` key has no record. It could not resend its first arguments after a
-            // rewording, or stop when its key expires. So pin that key, except in an old challenge.
-            let policy = if is_old_challenge { variant } else { variant.with_intent_key_pinned() };
+            let policy = if pins_keys { variant.with_intent_key_pinned() } else { variant };
             policies.extend(self.rules.key_lifetimes.iter().filter_map(|lifetime| with_lifetime(&policy, *lifetime)));
             policies.push(policy);
         }
         policies
-    }
-
-    /// A challenge file has no version, so one that offers neither circumstances nor key lifetimes is treated as old.
-    const fn has_rules_of_earlier_releases(&self) -> bool {
-        !self.rules.offers_circumstances_or_lifetimes()
     }
 }
 

@@ -43,7 +43,7 @@ impl Resolver {
         }
         // This rejects a huge line. Code that merely overflows the screen gets a warning below.
         for line in lines.iter().filter(|line| !line.is_empty()) {
-            self.check_length(format!("{path}.lines"), line);
+            self.reject_blank_or_huge(format!("{path}.lines"), line);
         }
         for (n, line) in highlight.iter().enumerate() {
             if !(1..=count).contains(&usize::from(*line)) {
@@ -94,7 +94,7 @@ impl Resolver {
         for (n, RecipeDecision { after, detail, .. }) in decisions.iter().enumerate() {
             self.check_text(format!("{path}[{n}].after"), after, limits::TITLE);
             if !detail.is_empty() {
-                self.check_length(format!("{path}[{n}].detail"), detail);
+                self.reject_blank_or_huge(format!("{path}[{n}].detail"), detail);
             }
         }
     }

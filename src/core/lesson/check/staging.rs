@@ -3,8 +3,6 @@
 //! A *beat* is one step of a lesson. It has one page, or two if it asks a question: the file calls the answer page its
 //! `reveal`. A page's *staging* is its headline, code, hidden columns and the like. Every `path` here is the position
 //! in the file that an error names, such as `chapters[0].beats[2]`.
-//!
-//! `check_length` rejects a blank or huge text. `check_text` also checks that the text fits its place on the screen.
 
 use super::Resolver;
 use crate::lesson::form::{Beat, ChapterOutline, ScreenName};
@@ -42,7 +40,7 @@ impl Resolver {
             }
         }
 
-        self.check_heading(path, beat.headline.as_ref(), beat.versus.as_ref());
+        self.check_headline_and_run_titles(path, beat.headline.as_ref(), beat.versus.as_ref());
         if beat.headline.is_some() && beat.question.is_some() {
             let message =
                 "found a headline on a question, allowed: in its reveal, because the question is the headline";
@@ -54,7 +52,7 @@ impl Resolver {
         }
 
         for (n, words) in beat.model.iter().enumerate() {
-            self.check_length(format!("{path}.model[{n}]"), words);
+            self.reject_blank_or_huge(format!("{path}.model[{n}]"), words);
         }
         if let Some(fix) = &beat.fix {
             self.check_text(format!("{path}.fix"), fix, limits::NAME);
@@ -68,7 +66,7 @@ impl Resolver {
         // On a run page, `link` cites a source. On a text page, it is content, and goes into `Slide::Text`.
         let source = if beat.screen == ScreenName::Run { beat.link.clone() } else { None };
         if let Some(source) = &source {
-            self.check_length(format!("{path}.link"), source);
+            self.reject_blank_or_huge(format!("{path}.link"), source);
         }
 
         Staging {
@@ -95,7 +93,7 @@ impl Resolver {
         let reveal = &question.reveal;
         let path = format!("{path}.question.reveal");
         self.check_code(&path, reveal.code.as_ref(), ScreenName::Run);
-        self.check_heading(&path, reveal.headline.as_ref(), reveal.versus.as_ref());
+        self.check_headline_and_run_titles(&path, reveal.headline.as_ref(), reveal.versus.as_ref());
         if let Some(note) = &reveal.note {
             self.check_text(format!("{path}.note"), note, limits::NOTE);
         }
@@ -115,7 +113,7 @@ impl Resolver {
         Staging { model: beat.model.clone(), compare: beat.compare, fix: beat.fix.clone(), ..answer }
     }
 
-    fn check_heading(&mut self, path: &str, headline: Option<&Text>, versus: Option<&Versus>) {
+    fn check_headline_and_run_titles(&mut self, path: &str, headline: Option<&Text>, versus: Option<&Versus>) {
         if let Some(headline) = headline {
             self.check_text(format!("{path}.headline"), headline, limits::HEADLINE);
         }
@@ -207,11 +205,11 @@ impl Resolver {
         }
         for (field, text) in [("title", &beat.title), ("link", &beat.link)] {
             if let Some(text) = text {
-                self.check_length(format!("{path}.{field}"), text);
+                self.reject_blank_or_huge(format!("{path}.{field}"), text);
             }
         }
         for (n, text) in paragraphs.iter().enumerate() {
-            self.check_length(format!("{path}.say[{n}]"), text);
+            self.reject_blank_or_huge(format!("{path}.say[{n}]"), text);
         }
 
         let texts = beat.title.iter().chain(paragraphs).chain(&beat.link);
@@ -224,7 +222,8 @@ impl Resolver {
         }
     }
 
-    pub(super) fn check_length(&mut self, path: String, text: &Text) {
+    /// Like `check_text`, but without the warning that a text does not fit its place on the screen.
+    pub(super) fn reject_blank_or_huge(&mut self, path: String, text: &Text) {
         if let Some(message) = limits::text_error(text) {
             self.error(path, message);
         }

@@ -48,18 +48,18 @@ fn add_crash(strategy: &mut Strategy, crash: &Crash) {
 }
 
 impl Circumstance {
-    /// The crash of this restart, if it hits `agent` but could not be stored in that agent's strategy.
+    /// The second crash that the simulator must schedule for `agent`, as in the last row of the table above.
     ///
     /// Agent 0 is the first agent, and agent 1 is `others[0]`. `settings` is the scenario after [`apply_restart`].
     pub(crate) fn second_crash_of(&self, agent: usize, settings: &Scenario) -> Option<&Crash> {
         let Self::Restart { crash, all_agents } = self else { return None };
-        // A restart always hits the first agent. With `all_agents`, it also hits those that inherit its strategy. An
-        // added agent with a copy of that strategy needs no second crash: the copy had none, so it holds the restart.
-        let is_hit = agent == 0 || (*all_agents && settings.others[agent - 1].strategy.is_none());
-
-        let (_task, strategy, _starts_at) = settings.agent_settings(agent);
-        let is_stored_or_merged = strategy.crash.as_ref()?.overlaps(crash);
-        if is_hit && !is_stored_or_merged { Some(crash) } else { None }
+        // Only the first agent's strategy can have both a crash from the file and the restart.
+        let restarts_with_first_strategy = agent == 0 || (*all_agents && settings.others[agent - 1].strategy.is_none());
+        if !restarts_with_first_strategy {
+            return None;
+        }
+        let strategy_holds_restart = settings.strategy.crash.as_ref()?.overlaps(crash);
+        if strategy_holds_restart { None } else { Some(crash) }
     }
 }
 

@@ -67,9 +67,8 @@ impl<'a> Document<'a> {
         loop {
             let field = search.field_to_remove(&error);
             search.report(error);
-            // Nothing is left to examine once the value at `path` itself is invalid.
-            let can_continue = search.errors.len() < ERRORS_MAX && path::is_inside(&field, path);
-            if !can_continue {
+            let is_whole_value_invalid = !path::is_inside(&field, path);
+            if is_whole_value_invalid || search.errors.len() >= ERRORS_MAX {
                 break;
             }
             let was_removed = search.remove(field);

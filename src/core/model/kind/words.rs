@@ -1,4 +1,4 @@
-//! The words for the seven outcomes. Every screen and report takes them from here.
+//! The words for the seven outcomes.
 
 use super::OutcomeKind;
 
@@ -9,7 +9,7 @@ pub struct Words {
     pub term: &'static str,
     /// The definition of that term, for the built-in task.
     pub meaning: &'static str,
-    /// What happened and what the agent reported, for any task.
+    /// A short definition that fits any task, because it does not mention a charge.
     pub phrase: &'static str,
     /// The label beside a count, and a shorter form of it.
     pub long_and_short_label: [&'static str; 2],

@@ -51,7 +51,6 @@ impl RunSpec {
         warnings.extend(unsimulated_circumstances.iter().map(|clause| capital(clause) + "."));
 
         let asks_for_person = self.person_waits().is_some();
-        // A person takes part only if some agent has a record to resolve.
         if asks_for_person && !self.participants().can_person_decide() {
             warnings.push(NO_RECORD_TO_RESOLVE.to_owned());
         }

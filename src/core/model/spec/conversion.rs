@@ -8,6 +8,7 @@
 //! | A hashed key | The drift has `key_follows`, so the key is computed from the changed arguments. |
 //! | A pinned key that is sent only once | The strategy makes one attempt, and then reports unknown. |
 //! | No response ever comes | The fault plan loses the response to each attempt. |
+//! | A repeated turn, a rejection, an error after the effect, or a person who decides | Not imitated |
 //!
 //! Only this module infers a circumstance from a scenario's fields.
 
@@ -63,7 +64,7 @@ impl RunSpec {
     /// The scenario that behaves most like this spec. It loses information, so use it only for a public type or a JSON
     /// field that cannot hold a spec.
     pub fn to_scenario(&self) -> Scenario {
-        // The settings already include each circumstance that only sets a field, such as a longer timeout.
+        // The settings already include each circumstance that only sets a field, such as a restart.
         let mut scenario = Scenario::clone(self.settings());
         imitate_hash_and_rewording(&mut scenario.strategy, self.key(), self.rewording());
         for (agent, other) in self.agents().skip(1).zip(&mut scenario.others) {
@@ -84,55 +85,31 @@ impl RunSpec {
             }
         }
 
-        for circumstance in self.circumstances() {
-            imitate_circumstance(circumstance, &mut scenario);
+        if self.circumstances().contains(&Circumstance::NoResponses) {
+            lose_responses(&mut scenario);
         }
         scenario
     }
 }
 
-/// Writes a hashed key and a rewording into the strategy's `drift`. For a strategy that had no drift, and a model that
-/// rewords its retry:
-///
-/// | Key | `drift.args` | `drift.key_follows` |
-/// |---|---|---|
-/// | Hashed | the new words | true |
-/// | Per attempt | the new words | false |
-/// | Pinned, or per intent | no drift, because the new words are never sent | |
+/// Writes a hashed key into `drift.key_follows`, and the new words of a retry into `drift.args`, if they are sent.
 fn imitate_hash_and_rewording(strategy: &mut Strategy, key: &KeySource, rewording: Option<&Rewording>) {
-    // A per-intent key is resent with the first arguments, unless the scenario file has a drift that changes them.
-    let resends_first_arguments = key.pin().is_some() || (*key == KeySource::PerIntent && strategy.drift.is_none());
     if *key == KeySource::Hashed {
         strategy.drift.get_or_insert_with(Drift::unchanged).key_follows = true;
     }
-    if !resends_first_arguments && let Some(rewording) = rewording {
+
+    let sends_new_words = match key {
+        KeySource::Pinned(_) => false,
+        // Only a drift in the scenario file lets this key go out with changed arguments.
+        KeySource::PerIntent => strategy.drift.is_some(),
+        _ => true,
+    };
+    if sends_new_words && let Some(rewording) = rewording {
         let drift = strategy.drift.get_or_insert_with(Drift::unchanged);
         // A strategy holds only one drift, so the file's own takes precedence over the rewording.
         if drift.args.is_empty() {
             drift.args.clone_from(rewording.retry());
         }
-    }
-}
-
-/// Imitates a circumstance that the scenario does not reflect yet, if its fields allow that.
-fn imitate_circumstance(circumstance: &Circumstance, scenario: &mut Scenario) {
-    match circumstance {
-        Circumstance::NoResponses => lose_responses(scenario),
-        // These are already in the settings or, for a rewording, in the drift.
-        Circumstance::LongerTimeout(_)
-        | Circumstance::NoRetry
-        | Circumstance::Rewording(_)
-        | Circumstance::IgnoredKeys
-        | Circumstance::KeyExpiry(_)
-        | Circumstance::SlowService(_)
-        | Circumstance::SecondWorker(_)
-        | Circumstance::SecondOperation(_)
-        | Circumstance::Restart { .. }
-        // These are not imitated.
-        | Circumstance::TurnRepeats(_)
-        | Circumstance::ErrorAfterEffect
-        | Circumstance::Rejected
-        | Circumstance::PersonDecides(_) => {}
     }
 }
 

@@ -70,7 +70,7 @@ impl Parts {
         for agent in self.agents_with_own_policy() {
             let before = self.key_of(agent).clone();
             let mut key = before.clone();
-            change(self.own_strategy_or_insert(agent), &mut key);
+            change(self.own_strategy_mut(agent), &mut key);
             // `change` may have edited `strategy.key` instead. Writing the old key back would undo that.
             if key != before {
                 self.set_key_of(agent, key);
@@ -78,13 +78,14 @@ impl Parts {
         }
     }
 
-    /// Gives an agent its own copy of the policy that it has shared until now, and returns its strategy.
+    /// An agent's strategy, for editing. An agent that shares the first one's policy gets its own copy of both the
+    /// strategy and the key, so that the edit does not affect the first agent.
     pub(crate) fn own_strategy_mut(&mut self, agent: usize) -> &mut Strategy {
         if !self.owns_policy(agent) {
-            // Setting the key also copies the strategy.
-            self.set_key_of(agent, self.key().clone());
+            self.store_key_if_hashed_or_pinned(agent, self.key().clone());
         }
-        self.own_strategy_or_insert(agent)
+        let Scenario { strategy: first, others, .. } = &mut self.base_scenario;
+        if agent == 0 { first } else { others[agent - 1].strategy.get_or_insert_with(|| first.clone()) }
     }
 
     /// The indices of the agents that own a policy.
@@ -109,7 +110,11 @@ impl Parts {
 
     /// Replaces an agent's key. An agent that shared a policy owns a copy afterwards.
     pub(super) fn set_key_of(&mut self, agent: usize, key: KeySource) {
-        key.write_into(self.own_strategy_or_insert(agent));
+        key.write_into(self.own_strategy_mut(agent));
+        self.store_key_if_hashed_or_pinned(agent, key);
+    }
+
+    fn store_key_if_hashed_or_pinned(&mut self, agent: usize, key: KeySource) {
         if key.fits_in_strategy() {
             self.hashed_or_pinned_keys.remove(&agent);
         } else {
@@ -121,13 +126,6 @@ impl Parts {
     pub(super) fn strategy_of(&self, agent: usize) -> &Strategy {
         let (_, strategy, _) = self.base_scenario.agent_settings(self.policy_owner_of(agent));
         strategy
-    }
-
-    /// An agent without a strategy of its own first gets a copy of the first agent's. Unlike `own_strategy_mut`, this
-    /// does not copy a pinned or hashed key.
-    fn own_strategy_or_insert(&mut self, agent: usize) -> &mut Strategy {
-        let Scenario { strategy: first, others, .. } = &mut self.base_scenario;
-        if agent == 0 { first } else { others[agent - 1].strategy.get_or_insert_with(|| first.clone()) }
     }
 
     pub(crate) fn rewording(&self) -> Option<&Rewording> {

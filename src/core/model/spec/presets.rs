@@ -69,7 +69,7 @@ impl Policy {
         match find_preset(strategy) {
             Some(preset) => preset.clone(),
             // The user wrote or edited this strategy, so its own fields give its key.
-            None => Self { strategy: strategy.clone(), key: KeySource::of_strategy(strategy).clone() },
+            None => Self::of(strategy.clone()),
         }
     }
 }

@@ -15,7 +15,7 @@ use std::ops::Range;
 
 use serde_json::Value;
 
-use super::{Name, Task};
+use super::{Args, Name, Task};
 
 /// The shortest tail of an ID that counts, in bytes. A shorter value, such as a quantity, could match by chance.
 const TAIL_MIN: usize = 3;
@@ -25,12 +25,7 @@ impl Task {
     pub(crate) fn next_operation(&self) -> Self {
         // The successor may be too long for a name.
         let id = Name::new(&successor(&self.id)).or_else(|_| Name::new("next-operation")).expect("a short name");
-
-        // An amount of 4900 is not the ID, even in the operation `invoice-4900`.
-        let arguments = self.args.map().iter().filter(|(name, _)| *name != "amountCents");
-        let changes = arguments.filter_map(|(name, value)| Some((name.clone(), self.with_next_id(value)?))).collect();
-        let args = self.args.patched(&changes).unwrap_or_else(|_| self.args.clone());
-        Self { id, args, ..self.clone() }
+        Self { id, args: with_each_value(&self.args, |value| self.advance_if_id(value)), ..self.clone() }
     }
 
     /// Like [`Self::next_operation`], but a text that only mentions the ID changes too.
@@ -39,12 +34,7 @@ impl Task {
     /// operations with equal arguments are the harder case: a hashed key merges them.
     pub(crate) fn next_operation_with_mentions(&self) -> Self {
         let next = self.next_operation();
-        let mut changes = next.args.map().clone();
-        for value in changes.values_mut() {
-            self.advance_mentions(value);
-        }
-        changes.retain(|name, value| next.args.map()[name] != *value);
-        Self { args: next.args.patched(&changes).unwrap_or(next.args), ..next }
+        Self { args: with_each_value(&next.args, |value| self.advance_mention(value)), ..next }
     }
 
     /// Whether this task repeats the call of `first` under another ID. An ID within the arguments may have advanced.
@@ -55,31 +45,26 @@ impl Task {
         self.id != first.id && self.tool == first.tool && has_same_arguments
     }
 
-    /// A copy of `value` with the next ID in place of this task's ID, at any depth. `None` if nothing changes.
-    fn with_next_id(&self, value: &Value) -> Option<Value> {
-        let next_or_same = |inner: &Value| self.with_next_id(inner).unwrap_or_else(|| inner.clone());
-        let next: Value = match value {
-            Value::String(text) if self.is_id_or_tail(text) => successor(text).into(),
-            Value::Number(number) if self.is_id_or_tail(&number.to_string()) => number.as_u64()?.checked_add(1)?.into(),
-            Value::Array(items) => items.iter().map(next_or_same).collect(),
-            Value::Object(fields) => fields.iter().map(|(name, field)| (name.clone(), next_or_same(field))).collect(),
-            _ => return None,
-        };
-        if next == *value { None } else { Some(next) }
+    /// Replaces a string or a number by its successor, if the whole value is the ID or its tail.
+    fn advance_if_id(&self, value: &mut Value) {
+        if let Value::String(text) = value
+            && self.is_id_or_tail(text)
+        {
+            *text = successor(text);
+        } else if let Some(number) = value.as_u64()
+            && self.is_id_or_tail(&number.to_string())
+        {
+            *value = number.saturating_add(1).into();
+        }
     }
 
-    /// Replaces one mention of the ID by its successor, in each string within `value`.
-    fn advance_mentions(&self, value: &mut Value) {
-        match value {
-            Value::String(text) => {
-                if let Some(mention) = self.mention_in(text) {
-                    let next = successor(&text[mention.clone()]);
-                    text.replace_range(mention, &next);
-                }
-            }
-            Value::Array(items) => items.iter_mut().for_each(|item| self.advance_mentions(item)),
-            Value::Object(fields) => fields.values_mut().for_each(|field| self.advance_mentions(field)),
-            Value::Null | Value::Bool(_) | Value::Number(_) => {}
+    /// Replaces one mention of the ID within a string by its successor.
+    fn advance_mention(&self, value: &mut Value) {
+        if let Value::String(text) = value
+            && let Some(mention) = self.mention_in(text)
+        {
+            let next = successor(&text[mention.clone()]);
+            text.replace_range(mention, &next);
         }
     }
 
@@ -112,6 +97,23 @@ impl Task {
         }
         text.len() >= TAIL_MIN && !prefix.ends_with(char::is_alphanumeric)
     }
+}
+
+/// A copy of `args` in which `change` has edited each value, at any depth, except for the amount.
+fn with_each_value(args: &Args, change: impl Fn(&mut Value)) -> Args {
+    let mut patch = args.map().clone();
+    // An amount of 4900 is not the ID, even in the operation `invoice-4900`.
+    patch.remove("amountCents");
+
+    let mut unvisited: Vec<&mut Value> = patch.values_mut().collect();
+    while let Some(value) = unvisited.pop() {
+        match value {
+            Value::Array(items) => unvisited.extend(items),
+            Value::Object(fields) => unvisited.extend(fields.values_mut()),
+            scalar => change(scalar),
+        }
+    }
+    args.patched(&patch).unwrap_or_else(|_| args.clone())
 }
 
 /// The name after this one: `invoice-008` after `invoice-007`, and `renewal-2` after `renewal`.

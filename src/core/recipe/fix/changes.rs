@@ -159,8 +159,8 @@ impl Changes {
         if !self.run.settings().contract.stores_keys() {
             return Some(SendOnceReason::NoKeys);
         }
-        // This is the longest time for which a key can safely be resent.
-        match lifetime::longest(&self.spec_with_client_changes()) {
+        let safe_resend_period = lifetime::longest(&self.spec_with_client_changes());
+        match safe_resend_period {
             Some(SimDuration::ZERO) => Some(SendOnceReason::ShortRetention),
             _ => None,
         }
@@ -174,6 +174,7 @@ impl Changes {
         &self.service
     }
 
+    /// [`Self::client`] as [`FixChange`]s, so that one list can hold the changes of both sides.
     pub(super) fn client_steps(&self) -> impl Iterator<Item = FixChange> {
         self.client.iter().copied().map(FixChange::Client)
     }
@@ -196,7 +197,7 @@ impl Changes {
         if lifetime.is_zero() { None } else { Some(FixChange::Client(ClientChange::Resend(lifetime))) }
     }
 
-    pub(super) fn all(&self) -> impl Iterator<Item = FixChange> {
+    fn all(&self) -> impl Iterator<Item = FixChange> {
         self.client_steps().chain(self.service_steps_then_resend())
     }
 }

@@ -1,8 +1,8 @@
 //! Writes a [`RunSpec`] as a scenario file.
 //!
 //! It starts from the JSON of the base scenario, and adds what a `Scenario` cannot hold:
-//! a pinned or hashed idempotency key, and the `whatIf` list. A spec with neither `is_bare_scenario()`, and has no
-//! `parts()`.
+//! a pinned or hashed idempotency key, and the `whatIf` list. Both are in the spec's `parts()`, which is `None`
+//! if it has neither.
 
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
@@ -15,7 +15,7 @@ use crate::model::spec::{KeySource, Pin, RunSpec};
 impl Serialize for RunSpec {
     /// Writes a scenario file that gives exactly this run.
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        if self.is_bare_scenario() {
+        if self.parts().is_none() {
             return self.base_scenario().serialize(serializer);
         }
         self.add_keys_and_what_if(json!(self.base_scenario())).serialize(serializer)
@@ -28,7 +28,7 @@ impl RunSpec {
         self.add_keys_and_what_if(self.base_scenario().to_expanded_json())
     }
 
-    /// The spec as JSON in which every preset is a name. A saved file spells out a pinned or a hashed key instead.
+    /// Like [`Serialize`], but also writes `pinned-key` and `hashed-key` as names, instead of spelling them out.
     pub fn to_json_with_names(&self) -> Value {
         let mut document = json!(self);
         let Some(parts) = self.parts() else { return document };
