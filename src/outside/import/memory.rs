@@ -76,9 +76,9 @@ pub(super) fn findings_that_fit<'a>(tasks: impl Iterator<Item = &'a Task>, budge
 fn finding_bytes(task: &Task) -> usize {
     const TASK_BYTES: usize = 3_000;
     TASK_BYTES
-        + text_bytes(&[Some(&task.operation), task.trace_id.as_deref(), task.last_message.as_deref()])
+        + bytes_of_all_copies(&[Some(&task.operation), task.trace_id.as_deref(), task.last_message.as_deref()])
         + task.calls.iter().take(ITEMS_PER_FINDING_MAX).map(call_bytes).sum::<usize>()
-        + task.lookups.iter().map(|lookup| text_bytes(&[Some(&lookup.operation)])).sum::<usize>()
+        + task.lookups.iter().map(|lookup| bytes_of_all_copies(&[Some(&lookup.operation)])).sum::<usize>()
 }
 
 fn call_bytes(call: &Call) -> usize {
@@ -87,10 +87,10 @@ fn call_bytes(call: &Call) -> usize {
         Some(arguments) => arguments.tree_bytes() + TEXT_COPIES * arguments.stored_bytes(),
         None => 0,
     };
-    CALL_BYTES + argument_bytes + text_bytes(&[call.key.text(), call.result_excerpt.as_deref()])
+    CALL_BYTES + argument_bytes + bytes_of_all_copies(&[call.key.text(), call.result_excerpt.as_deref()])
 }
 
-fn text_bytes(texts: &[Option<&str>]) -> usize {
+fn bytes_of_all_copies(texts: &[Option<&str>]) -> usize {
     TEXT_COPIES * texts.iter().flatten().map(|text| text.len()).sum::<usize>()
 }
 

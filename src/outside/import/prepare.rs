@@ -38,16 +38,17 @@ fn merge_redirects(task: &mut Task) {
         call.deliveries.extend(last);
     }
 
-    // If each hop is a call, the last hop replaces the first but keeps its start. `dedup_by` passes the later call
-    // first, and removes it if the closure returns true.
-    task.calls.dedup_by(|next, call| {
-        let is_followed = is_followed_redirect(call, next);
-        if is_followed {
-            *call = Call { sent_at: call.sent_at, link: call.link, line: call.line, ..std::mem::take(next) };
+    // If each hop is a call, the last hop replaces the first but keeps its start.
+    for next in std::mem::take(&mut task.calls) {
+        if let Some(call) = task.calls.last_mut()
+            && is_followed_redirect(call, &next)
+        {
+            *call = Call { sent_at: call.sent_at, link: call.link, line: call.line, ..next };
             followed += 1;
+        } else {
+            task.calls.push(next);
         }
-        is_followed
-    });
+    }
     if followed > 0 {
         task.note(format!("The client followed {}. A redirect is not a retry.", counted(followed, "redirect")));
     }

@@ -31,15 +31,15 @@ pub(super) fn call_faults(task: &Task, baseline: &Scenario) -> Vec<CallFault> {
             task,
             call,
             next_sent_at: task.calls.get(index + 1).map(|next| next.sent_at),
-            first_delivery: call.deliveries.first().filter(|first| !first.is_inferred_from_response),
+            logged_arrival: call.deliveries.first().filter(|first| !first.is_inferred_from_response),
             effect_at: call.deliveries.iter().find_map(|delivery| delivery.effect_times.first()).copied(),
             may_be_duplicate,
             baseline,
         };
         let fault = CallFault {
-            request: evidence.request_delivery(),
+            request: evidence.request_fate(),
             service: evidence.service_outcome(),
-            response: evidence.response_delivery(),
+            response: evidence.response_fate(),
             ..no_fault
         };
         (fault != no_fault).then_some(fault)
@@ -53,7 +53,7 @@ struct CallEvidence<'a> {
     call: &'a Call,
     next_sent_at: Option<u64>,
     /// The call's first arrival in the service's log. An arrival that was only inferred from a response does not count.
-    first_delivery: Option<&'a Delivery>,
+    logged_arrival: Option<&'a Delivery>,
     effect_at: Option<u64>,
     /// Whether the task is a duplicate or a possible duplicate.
     may_be_duplicate: bool,
@@ -65,20 +65,20 @@ impl CallEvidence<'_> {
         self.task.effect_visibility == EffectVisibility::Observed && self.effect_at.is_none()
     }
 
-    fn is_service_unobserved(&self) -> bool {
+    fn lacks_service_log(&self) -> bool {
         self.task.effect_visibility == EffectVisibility::Unobserved
             || self.task.deliveries().any(|delivery| delivery.is_inferred_from_response)
     }
 
     /// Whether to assume an effect that the log cannot show, so that the simulation reproduces the suspected duplicate.
-    fn is_suspected_of_effect(&self) -> bool {
-        self.may_be_duplicate && self.is_service_unobserved() && self.call.is_ambiguous()
+    fn must_assume_effect(&self) -> bool {
+        self.may_be_duplicate && self.lacks_service_log() && self.call.is_ambiguous()
     }
 
     fn service_outcome(&self) -> ServiceOutcome {
         // The status that the client received counts, even if a gateway sent it.
-        match self.call.status().or(self.first_delivery.and_then(|first| first.status)) {
-            Some(500..=599) if self.effect_at.is_some() || self.is_suspected_of_effect() => ServiceOutcome::ErrorAfter,
+        match self.call.status().or(self.logged_arrival.and_then(|first| first.status)) {
+            Some(500..=599) if self.effect_at.is_some() || self.must_assume_effect() => ServiceOutcome::ErrorAfter,
             Some(503) => ServiceOutcome::Unavailable,
             Some(500..=599) => ServiceOutcome::ErrorBefore,
             Some(429) => {
@@ -94,16 +94,16 @@ impl CallEvidence<'_> {
 
     /// Whether the request arrived, but had no effect and timed out.
     fn arrived_but_was_dropped(&self) -> bool {
-        self.first_delivery.is_some() && self.is_known_to_have_no_effect() && self.call.timed_out_at().is_some()
+        self.logged_arrival.is_some() && self.is_known_to_have_no_effect() && self.call.timed_out_at().is_some()
     }
 
-    fn request_delivery(&self) -> RequestDelivery {
+    fn request_fate(&self) -> RequestDelivery {
         let call = self.call;
-        let Some(first) = self.first_delivery else { return self.request_by_client_outcome() };
+        let Some(first) = self.logged_arrival else { return self.request_fate_from_client_log() };
         // A simulated request that arrives would normally have an effect. This one was reset and had none, so it is
         // simulated as reset on its way, even though the service logged its arrival.
         if self.is_known_to_have_no_effect() && call.outcome() == Some(Outcome::Reset) {
-            return self.request_by_client_outcome();
+            return self.request_fate_from_client_log();
         }
 
         // Several arrivals are simulated as evenly spaced copies.
@@ -120,12 +120,12 @@ impl CallEvidence<'_> {
         RequestDelivery::Once(delay.map_or(MessageDelivery::Delivered, MessageDelivery::Delayed))
     }
 
-    fn request_by_client_outcome(&self) -> RequestDelivery {
+    fn request_fate_from_client_log(&self) -> RequestDelivery {
         if self.call.outcome() == Some(Outcome::NotSent) {
             return RequestDelivery::Refused;
         }
         // Without the service's log, nothing shows that the request was lost.
-        if self.is_service_unobserved() {
+        if self.lacks_service_log() {
             return RequestDelivery::Once(MessageDelivery::Delivered);
         }
         RequestDelivery::Once(match self.call.outcome() {
@@ -154,11 +154,11 @@ impl CallEvidence<'_> {
         (delay > latency).then_some(delay)
     }
 
-    fn response_delivery(&self) -> MessageDelivery {
+    fn response_fate(&self) -> MessageDelivery {
         // If both sides logged the exchange, the response can only have been delayed, and not lost.
         if let Some(received) = received_response(self.call)
             && received.outcome.status().is_some()
-            && let Some(delivery) = self.first_delivery
+            && let Some(delivery) = self.logged_arrival
         {
             let sent_at = delivery.responded_at.or(self.effect_at).unwrap_or(delivery.arrived_at);
             let delay = self.unusual_latency(received.at.saturating_sub(sent_at));
@@ -173,13 +173,13 @@ impl CallEvidence<'_> {
     }
 
     fn may_have_arrived(&self) -> bool {
-        self.effect_at.is_some() || self.first_delivery.is_some() || self.is_service_unobserved()
+        self.effect_at.is_some() || self.logged_arrival.is_some() || self.lacks_service_log()
     }
 
     fn is_response_lost(&self) -> bool {
         // A timeout means a lost response, unless a lost request, a late request or a crash already explains it.
         if let Some(timed_out_at) = self.call.timed_out_at() {
-            let acted_at = self.effect_at.or(self.first_delivery.map(|delivery| delivery.arrived_at));
+            let acted_at = self.effect_at.or(self.logged_arrival.map(|delivery| delivery.arrived_at));
             // A request with copies is never simulated as late.
             let has_copies = self.call.deliveries.len() > 1;
             let was_late = !has_copies && acted_at.is_some_and(|at| at > timed_out_at);
@@ -191,9 +191,9 @@ impl CallEvidence<'_> {
 
         // The log does not say how the call ended. But a client that had received a success would not have retried.
         let was_retried = self.next_sent_at.is_some();
-        match self.first_delivery {
+        match self.logged_arrival {
             Some(delivery) => delivery.is_response_lost || (was_retried && delivery.status.is_some_and(is_success)),
-            None => was_retried && self.is_suspected_of_effect(),
+            None => was_retried && self.must_assume_effect(),
         }
     }
 

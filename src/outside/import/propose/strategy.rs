@@ -170,10 +170,11 @@ impl Proposal {
     /// Infers what the client does after a refusal, such as HTTP 409 or 429.
     fn infer_reaction(&mut self, task: &Task, attempts: &[&[Call]]) {
         let Some((last, earlier)) = attempts.split_last() else { return };
-        if let Some(setting) = earlier.iter().find_map(|attempt| ReactionSetting::for_refused(attempt)) {
+        if let Some(status) = earlier.iter().find_map(|attempt| refusal_status(attempt)) {
             // `Retry` is the default reaction, so only the explanation is added.
-            self.explain(setting.path, "retry", Certainty::Observed, "a call followed a refusal");
-        } else if let Some(setting) = ReactionSetting::for_refused(last) {
+            let (path, _) = reaction_setting(&mut self.scenario.strategy, status);
+            self.explain(path, "retry", Certainty::Observed, "a call followed a refusal");
+        } else if let Some(status) = refusal_status(last) {
             let reaction = match task.reported() {
                 // The client got a 409, say, looked the order up, and reported success. `Retry` models that, because it
                 // verifies before it resends. `Completed` would take the 409 itself for a success.
@@ -182,8 +183,9 @@ impl Proposal {
                 Some(Report::UnknownEscalate) => Reaction::Escalate,
                 _ => Reaction::Fail,
             };
-            setting.set(&mut self.scenario.strategy, reaction);
-            self.explain(setting.path, name_in_file(reaction), Certainty::Inferred, "the task ended with a refusal");
+            let (path, field) = reaction_setting(&mut self.scenario.strategy, status);
+            *field = reaction;
+            self.explain(path, name_in_file(reaction), Certainty::Inferred, "the task ended with a refusal");
         }
     }
 
@@ -256,26 +258,17 @@ fn roughly_doubles(delay_ns: u64, next_ns: u64) -> bool {
     rounded(delay_ns) > SimDuration::ZERO && allowed_tenths.contains(&next_ns.saturating_mul(10))
 }
 
-/// The setting of a strategy that applies to one kind of refusal.
-struct ReactionSetting {
-    /// The setting's path in a scenario file.
-    path: &'static str,
-    field: fn(&mut Strategy) -> &mut Reaction,
+/// The status with which an attempt ended, if it is a refusal: 503, or a status below 500 that is not a success.
+fn refusal_status(attempt: &[Call]) -> Option<u16> {
+    attempt.last()?.status().filter(|status| refusal(*status).is_some())
 }
 
-impl ReactionSetting {
-    fn set(&self, strategy: &mut Strategy, reaction: Reaction) {
-        *(self.field)(strategy) = reaction;
-    }
-
-    /// `None` unless the attempt ended with a refusal: 503, or a status below 500 that is not a success.
-    fn for_refused(attempt: &[Call]) -> Option<Self> {
-        let status = attempt.last()?.status().filter(|status| refusal(*status).is_some())?;
-        Some(match status {
-            409 => Self { path: "strategy.onConflict", field: |strategy| &mut strategy.on_conflict },
-            429 | 503 => Self { path: "strategy.onUnavailable", field: |strategy| &mut strategy.on_unavailable },
-            _ => Self { path: "strategy.onRefused", field: |strategy| &mut strategy.on_refused },
-        })
+/// The setting that says how to react to a refusal: its path in a scenario file, and its field.
+const fn reaction_setting(strategy: &mut Strategy, status: u16) -> (&'static str, &mut Reaction) {
+    match status {
+        409 => ("strategy.onConflict", &mut strategy.on_conflict),
+        429 | 503 => ("strategy.onUnavailable", &mut strategy.on_unavailable),
+        _ => ("strategy.onRefused", &mut strategy.on_refused),
     }
 }
 

@@ -235,8 +235,8 @@ impl EventLog {
     }
 }
 
-/// The name of the task of each event. An event without a `task` takes that of its call, or else the only one in the
-/// log. `None` for a report that could belong to several tasks.
+/// Assigns each event to a task, because its line may omit `task`. `None` marks an event to ignore: a report that could
+/// belong to several tasks.
 fn task_names(events: &[Event]) -> Vec<Option<TaskName<'_>>> {
     let mut all_names: BTreeSet<&str> = BTreeSet::new();
     let mut by_call: HashMap<&str, &str> = HashMap::new();
@@ -247,27 +247,27 @@ fn task_names(events: &[Event]) -> Vec<Option<TaskName<'_>>> {
         }
     }
 
-    let mut in_progress = BTreeSet::new();
+    let mut awaiting_report = BTreeSet::new();
     let mut names = Vec::with_capacity(events.len());
     for event in events {
-        let names_call = !event.call.is_empty();
+        let has_call_id = !event.call.is_empty();
         let name = if !event.task.is_empty() {
             Some(TaskName::Named(&event.task))
         } else if let Some(&task_of_call) = by_call.get(event.call.as_str()) {
             Some(TaskName::Named(task_of_call))
         } else if all_names.len() == 1 {
             all_names.first().copied().map(TaskName::Named)
-        } else if all_names.is_empty() || names_call {
+        } else if all_names.is_empty() || has_call_id {
             Some(TaskName::Unnamed)
-        } else if in_progress.len() == 1 {
+        } else if awaiting_report.len() == 1 {
             // A report that names neither a task nor a call is about the only task that has not reported yet.
-            in_progress.first().copied()
+            awaiting_report.first().copied()
         } else {
             None
         };
         match (event.kind, name) {
-            (EventKind::Sent, Some(name)) => _ = in_progress.insert(name),
-            (EventKind::Reported, Some(name)) => _ = in_progress.remove(&name),
+            (EventKind::Sent, Some(name)) => _ = awaiting_report.insert(name),
+            (EventKind::Reported, Some(name)) => _ = awaiting_report.remove(&name),
             _ => {}
         }
         names.push(name);
@@ -302,12 +302,8 @@ fn collect_calls(mut events: Vec<&Event>) -> Vec<CollectedCall> {
     calls
 }
 
-/// Emits the events of one name as one task. Unnamed calls are split into tasks by their keys, arguments and order.
-fn emit_tasks(name: TaskName<'_>, events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
-    let last_report = events.iter().rfind(|event| event.kind == EventKind::Reported);
-    let report = last_report.and_then(|event| Some(TimedReport { at: event.at, status: event.report? }));
-    let calls = collect_calls(events);
-
+/// Calls with a task name stay together. Unnamed calls are split into tasks by their keys, arguments and order.
+fn group_calls(name: TaskName<'_>, calls: Vec<CollectedCall>) -> Vec<Vec<CollectedCall>> {
     // `history::group` compares calls on the same route, and puts those with the same `name` in one task. An event log
     // has no routes, so any value will do, if these calls share it.
     let name_fingerprint = Fingerprint::of(name.as_str());
@@ -320,7 +316,14 @@ fn emit_tasks(name: TaskName<'_>, events: Vec<&Event>, emit: &mut dyn FnMut(Task
         })
         .collect();
     let memberships = history::group(&logged);
-    let groups = split_into_tasks(calls, &memberships, |collected| &mut collected.call);
+    split_into_tasks(calls, &memberships, |collected| &mut collected.call)
+}
+
+/// Turns the events that were assigned to `name` into tasks.
+fn emit_tasks(name: TaskName<'_>, events: Vec<&Event>, emit: &mut dyn FnMut(Task)) {
+    let last_report = events.iter().rfind(|event| event.kind == EventKind::Reported);
+    let report = last_report.and_then(|event| Some(TimedReport { at: event.at, status: event.report? }));
+    let groups = group_calls(name, collect_calls(events));
 
     let is_only_task = groups.len() == 1;
     for group in groups {

@@ -28,7 +28,7 @@ use crate::import::task::{self, Call, Outcome, Task};
 pub(in crate::import) fn trace(task: &Task, scenario: Scenario, source: Text) -> Trace {
     let mut builder = TraceBuilder::new(task, scenario);
     // Responses are added after all commits, because a replayed response may refer to the commit of any call.
-    let responses: Vec<PendingResponse> = (0..task.calls.len()).flat_map(|call| builder.add_requests(call)).collect();
+    let responses: Vec<PendingResponse> = (0..task.calls.len()).flat_map(|call| builder.add_call(call)).collect();
     builder.add_commits();
     for response in &responses {
         builder.add_response(response);
@@ -168,7 +168,7 @@ impl<'a> TraceBuilder<'a> {
     ///
     /// The clocks may disagree, so times are clamped to this order: the client sends, the request arrives, the service
     /// commits, the service responds, the client receives.
-    fn add_requests(&mut self, index: usize) -> Vec<PendingResponse> {
+    fn add_call(&mut self, index: usize) -> Vec<PendingResponse> {
         let call = &self.task.calls[index];
         let received = received_response(call);
         // Every further delivery is shown as a copy of the first request.
@@ -249,10 +249,10 @@ impl<'a> TraceBuilder<'a> {
     fn add_response(&mut self, pending: &PendingResponse) {
         let PendingResponse { call, request, is_from_service, outcome, sent_at, arrives_at, .. } = *pending;
         let (answer, service_event) = if outcome.status().is_none() {
-            // Even a tool's result is given a status, such as 200. So without one, the connection broke or was refused.
-            // `Refused` below is a response, such as 409.
+            // The connection broke or was never made. Every real response has a status, even a tool's result.
             (Response::Broken { refused: outcome == Outcome::NotSent }, None)
         } else if let Some(refusal) = outcome.status().and_then(refusal) {
+            // The service turned the request down, as with a 409.
             (Response::Refused(refusal), Some(EventKind::Refused { refusal, request }))
         } else if outcome.is_success() {
             self.success_response(pending)

@@ -6,7 +6,9 @@
 //! | Database client | Its statement | `psql -c 'INSERT ...'` | `psql -c 'SELECT ...'` |
 //! | Sender | Its name | `sendmail ann` | |
 //! | Service client | Its subcommand | `gh issue create` | `gh issue list` |
-//! | Script, or its *runner* | The script's name | `python send_mail.py` | `npm run build` |
+//! | Runner of a script | The script's name | `python send_mail.py` | `npm run build` |
+//! | `grpcurl` | Its method | `grpcurl HOST Shop/CreateOrder` | `grpcurl HOST Shop/GetOrder` |
+//! | Script | Its name or first argument | `./send_mail.py` | `./build.sh` |
 //! | Unknown program | A verb in its arguments | `chat send --to ann` | `chat history` |
 //!
 //! A write's [`Identity`] holds the arguments by which its retry is recognised. For `chat send --to ann --timeout 5`,
@@ -101,29 +103,34 @@ pub(super) fn write_of(command: &Command) -> Option<ProgramWrite> {
     } else if let Some((_, subcommand_words_max)) = service {
         service_write(program, arguments, *subcommand_words_max)?
     } else if is_runner(program) {
-        runner_write(arguments).or_else(|| write_from_stdin(command))?
+        runner_write(arguments).or_else(|| stdin_sender_write(command))?
     } else if program == "grpcurl" {
         // The last argument is the method, as in `shop.Orders/CreateOrder`.
         let method = arguments.last()?.rsplit(['/', '.']).next()?;
         let access = Access::of_name(method).filter(|access| access.may_duplicate())?;
         ProgramWrite::new(program, access, Identity::of_arguments(arguments))
     } else if has_script_extension(path) || is_path_without_extension {
-        script_write(path, arguments).or_else(|| write_from_stdin(command))?
+        script_write(path, arguments).or_else(|| stdin_sender_write(command))?
     } else {
-        unknown_program_write(program, arguments).or_else(|| write_from_stdin(command))?
+        unknown_program_write(program, arguments).or_else(|| stdin_sender_write(command))?
     };
 
+    add_input_to_identity(&mut write.identity, input);
+    Some(write)
+}
+
+/// `mail ann < a.txt` and `mail ann < b.txt` are different writes.
+fn add_input_to_identity(identity: &mut Identity, input: Option<&Input>) {
     match input {
-        Some(Input::Text(text)) => write.identity.add("input", (**text).into()),
-        Some(Input::File(path)) => write.identity.add("input file", base_name(path).into()),
+        Some(Input::Text(text)) => identity.add("input", (**text).into()),
+        Some(Input::File(path)) => identity.add("input file", base_name(path).into()),
         // In `render | mail ann`, a retry may produce the same message with another command than `render`. So the
         // commands before the pipe identify the write only if it has no arguments.
-        Some(Input::Output(fingerprint)) if write.identity.fields.is_empty() => {
-            write.identity.add("input commands", fingerprint.bits().into());
+        Some(Input::Output(fingerprint)) if identity.fields.is_empty() => {
+            identity.add("input commands", fingerprint.bits().into());
         }
         Some(Input::Output(_)) | None => {}
     }
-    Some(write)
 }
 
 fn is_dry_run_option(word: &str) -> bool {
@@ -172,11 +179,11 @@ fn unknown_program_write(program: &str, arguments: &[String]) -> Option<ProgramW
 
 /// The write of a program that sends its standard input. Its verb may be the last argument, as in
 /// `mailer -a work message send < note.eml`.
-fn write_from_stdin(command: &Command) -> Option<ProgramWrite> {
+fn stdin_sender_write(command: &Command) -> Option<ProgramWrite> {
     let (path, arguments) = command.words.split_first()?;
     let program = base_name(path);
     let is_filter = program.ends_with("grep") || words::list_contains(FILTERS, &program.to_lowercase());
-    if command.input.is_none() || is_filter || takes_text(program) {
+    if command.input.is_none() || is_filter || has_free_text_operands(program) {
         return None;
     }
 
@@ -285,7 +292,7 @@ pub(super) fn script_file(command: &Command) -> Option<&str> {
 
 /// Whether a program's operands are text, even if they name another program. `grep curl`, `make curl` and `gh search
 /// curl` do not name a curl command to run.
-pub(super) fn takes_text(program: &str) -> bool {
+pub(super) fn has_free_text_operands(program: &str) -> bool {
     words::list_contains(TEXT_TOOLS, program)
         || words::list_contains(TASK_RUNNERS, program)
         || is_service_client(program)

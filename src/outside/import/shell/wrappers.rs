@@ -146,7 +146,7 @@ pub(super) fn client_in_arguments(command: &Command) -> Result<Option<Inner>, Li
     // `find . -exec curl ...` runs the client, but `grep curl ...` only searches for its name.
     let start = match arguments.iter().position(|word| word == "-exec") {
         Some(option) => option + 1,
-        None if programs::takes_text(programs::base_name(program)) => return Ok(None),
+        None if programs::has_free_text_operands(programs::base_name(program)) => return Ok(None),
         None => 0,
     };
 

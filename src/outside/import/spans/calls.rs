@@ -148,16 +148,8 @@ impl<'a> Builder<'a> {
         spans.filter_map(|(index, span)| Some((index, span, span.request()?)))
     }
 
-    /// The wrappers around a call, the nearest first, up to the limit.
-    fn wrappers(&self, call: SpanIndex) -> Vec<SpanIndex> {
-        self.all_wrappers(call).take(SPAN_DEPTH_MAX).collect()
-    }
-
-    fn has_too_many_wrappers(&self, call: SpanIndex) -> bool {
-        self.all_wrappers(call).nth(SPAN_DEPTH_MAX).is_some()
-    }
-
-    fn all_wrappers(&self, call: SpanIndex) -> impl Iterator<Item = SpanIndex> {
+    /// The wrappers around a call, the nearest first.
+    fn wrappers(&self, call: SpanIndex) -> impl Iterator<Item = SpanIndex> {
         let enclosing_requests = std::iter::successors(self.enclosing_requests.above(call), |enclosing| {
             self.enclosing_requests.above(*enclosing)
         });
@@ -169,10 +161,11 @@ impl<'a> Builder<'a> {
             let node = self.calls.nodes.len();
             self.calls.node_by_span.insert(index, node);
             self.calls.nodes.push(CallNode::new(index, span, request));
-            for wrapper in self.wrappers(index) {
+            let wrappers: Vec<_> = self.wrappers(index).take(SPAN_DEPTH_MAX).collect();
+            for wrapper in wrappers {
                 self.nodes_by_wrapper.entry(wrapper).or_default().push(node);
             }
-            if request.access.may_duplicate() && self.has_too_many_wrappers(index) {
+            if request.access.may_duplicate() && self.wrappers(index).nth(SPAN_DEPTH_MAX).is_some() {
                 self.calls.limits.push(span.reached_limit(Limit::SpanDepth));
             }
         }

@@ -190,8 +190,8 @@ impl SpanRecord {
         parts.join(": ")
     }
 
-    /// How the span ended for whoever started it. `None` if it has not ended.
-    pub(super) fn outcome(&self) -> Option<Outcome> {
+    /// The outcome that the span states, or else a guess from its duration. `None` if the span has not ended.
+    pub(super) fn outcome_for_caller(&self) -> Option<Outcome> {
         let duration = self.end?.saturating_sub(self.start);
         // Some libraries only say that no response came. After a long wait, that is taken for a timeout.
         let without_response = if duration > SECOND_NS { Outcome::TimedOut } else { Outcome::Reset };
@@ -232,8 +232,8 @@ impl SpanRecord {
         }
     }
 
-    /// The status that a server or consumer span responded with.
-    pub(super) fn response_status(&self) -> Option<u16> {
+    /// For a server's or consumer's span. `None` if the span does not show that a response was sent.
+    pub(super) fn status_sent_by_server(&self) -> Option<u16> {
         if let Some(outcome) = self.grpc_outcome() {
             // `CANCELLED` and `DEADLINE_EXCEEDED` give no status: the client left, perhaps after the work was done.
             return outcome.status();

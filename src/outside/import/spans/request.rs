@@ -1,7 +1,7 @@
 //! The request details in a client's or server's span of a distributed trace.
 //!
 //! A [`Request`] has the same form for HTTP, RPC, a message and a tool: what was called, with which key and arguments,
-//! and how it ended. Its *route* identifies what was called, so a retry has the route of its first attempt.
+//! and how it ended.
 
 mod attributes;
 mod form;
@@ -59,14 +59,14 @@ pub(super) struct Request {
     pub operation: Arc<str>,
     /// The method and the actual path, as in `POST /orders/7`, or else the same as `operation`.
     pub target: Arc<str>,
-    /// Identifies the target and the query.
+    /// A hash of the target and the query. A retry has the route of its first attempt.
     pub route: Fingerprint,
     /// The route without the IDs that the caller made up, such as `client_order_id`. `None` if the query has none.
     pub route_without_ids: Option<Fingerprint>,
     pub host: Option<Fingerprint>,
     /// Whether it reads or writes.
     pub access: Access,
-    /// Whether it may be imported. See [`Inclusion`].
+    /// False if it is [`Inclusion::Excluded`].
     pub is_selected: bool,
     pub key: Key,
     pub arguments: Option<Arc<Arguments>>,
@@ -97,9 +97,9 @@ impl Request {
     ) -> Self {
         let protocol = protocol(record);
         let call = if protocol == Protocol::Tool {
-            CallDetails::of_tool(record, options)
+            CallDetails::from_tool_arguments(record, options)
         } else {
-            CallDetails::of_request(record, protocol, options)
+            CallDetails::from_attributes_and_body(record, protocol, options)
         };
         let CallDetails { operation, tool_kind, access, payload, is_command, mut limits } = call;
 
@@ -184,7 +184,7 @@ struct CallDetails {
 }
 
 impl CallDetails {
-    fn of_tool(record: &SpanRecord, options: &TrackedOptions) -> Self {
+    fn from_tool_arguments(record: &SpanRecord, options: &TrackedOptions) -> Self {
         let input = record.tool_arguments();
         // A tool's key is one of its arguments, so a span that omits them may have had a key. With `--key-attribute`,
         // the user has said where the key is logged, so a span without it had none.
@@ -212,7 +212,7 @@ impl CallDetails {
         }
     }
 
-    fn of_request(record: &SpanRecord, protocol: Protocol, options: &TrackedOptions) -> Self {
+    fn from_attributes_and_body(record: &SpanRecord, protocol: Protocol, options: &TrackedOptions) -> Self {
         let operation = record.operation();
         // A span that follows no convention may still log its arguments as a tool does.
         let input = if protocol == Protocol::Unknown { record.tool_arguments() } else { None };
@@ -241,9 +241,9 @@ struct Ending {
 impl Ending {
     fn of(record: &SpanRecord) -> Self {
         let outcome = if record.kind.is_server_or_consumer() {
-            record.response_status().map(Outcome::Status)
+            record.status_sent_by_server().map(Outcome::Status)
         } else {
-            record.outcome()
+            record.outcome_for_caller()
         };
         let has_succeeded = outcome.is_some_and(Outcome::is_success);
         let result = record.tool_result();

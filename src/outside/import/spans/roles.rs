@@ -4,16 +4,15 @@
 //! A *handler* is a server's or consumer's span, and a *hop* is a handler or a client span that may write. A call
 //! through a gateway has these spans, each the parent of the next:
 //!
-//! | Span | Role | Its `upstream`, when its role is decided |
+//! | Span | Role | Why |
 //! |---|---|---|
-//! | The agent's tool | `Call` at first, then `Wrapper` | `Other` |
-//! | Its `POST /charges` | `Call` | `Call` |
-//! | The gateway's handler | `Proxy` | `Call` |
-//! | The gateway's own `POST /charges` | `Call` at first, then `Other` | `Proxy` |
-//! | The service's handler | `Delivery` | `Proxy` |
+//! | The agent's tool | `Wrapper` | It contains another call. |
+//! | Its `POST /charges` | `Call` | It is the agent's innermost span that may write. |
+//! | The gateway's handler | `Proxy` | It is below a call, and only forwards. |
+//! | The gateway's own `POST /charges` | `Other` | It is below a proxy. |
+//! | The service's handler | `Delivery` | It does the work. |
 //!
-//! A client span that may write normally starts as a `Call`. One pass from the top then decides each role by the span's
-//! `upstream`: the role of the nearest hop above it, skipping any hop whose role is `Other`.
+//! All three client spans start as a `Call`. One pass from the top then corrects them, and classifies the handlers.
 
 mod proxies;
 
@@ -46,21 +45,22 @@ pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole>
     let hops = tree.nearest(|index| roles[index] == SpanRole::Call || is_handler(&tree.spans[index]));
     let only_forwards = proxies::find_forwarders(tree, &roles, &hops);
 
-    let mut upstream = vec![SpanRole::Other; tree.spans.len()];
+    // For each span, the role of the nearest hop above it, skipping hops whose role is `Other`.
+    let mut role_above = vec![SpanRole::Other; tree.spans.len()];
     for &index in &tree.top_down {
         let Some(request) = tree.spans[index].request() else { continue };
         let hop_above = hops.above(index);
         if let Some(hop) = hop_above {
-            upstream[index] = if roles[hop] == SpanRole::Other { upstream[hop] } else { roles[hop] };
+            role_above[index] = if roles[hop] == SpanRole::Other { role_above[hop] } else { roles[hop] };
         }
 
         if is_handler(&tree.spans[index]) {
             let caller = hop_above.and_then(|hop| tree.spans[hop].request());
-            roles[index] = handler_role(request, caller, upstream[index], only_forwards[index]);
+            roles[index] = handler_role(request, caller, role_above[index], only_forwards[index]);
         } else if roles[index] == SpanRole::Call
             && let Some(hop) = hop_above
         {
-            match upstream[index] {
+            match role_above[index] {
                 // A call that contains another call only wraps it.
                 SpanRole::Call => roles[hop] = SpanRole::Wrapper,
                 // A proxy's outgoing request continues the client's call.
@@ -85,13 +85,13 @@ const fn is_handler(span: &Span) -> bool {
     matches!(span.activity, Activity::Handler(_))
 }
 
-fn handler_role(request: &Request, caller: Option<&Request>, upstream: SpanRole, only_forwards: bool) -> SpanRole {
+fn handler_role(request: &Request, caller: Option<&Request>, role_above: SpanRole, only_forwards: bool) -> SpanRole {
     // The call has already arrived. This is an inner layer of the same server, or a consumer that works for the call.
-    if upstream == SpanRole::Delivery {
+    if role_above == SpanRole::Delivery {
         return SpanRole::Other;
     }
 
-    let is_below_call = matches!(upstream, SpanRole::Call | SpanRole::Wrapper | SpanRole::Proxy);
+    let is_below_call = matches!(role_above, SpanRole::Call | SpanRole::Wrapper | SpanRole::Proxy);
     // If `--match` names only the client's `POST /charges`, the server's span below it is still needed, as its
     // delivery. That does not hold directly below a tool run, which may send any request.
     let handles_imported_request = is_below_call && caller.is_some_and(|caller| caller.protocol != Protocol::Tool);

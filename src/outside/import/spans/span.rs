@@ -114,7 +114,7 @@ impl Span {
             end: record.end,
             // A failed span that never ended has no outcome. It counts as a lost connection, which leaves its effect
             // open.
-            failure: has_failed.then(|| record.outcome().unwrap_or(Outcome::Reset)),
+            failure: has_failed.then(|| record.outcome_for_caller().unwrap_or(Outcome::Reset)),
             annotations: (annotations != Annotations::default()).then(|| Box::new(annotations)),
             format: source.format,
             file: source.file,
@@ -193,7 +193,7 @@ fn annotations(record: &SpanRecord, options: &TrackedOptions) -> Annotations {
 
 /// The first rule that applies decides:
 ///
-/// 1. A span that `--effect` names is an effect.
+/// 1. A span that `--effect` names is an effect, unless it failed. Without that option, so is an exported commit.
 /// 2. A span that `--match` names is a request.
 /// 3. A span with a database is a statement.
 /// 4. A server's, consumer's or tool's span is a request.

@@ -110,10 +110,9 @@ impl<'a> Surroundings<'a> {
     /// The status that the client reported for a task. It is read from the common parent span of the task's calls.
     pub(super) fn report(&self, nodes: &[CallNode]) -> Option<TimedReport> {
         let parent = self.tree.parent(nodes.first()?.outermost_span)?;
-        if nodes
-            .iter()
-            .any(|node| self.tree.parent(node.outermost_span) != Some(parent) || !node.call.is_logged_by_client)
-        {
+        let share_parent = nodes.iter().all(|node| self.tree.parent(node.outermost_span) == Some(parent));
+        let are_logged_by_client = nodes.iter().all(|node| node.call.is_logged_by_client);
+        if !share_parent || !are_logged_by_client {
             return None;
         }
 
@@ -133,7 +132,7 @@ impl<'a> Surroundings<'a> {
         Some(TimedReport { at: span.end_or_start(), status })
     }
 
-    /// The client's reads of the same resource, from its first call until its report.
+    /// The client's reads that may have checked on a task's calls, from the first call until the report.
     pub(super) fn lookups(&self, nodes: &[CallNode], report: Option<TimedReport>) -> Vec<Lookup> {
         let (Some(first), Some(last)) = (nodes.first(), nodes.last()) else { return Vec::new() };
         // Only a failed call needs a lookup.
@@ -157,7 +156,8 @@ impl<'a> Surroundings<'a> {
             let Some(request) = read_request(span) else { continue };
             // A tool has no path to compare, so any tool that reads may be a lookup.
             let is_related = span.service == call_span.service
-                && (resource(request) == call_span.request().and_then(resource) || request.protocol == Protocol::Tool)
+                && (first_path_segment(request) == call_span.request().and_then(first_path_segment)
+                    || request.protocol == Protocol::Tool)
                 && self.task_name_hash(*index) == self.task_name_hash(first.span);
             if is_related {
                 lookups.push(lookup(span, request, nodes));
@@ -200,8 +200,8 @@ fn deletes_from(request: &Request) -> Option<Collection<'_>> {
     if is_undoing_tool { Some(Collection::AllTools) } else { None }
 }
 
-/// The first segment of a request's path, such as `orders` in `/orders/7`.
-fn resource(request: &Request) -> Option<&str> {
+/// For example, `orders` in `/orders/7`.
+fn first_path_segment(request: &Request) -> Option<&str> {
     request.path()?.split('/').nth(1)
 }
 

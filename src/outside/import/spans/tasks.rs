@@ -154,7 +154,7 @@ struct Builder<'a> {
 
 impl Builder<'_> {
     /// Builds a task, counts its effects and credits them to the level above. `None` if it only reads.
-    fn build_task(&self, mut nodes: Vec<CallNode>, above: Option<&mut Level>) -> Option<Task> {
+    fn build_task(&self, nodes: Vec<CallNode>, above: Option<&mut Level>) -> Option<Task> {
         let first = &nodes[0];
         let span = &self.tree.spans[first.span];
         let request = span.request()?;
@@ -178,16 +178,8 @@ impl Builder<'_> {
             has_one_trace: nodes.iter().all(|node| self.tree.spans[node.span].trace == span.trace),
         };
 
-        // A HAR file has all headers, and `--key-attribute` says where keys are logged, so neither leaves a doubt.
-        if span.format != Format::Har && !self.options.has_key_option() {
-            self.doubt_absent_keys(&mut nodes);
-        }
         let outer_deliveries: Vec<Option<DeliveryRef>> = nodes.iter().map(|node| node.outer_delivery).collect();
-        task.calls = nodes.into_iter().map(|node| self.finished_call(node)).collect();
-        // A transport retry is an HTTP library's resend of the call before it. The first call has none before it.
-        task.calls[0].is_transport_retry = false;
-
-        count::mark_repeated_errors_ambiguous(&mut task.calls);
+        task.calls = self.calls_for_counting(nodes, span.format);
         let may_write = count::count_effects_unless_read_only(&mut task, coverage);
         if !may_write {
             return None;
@@ -202,14 +194,26 @@ impl Builder<'_> {
         Some(task)
     }
 
-    fn finished_call(&self, node: CallNode) -> Call {
-        let mut call = node.call;
-        keep_one_consumer(&mut call);
-        // Only the client may have recorded the header that marks a replay.
-        if let Some(last) = call.deliveries.last_mut() {
-            last.is_replay |= self.tree.spans[node.span].request().is_some_and(|request| request.is_replay);
+    /// Takes a task's calls out of their nodes, and corrects the facts that a single span gets wrong.
+    fn calls_for_counting(&self, mut nodes: Vec<CallNode>, format: Format) -> Vec<Call> {
+        // A HAR file has all headers, and `--key-attribute` says where keys are logged.
+        let logs_every_key = format == Format::Har || self.options.has_key_option();
+        if !logs_every_key {
+            self.doubt_absent_keys(&mut nodes);
         }
-        call
+        for CallNode { call, span, .. } in &mut nodes {
+            keep_one_consumer(call);
+            // Only the client may have recorded the header that marks a replay.
+            if let Some(last) = call.deliveries.last_mut() {
+                last.is_replay |= self.tree.spans[*span].request().is_some_and(|request| request.is_replay);
+            }
+        }
+
+        let mut calls: Vec<Call> = nodes.into_iter().map(|node| node.call).collect();
+        // A transport retry is an HTTP library's resend of the call before it. The first call has none before it.
+        calls[0].is_transport_retry = false;
+        count::mark_repeated_errors_ambiguous(&mut calls);
+        calls
     }
 
     fn notes(&self, nodes: &[CallNode]) -> Vec<String> {

@@ -4,7 +4,7 @@
 //! task. Equal requests are different tasks in two cases, and so get different routes:
 //!
 //! - They come from different tools.
-//! - One follows the other's success in the same run of a tool. If `pay` gets the responses 500, 201 and 201, its
+//! - One follows the other's success in the same span of a tool. If `pay` gets the responses 500, 201 and 201, its
 //!   second request is a retry, but its third is another charge.
 
 use std::collections::HashMap;
@@ -20,12 +20,12 @@ impl Builder<'_> {
         // The number of successful requests so far, by wrapper and original route.
         let mut success_counts: HashMap<(SpanIndex, Fingerprint), usize> = HashMap::new();
         // The adjusted route of the first request inside each tool, by the tool's `trace_and_route`. The second loop
-        // gives it to those runs of the tool that have no request inside.
+        // gives it to those spans of the tool that have no request inside.
         let mut first_inner_routes: HashMap<Fingerprint, Fingerprint> = HashMap::new();
 
         for node_index in 0..self.calls.nodes.len() {
             let call_span = self.calls.nodes[node_index].span;
-            let innermost_wrapper = self.all_wrappers(call_span).next();
+            let innermost_wrapper = self.wrappers(call_span).next();
             let Some(wrapper) = innermost_wrapper else { continue };
             let is_itself_a_tool = spans[call_span].tool_request().is_some();
             if is_itself_a_tool {
@@ -57,7 +57,7 @@ impl Builder<'_> {
     }
 }
 
-/// Equal for all runs of one tool in one trace.
+/// Equal for all spans of one tool in one trace.
 fn trace_and_route(span: &Span) -> Fingerprint {
     Fingerprint::of((&span.trace, span.request().map(|request| request.route)))
 }

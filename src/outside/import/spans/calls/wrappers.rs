@@ -7,6 +7,7 @@ mod ending;
 
 use super::{Builder, CallNode};
 use crate::import::access::Access;
+use crate::import::limit::SPAN_DEPTH_MAX;
 use crate::import::spans::request::{Protocol, Request};
 use crate::import::spans::tree::{SpanIndex, SpanTree};
 use crate::import::task::{Call, Key};
@@ -14,7 +15,8 @@ use crate::import::task::{Call, Key};
 impl Builder<'_> {
     pub(super) fn inherit_from_wrappers(&mut self) {
         for node_index in 0..self.calls.nodes.len() {
-            for wrapper in self.wrappers(self.calls.nodes[node_index].span) {
+            let wrappers: Vec<_> = self.wrappers(self.calls.nodes[node_index].span).take(SPAN_DEPTH_MAX).collect();
+            for wrapper in wrappers {
                 inherit(&mut self.calls.nodes[node_index], self.tree, wrapper, self.nodes_by_wrapper[&wrapper].len());
             }
         }

@@ -83,7 +83,8 @@ impl<'a> UnitsOfWork<'a> {
         self.tops.at_or_above(span).filter(|top| self.tree.spans[*top].kind.is_server_or_consumer())
     }
 
-    /// Whether the top of a span's unit names a parent. Unless that top is a handler, the parent is not in the log.
+    /// For a write with no handler above it, tells whether its handler's span may be missing from the log: the write's
+    /// highest logged ancestor still names a parent.
     pub(super) fn may_lack_ancestor(&self, span: SpanIndex) -> bool {
         self.top(span).parent.is_some()
     }

@@ -13,22 +13,22 @@ use crate::import::spans::span::Span;
 use crate::import::spans::tree::SpanTree;
 
 pub(super) struct Clients<'a> {
-    traces_with_client: HashSet<&'a str>,
+    traces_starting_at_client: HashSet<&'a str>,
     /// The trace and route (service and endpoint) of each server span whose parent is in the log.
-    routes_with_client: HashSet<(&'a str, Fingerprint)>,
+    routes_with_logged_parent: HashSet<(&'a str, Fingerprint)>,
     /// How many successful calls have no server span, by trace and last path segment.
     unpaired_successes: HashMap<(&'a str, &'a str), usize>,
 }
 
 impl<'a> Clients<'a> {
     pub(super) fn new(tree: &'a SpanTree, nodes: &[CallNode], orphans: &[(&'a Span, &Request)]) -> Self {
-        let mut routes_with_client = HashSet::new();
+        let mut routes_with_logged_parent = HashSet::new();
         for server in nodes.iter().filter_map(|node| node.server_span) {
             let span = &tree.spans[server];
             if let Some(request) = span.request()
                 && tree.parent(server).is_some()
             {
-                routes_with_client.insert((&*span.trace, route(span, request)));
+                routes_with_logged_parent.insert((&*span.trace, route(span, request)));
             }
         }
 
@@ -39,14 +39,18 @@ impl<'a> Clients<'a> {
                 *unpaired_successes.entry((&*span.trace, last_path_segment(request))).or_default() += 1;
             }
         }
-        Self { traces_with_client: traces_with_client(tree, orphans), routes_with_client, unpaired_successes }
+        Self {
+            traces_starting_at_client: traces_starting_at_client(tree, orphans),
+            routes_with_logged_parent,
+            unpaired_successes,
+        }
     }
 
     /// Whether the orphan's client seems to export its spans. Either sign is enough: the trace starts at a client, or
     /// another request to the same endpoint in that trace has its parent.
     pub(super) fn exports_spans(&self, orphan: &'a Span, request: &Request) -> bool {
-        self.traces_with_client.contains(&*orphan.trace)
-            || self.routes_with_client.contains(&(&*orphan.trace, route(orphan, request)))
+        self.traces_starting_at_client.contains(&*orphan.trace)
+            || self.routes_with_logged_parent.contains(&(&*orphan.trace, route(orphan, request)))
     }
 
     /// Pairs the orphan with a successful call that has no server span, and returns whether one was left.
@@ -65,7 +69,7 @@ impl<'a> Clients<'a> {
 ///
 /// - It is the true root of its trace.
 /// - Its service received none of the trace's orphans. For example, it is the agent's, and all orphans are the shop's.
-fn traces_with_client<'a>(tree: &'a SpanTree, orphans: &[(&'a Span, &Request)]) -> HashSet<&'a str> {
+fn traces_starting_at_client<'a>(tree: &'a SpanTree, orphans: &[(&'a Span, &Request)]) -> HashSet<&'a str> {
     let servers: HashSet<_> = orphans.iter().map(|(span, _)| (&span.trace, &span.service)).collect();
     let topmost = tree.spans.iter().enumerate().filter(|(index, _)| tree.parent(*index).is_none());
     let clients = topmost.filter(|(_, span)| span.is_root() || !servers.contains(&(&span.trace, &span.service)));

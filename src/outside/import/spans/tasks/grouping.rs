@@ -23,7 +23,7 @@ const UNLIMITED_WINDOW_NS: u64 = u64::MAX;
 impl Builder<'_> {
     /// Finds each call's task (`memberships`) and top task. The level `above` must already be grouped.
     pub(super) fn group(&self, level: &mut Level, above: Option<&Level>) {
-        let mut calls: Vec<LoggedCall<'_>> = level.nodes.iter().map(|node| self.grouping_facts(node)).collect();
+        let mut calls: Vec<LoggedCall<'_>> = level.nodes.iter().map(|node| self.facts_in_tree(node)).collect();
         // If the order is retried, the shop charges again. That second charge is a *rerun* of the first.
         match above {
             Some(above) => self.mark_nested_reruns(&level.nodes, &mut calls, &above.memberships),
@@ -40,19 +40,19 @@ impl Builder<'_> {
     }
 
     /// The facts by which a call is grouped: its own, and those that its place in the tree adds.
-    fn grouping_facts<'n>(&self, node: &'n CallNode) -> LoggedCall<'n> {
+    fn facts_in_tree<'n>(&self, node: &'n CallNode) -> LoggedCall<'n> {
         let span = &self.tree.spans[node.span];
         let request = span.request();
         let trace = Fingerprint::of(&self.tree.spans[node.outermost_span].trace);
         let conversation = self.surroundings.conversation(node.span);
-        let own_facts = node.call.grouping_facts(node.route);
+        let call_facts = node.call.grouping_facts(node.route);
 
         LoggedCall {
             route_without_ids: request.and_then(|request| request.route_without_ids),
             host: if node.call.is_logged_by_client { request.and_then(|request| request.host) } else { None },
             client: node.call.is_logged_by_client.then(|| Fingerprint::of(&span.service)),
             server: node.server_span.map(|server| Fingerprint::of(&self.tree.spans[server].service)),
-            name: node.task_name.or_else(|| self.task_name(node)),
+            name: node.task_name.or_else(|| self.task_name_from_attributes(node)),
             rerun: None,
             // A retry is first looked for in the same scope.
             scope: conversation.unwrap_or(trace),
@@ -60,9 +60,9 @@ impl Builder<'_> {
             repeat_window: if span.format == Format::Har { HAR_REPEAT_WINDOW_NS } else { UNLIMITED_WINDOW_NS },
             origin: self.origin(node, conversation),
             // Once its tool has failed, the agent may retry, even if the request goes on and succeeds.
-            ended_at: node.tool_failed_at.map_or(own_facts.ended_at, |failed_at| failed_at.min(own_facts.ended_at)),
-            succeeded: own_facts.succeeded && node.tool_failed_at.is_none(),
-            ..own_facts
+            ended_at: node.tool_failed_at.map_or(call_facts.ended_at, |failed_at| failed_at.min(call_facts.ended_at)),
+            succeeded: call_facts.succeeded && node.tool_failed_at.is_none(),
+            ..call_facts
         }
     }
 
@@ -78,7 +78,7 @@ impl Builder<'_> {
         Some(Fingerprint::of((trace, self.surroundings.deletions_before(node))))
     }
 
-    fn task_name(&self, node: &CallNode) -> Option<Fingerprint> {
+    fn task_name_from_attributes(&self, node: &CallNode) -> Option<Fingerprint> {
         // The server's span may be the only one with the attribute.
         self.surroundings.task_name_hash(node.span).or_else(|| self.surroundings.task_name_hash(node.server_span?))
     }
