@@ -164,19 +164,19 @@ impl Proxy<'_> {
         self.transport.close_server_input();
         self.relay_while(EXIT_TIMEOUT, |proxy| proxy.caught_signal().is_none() && !proxy.has_server_finished());
 
-        let must_terminate = self.is_server_open && !self.has_server_finished();
-        if must_terminate {
+        let (grace, descendants) = if self.is_server_open && !self.has_server_finished() {
             self.transport.terminate_server();
             self.relay_while(SIGNAL_TIMEOUT, |_| true);
-        }
+            // A server whose output is still open has ignored the signal, and gets no more time to exit.
+            let grace = if self.is_server_open { Duration::ZERO } else { SIGNAL_TIMEOUT };
+            (grace, Descendants::Kill)
+        } else {
+            (SIGNAL_TIMEOUT, Descendants::KeepIfServerExits)
+        };
 
         self.abandon_sends();
         let signal = self.caught_signal();
         self.journal.close();
-        // A server that has ignored the request to terminate has already had its time. Any other gets a short time too,
-        // because it may have closed its output without having exited yet.
-        let grace = if must_terminate && self.is_server_open { Duration::ZERO } else { SIGNAL_TIMEOUT };
-        let descendants = if must_terminate { Descendants::Kill } else { Descendants::KeepIfServerExits };
         let server_status = self.transport.stop(grace, descendants);
 
         match signal {
@@ -290,7 +290,7 @@ impl Proxy<'_> {
     fn deliver(&mut self, reply: Reply, receipt: Receipt) {
         // The time is taken first, because the client's next call may arrive before the write returns.
         let replied_at = now();
-        // The reply also counts as lost if the answer was a background job's handle, which this client cannot use.
+        // A reply conveys its answer unless that answer is a background job's handle, which this client cannot use.
         if self.send_to_client(reply.line) && reply.conveys_answer {
             self.coordinator.note_reply_written(&mut self.journal, receipt, replied_at);
         } else {

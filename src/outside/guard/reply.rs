@@ -50,6 +50,7 @@ impl ReplyWriter<'_> {
     pub(super) fn write(&self, answer: Answer) -> Reply {
         let line = match answer {
             Answer::Response(response) => self.with_request_id(&Message::parse(response)),
+            // A joined request has waited for an identical call to end.
             Answer::Joined(call, response) => return self.replay(call, &Message::parse(response), "was still running"),
             Answer::Replay(call, Some(response)) => {
                 return self.replay(call, &Message::parse(response), "had already ended");

@@ -9,7 +9,7 @@
 //! | `bad.json`, in which a span is invalid | A [`ReadError`] with `is_log`, because skipping it could hide a duplicate |
 //!
 //! [`walk`] goes through the JSON and finds each *record*: a span, a HAR entry, an event, a chat message, or a step
-//! ("run") from a tracing tool such as Langfuse. [`FileSink`] passes the record to the reader for its format.
+//! from a tracing tool such as Langfuse. [`FileSink`] passes the record to the reader for its format.
 
 use std::collections::BTreeSet;
 use std::io::Read;
@@ -61,7 +61,7 @@ impl From<DecodeError> for ReadError {
     fn from(error: DecodeError) -> Self {
         let is_log = match &error {
             DecodeError::Io(_) => true,
-            DecodeError::Unsupported(format) => format.is_packed_or_mentions_calls(),
+            DecodeError::Unsupported(format) => format.may_be_log(),
         };
         Self { error: error.into(), is_log }
     }
@@ -85,13 +85,13 @@ pub(super) fn read(
         options,
         strings: Interner::default(),
         memory: *memory,
-        saw_message_or_run: false,
+        saw_message_or_step: false,
         saw_log_structure: false,
     };
     let problems =
         walk(rejoin_with_line_feeds(&head, text), &mut sink).map_err(|error| sink.read_error(error, &head))?;
     // A Datadog trace, for example, is a log although no reader supports it.
-    if problems.unsupported_format.is_some_and(UnsupportedFormat::can_hold_calls) {
+    if problems.unsupported_format.is_some_and(UnsupportedFormat::may_be_log) {
         sink.note_log_structure();
     }
     sink.require_understood(problems).map_err(|error| sink.read_error(error, &head))?;
@@ -106,8 +106,8 @@ struct FileSink<'a> {
     options: &'a TrackedOptions,
     strings: Interner,
     memory: MemoryUsage,
-    /// Whether any object had the keys of a message or a run, such as `type`, even if no reader understood it.
-    saw_message_or_run: bool,
+    /// Whether any object had the keys of a message or a traced step, such as `type`, even if no reader understood it.
+    saw_message_or_step: bool,
     /// Whether the JSON has a part that only logs have, such as `resourceSpans` or a span, even an invalid one.
     saw_log_structure: bool,
 }
@@ -138,7 +138,7 @@ impl FileSink<'_> {
             format.into()
         } else if let Some(error) = problems.unknown_object_error {
             error
-        } else if self.saw_message_or_run {
+        } else if self.saw_message_or_step {
             ImportError::Unsupported {
                 found: "JSON objects with a `type` in no known format",
                 advice: "retryscope import --help lists the formats",
@@ -223,7 +223,7 @@ impl Sink for FileSink<'_> {
         self.saw_log_structure |= match kind {
             // Any JSON file may have an `event` or a `type`, so those alone do not show a log.
             RecordKind::Event => record.contains_key("call"),
-            RecordKind::Message | RecordKind::Run => false,
+            RecordKind::Message | RecordKind::TracedStep => false,
             RecordKind::Span | RecordKind::ZipkinSpan | RecordKind::HarEntry => true,
         };
         match kind {
@@ -243,12 +243,12 @@ impl Sink for FileSink<'_> {
             }
             RecordKind::Message => {
                 let usage = self.contents.transcripts.add_message(record, place, self.options);
-                self.saw_message_or_run = true;
+                self.saw_message_or_step = true;
                 self.memory.add(usage)
             }
-            RecordKind::Run => {
+            RecordKind::TracedStep => {
                 let usage = self.contents.transcripts.add_run(record, line, self.options);
-                self.saw_message_or_run = true;
+                self.saw_message_or_step = true;
                 self.memory.add(usage)
             }
         }

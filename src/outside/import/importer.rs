@@ -162,7 +162,7 @@ impl<'a> TaskSearch<'a> {
     fn add_file(&mut self, index: usize, source: &SourceFile, contents: FileContents) {
         let is_har = contents.span_formats.contains(&Format::Har);
         self.count_if_excluded(&contents);
-        let orphan_lines = self.orphan_lines(&contents);
+        let orphan_result_lines = self.orphan_result_lines(&contents);
         let FileContents { spans, span_count, events, transcripts, damaged_lines, .. } = contents;
 
         // The tasks of a saved run or an event log do not continue in other files, so they are added at once.
@@ -181,10 +181,10 @@ impl<'a> TaskSearch<'a> {
         let is_only_file_and_has_no_spans = self.file_count == 1 && span_count == 0;
         warnings.extend(self.add_transcripts(index, transcripts, is_only_file_and_has_no_spans));
 
-        self.builder.summary.unread_tool_calls += orphan_lines.len();
+        self.builder.summary.unread_tool_calls += orphan_result_lines.len();
         self.builder.summary.damaged_lines += damaged_lines.iter().map(Range::len).sum::<usize>();
         warnings.extend(damage_warning(&damaged_lines));
-        warnings.extend(orphan_warning(orphan_lines));
+        warnings.extend(orphan_results_warning(orphan_result_lines));
         self.builder.warnings.extend(warnings.iter().map(|warning| format!("{}: {warning}", source.name)));
 
         self.builder.summary.spans += span_count;
@@ -207,7 +207,8 @@ impl<'a> TaskSearch<'a> {
         }
     }
 
-    fn orphan_lines(&self, FileContents { events, transcripts, .. }: &FileContents) -> Vec<usize> {
+    /// The line of each tool result whose call is in none of the files.
+    fn orphan_result_lines(&self, FileContents { events, transcripts, .. }: &FileContents) -> Vec<usize> {
         let mut lines = events.lines_of_results_without_call(self.options);
         // If 2 calls have an unknown shape, their 2 results look like orphans, and would be reported a second time. The
         // log does not say which results those are, so skip the first 2. The count is then right, but the lines may not
@@ -291,7 +292,7 @@ fn damage_warning(lines: &[Range<usize>]) -> Option<String> {
     (count > 0).then(|| format!("Skipped {} ({listed}).", counted(count, "damaged line")))
 }
 
-fn orphan_warning(mut lines: Vec<usize>) -> Option<String> {
+fn orphan_results_warning(mut lines: Vec<usize>) -> Option<String> {
     let results = counted(lines.len(), "result");
     lines.sort_unstable();
     lines.dedup();

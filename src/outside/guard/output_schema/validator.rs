@@ -38,8 +38,8 @@ const TIME_MAX: Duration = Duration::from_secs(1);
 
 // A format is a plain function pointer, so the state of the current pass has to live here.
 thread_local! {
-    /// The first time check that fails sets this to `None`.
     static DEADLINE: Cell<Option<Instant>> = const { Cell::new(None) };
+    static HAS_TIMED_OUT: Cell<bool> = const { Cell::new(false) };
     static HAS_UNDECIDABLE_VALUE: Cell<bool> = const { Cell::new(false) };
 }
 
@@ -95,15 +95,15 @@ impl Validator {
 
     pub(super) fn validate(&self, content: &Value) -> Validity {
         DEADLINE.set(Some(Instant::now() + TIME_MAX));
+        HAS_TIMED_OUT.set(false);
         HAS_UNDECIDABLE_VALUE.set(false);
         let is_valid = self.schemas.validate(content, self.root).is_ok();
 
-        let has_timed_out = DEADLINE.get().is_none();
         // An undecidable value was counted as failing. If the content is valid anyway, as through another branch of
         // `anyOf`, that guess did not matter. But under a negation, the failure may be the reason why it is valid.
         let is_valid_either_way = is_valid && !self.has_negation;
         let depends_on_guess = HAS_UNDECIDABLE_VALUE.get() && !is_valid_either_way;
-        if has_timed_out || depends_on_guess {
+        if HAS_TIMED_OUT.get() || depends_on_guess {
             Validity::Undecided
         } else if is_valid {
             Validity::Valid
@@ -131,7 +131,7 @@ fn check_time(_: &Value) -> FormatResult {
     if DEADLINE.get().is_some_and(|deadline| Instant::now() < deadline) {
         return Ok(());
     }
-    DEADLINE.set(None);
+    HAS_TIMED_OUT.set(true);
     Err("out of time".into())
 }
 

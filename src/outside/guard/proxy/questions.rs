@@ -27,8 +27,7 @@ const QUESTION_NAME: &str = "retryscope-guard";
 
 #[derive(Debug, Default)]
 pub(super) struct Questions {
-    /// Whether the client declared elicitation in its handshake.
-    is_supported: bool,
+    handshake_allows_forms: bool,
     /// By the id of the guard's request.
     open: HashMap<Value, Question>,
 }
@@ -53,7 +52,7 @@ struct HeldCall {
 
 impl Questions {
     pub(super) fn note_handshake(&mut self, initialize: &Message) {
-        self.is_supported = can_show_form(&initialize.json["params"]["capabilities"]);
+        self.handshake_allows_forms = can_show_form(&initialize.json["params"]["capabilities"]);
     }
 
     /// Returns whether a call with this id was held. Its question stays open, so the user can still decide.
@@ -69,9 +68,9 @@ impl Questions {
         self.open.iter().find(|(_, question)| question.subject == subject).map(|(id, _)| id.clone())
     }
 
-    /// Each held call counts towards [`OPEN_CALLS_MAX`], and so does each question whose calls were all cancelled.
-    fn used_slots(&self) -> usize {
-        self.open.values().map(|question| question.calls.len().max(1)).sum()
+    /// Each held call counts towards the limit, and so does each question whose calls were all cancelled.
+    fn is_full(&self) -> bool {
+        self.open.values().map(|question| question.calls.len().max(1)).sum::<usize>() >= OPEN_CALLS_MAX
     }
 }
 
@@ -89,8 +88,9 @@ impl Proxy<'_> {
         // Only a stateless client puts its capabilities into each request.
         let capabilities = &request.message.meta()[META_CAPABILITIES];
         let is_stateless = capabilities.is_object();
-        let is_supported = if is_stateless { can_show_form(capabilities) } else { self.questions.is_supported };
-        if !is_supported || self.questions.used_slots() >= OPEN_CALLS_MAX {
+        let is_supported =
+            if is_stateless { can_show_form(capabilities) } else { self.questions.handshake_allows_forms };
+        if !is_supported || self.questions.is_full() {
             return self.reply(&request, answer, receipt);
         }
 

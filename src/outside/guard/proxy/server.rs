@@ -24,19 +24,12 @@ impl Proxy<'_> {
     }
 
     fn on_response(&mut self, response: Message) {
+        // The response may be a list of tools.
         for warning in self.catalog.learn(&response.json["result"], self.options) {
             warn(&warning);
         }
 
-        // Only success matters here, and `--strict` only changes how errors are read.
-        let is_strict = false;
-        if let Some(Relayed::IdempotentWrite { sent_at }) = self.relayed.remove(response.id())
-            && classify(&response, Call::default(), is_strict) == Outcome::Success
-        {
-            // A successful write may have removed the cause of an earlier failure. After "create folder", the repeat of
-            // a failed "write file" needs no warning.
-            self.coordinator.note_relayed_success(&mut self.journal, sent_at);
-        }
+        self.finish_relayed_request(&response);
 
         if let Some(send) = self.sends.remove(response.id()) {
             self.finish_send(&send, Some(&response));
@@ -48,6 +41,17 @@ impl Proxy<'_> {
             self.on_task_response(request, response);
         } else {
             self.send_to_client(response.text);
+        }
+    }
+
+    /// A relayed write that succeeds may have removed the cause of an earlier failure. After "create folder", the
+    /// repeat of a failed "write file" needs no warning.
+    fn finish_relayed_request(&mut self, response: &Message) {
+        let Some(Relayed::IdempotentWrite { sent_at }) = self.relayed.remove(response.id()) else { return };
+        // Only success matters here, and `--strict` only changes how errors are read.
+        let is_strict = false;
+        if classify(response, Call::default(), is_strict) == Outcome::Success {
+            self.coordinator.note_relayed_success(&mut self.journal, sent_at);
         }
     }
 

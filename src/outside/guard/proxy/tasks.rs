@@ -83,9 +83,9 @@ impl Proxy<'_> {
 
     pub(super) fn on_task_response(&mut self, request: TaskRequest, response: Message) {
         if request.method == Method::Result {
-            let mut end = self.end_from_response(&request.task, &response);
-            // "Task not found" can look like the tool's own error, but means that the tool's result is lost.
-            if is_about_missing_task(&response, &request.task) {
+            let mut end = self.read_tool_response(&request.task, &response);
+            // "Task t1 not found" means that the result is lost, whereas "file not found" is the tool's own error.
+            if error_mentions_task(&response, &request.task) && is_unknown_task(&response) {
                 end.outcome = Outcome::Unknown;
             }
             return self.deliver_task_end(request, end, response);
@@ -99,7 +99,7 @@ impl Proxy<'_> {
             self.send_to_client(response.text);
             return;
         };
-        if let Some(end) = self.end_from_status_report(&request.task, report) {
+        if let Some(end) = self.read_status_report(&request.task, report) {
             return self.deliver_task_end(request, end, response);
         }
 
@@ -122,7 +122,7 @@ impl Proxy<'_> {
     pub(super) fn on_task_notification(&mut self, notification: Message) {
         let task = unquoted_text(&notification.json["params"]["taskId"]);
         if let Some(report) = member(&notification.text, "params")
-            && let Some(end) = self.end_from_status_report(&task, report)
+            && let Some(end) = self.read_status_report(&task, report)
         {
             // A notification answers no request, so the request id is empty.
             let receipt = self.coordinator.finish_task(&mut self.journal, task, end, String::new(), now());
@@ -134,11 +134,11 @@ impl Proxy<'_> {
 
     /// Builds the response that the tool call would have had without a task, and reads its outcome. `report` is JSON
     /// text. `None` if the task is still running, or has completed with a result that the report does not include.
-    fn end_from_status_report(&self, task: &str, report: &str) -> Option<TaskEnd> {
+    fn read_status_report(&self, task: &str, report: &str) -> Option<TaskEnd> {
         for name in ["result", "error"] {
             if let Some(value) = member(report, name).filter(|value| *value != "null") {
                 let response = with_member(r#"{"jsonrpc":"2.0","id":null}"#, name, value)?;
-                return Some(self.end_from_response(task, &Message::parse(response)));
+                return Some(self.read_tool_response(task, &Message::parse(response)));
             }
         }
 
@@ -153,7 +153,7 @@ impl Proxy<'_> {
         let cause = fields["statusMessage"].as_str().map(|cause| format!(": {cause}")).unwrap_or_default();
         let response =
             rpc::error(ErrorCode::Internal, &Value::Null, &format!("the task has the status {status}{cause}"));
-        let mut end = self.end_from_response(task, &Message::parse(response.to_string()));
+        let mut end = self.read_tool_response(task, &Message::parse(response.to_string()));
         // A cancelled task counts as stopped by a person, unless its message says more, such as that it timed out.
         if status == "cancelled" && matches!(end.outcome, Outcome::Failed | Outcome::ErrorWithoutCause) {
             end.outcome = Outcome::Stopped;
@@ -161,7 +161,8 @@ impl Proxy<'_> {
         Some(end)
     }
 
-    fn end_from_response(&self, task: &str, response: &Message) -> TaskEnd {
+    /// Reads the outcome from the response to `tasks/result`, or from one that was built from a status report.
+    fn read_tool_response(&self, task: &str, response: &Message) -> TaskEnd {
         let error = &response.json["error"];
         let outcome = classify(response, Call::default(), self.options.strict);
 
@@ -177,9 +178,8 @@ impl Proxy<'_> {
     }
 }
 
-/// `tasks/result` also passes on the tool's own errors, such as "file not found", so the error must name the task.
-fn is_about_missing_task(response: &Message, task: &str) -> bool {
+fn error_mentions_task(response: &Message, task: &str) -> bool {
     let message = response.json["error"]["message"].as_str().unwrap_or_default();
     let names_id = message.split([' ', '"', '\'', ':']).any(|word| word == task);
-    (names_id || message.to_lowercase().contains("task not found")) && is_unknown_task(response)
+    names_id || message.to_lowercase().contains("task not found")
 }

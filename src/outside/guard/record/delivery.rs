@@ -7,14 +7,13 @@
 //!
 //! Outside that period, an identical request is a new write if the result counts as *seen*, or the call had no effect.
 //!
-//! | The reply | Counts as seen | Starts a warning period |
-//! |---|---|---|
-//! | A success, in time | Yes | No |
-//! | A success after the client's presumed timeout, which it may have missed | Yes | Yes |
-//! | An ordinary error, or a success on which an SDK may throw | Yes | Yes |
-//! | A rejection, or an error that leaves the outcome unknown, such as "timed out" | No | No |
-//! | "Still running" | Yes | Yes |
-//! | A reply that may hide a timeout, such as "Error executing tool send" | No | Yes |
+//! | The reply | Its state | Sets `seen_at` | Sets `warn_until` |
+//! |---|---|---|---|
+//! | A success, in time | `has_result` | Yes | No |
+//! | A success after the client's presumed timeout (`is_late`) | `has_result` | Yes | Yes |
+//! | An ordinary error, a success on which an SDK may throw, or "still running" | `has_result` | Yes | Yes |
+//! | "Error executing tool send", which names no cause | `may_hide_timeout` | No | Yes |
+//! | A rejection, which had no effect, or an explicit "timed out", which a person must check | Neither | No | No |
 
 use super::{DirectoryId, Record, SECOND, State, Timestamp};
 
@@ -51,13 +50,13 @@ impl Record {
 
     /// Whether a successful write, sent after the client saw this call's result, ends the warning period. For example,
     /// "write file" fails and "create folder" succeeds, so repeating the first call needs no warning.
-    ///
-    /// That does not apply if the work is still going on, or if the model may have seen an error for a
-    /// call that took effect. The write must also be from this call's working `directory`, which is assumed if an old
-    /// journal did not store it.
     pub(super) fn is_warning_period_ended_by_write(&self, directory: Option<DirectoryId>, sent_at: Timestamp) -> bool {
-        !matches!(self.state, State::RepliedStillRunning | State::SucceededButSdkMayThrow)
-            && directory.is_none_or(|directory| self.is_from_directory(directory))
-            && self.seen_at.is_some_and(|seen_at| seen_at < sent_at)
+        // These calls did not fail, so there was no cause for the write to fix.
+        if matches!(self.state, State::RepliedStillRunning | State::SucceededButSdkMayThrow) {
+            return false;
+        }
+        // An old journal did not store the write's working directory.
+        let is_same_directory = directory.is_none_or(|directory| self.is_from_directory(directory));
+        is_same_directory && self.seen_at.is_some_and(|seen_at| seen_at < sent_at)
     }
 }

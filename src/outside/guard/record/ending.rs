@@ -29,6 +29,7 @@ impl Record {
         self.mark_result_unseen();
     }
 
+    /// Whether to store `Unknown` in place of the outcome's own state, so that repeats are refused.
     const fn needs_person_after(&self, outcome: &Outcome) -> bool {
         match outcome {
             // None of these is a failure, even if the client's SDK may throw on a malformed result.
@@ -41,7 +42,7 @@ impl Record {
             Outcome::Failed | Outcome::ReadsLikeTimeout | Outcome::ErrorWithoutCause => {
                 self.treats_failure_as_unknown()
             }
-            // Such an end of a resend says nothing about the first send, which may have taken effect.
+            // If send 2 is rejected, asks for input or is stopped, send 1 may still have taken effect.
             Outcome::Rejected | Outcome::NeedsInput | Outcome::Stopped => self.is_resent,
             Outcome::Unknown => true,
         }
@@ -85,9 +86,8 @@ impl Record {
 
     /// Records a person's finding on whether the call took effect.
     pub(super) fn resolve(&mut self, resolution: Resolution) {
-        // The client has yet to see the resolution, unless it only confirms a known effect.
-        let confirms_known_effect = self.state.has_confirmed_effect() && resolution == Resolution::Applied;
-        if !confirms_known_effect {
+        let is_news_to_client = resolution == Resolution::NotApplied || !self.state.has_confirmed_effect();
+        if is_news_to_client {
             self.seen_at = None;
         }
         self.close_request();

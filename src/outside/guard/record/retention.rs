@@ -3,22 +3,24 @@
 //! There are two limits. New calls are compared with the record until [`Record::ignored_from`], and the record is
 //! deleted at [`Record::expires_at`]. For a call that sends an email:
 //!
-//! | The client | The record is ignored | The record is deleted |
-//! |---|---|---|
-//! | has read "sent" | At once, as a repeat means a second email | After 10 seconds |
-//! | has read "disk full" | After 10 minutes | After 10 minutes |
-//! | timed out, and missed the "sent" | Never while it exists | After 7 days |
-//! | has read the server's error "timed out" | Never while it exists | Not before a person *resolves* it, by checking for the email |
+//! | The server's response | State | Ignored | Deleted |
+//! |---|---|---|---|
+//! | An explicit error, "timed out" | `Unknown` | Never | Not before a person checks for the email |
+//! | "Invalid arguments" | `Rejected` | At once | After 10 seconds |
+//! | An error that only *may* be a timeout | `ErrorWithoutCause` | Never | After 7 days |
+//! | "Sent", which the client missed | `Succeeded` | Never | After 7 days |
+//! | "Disk full", which the client saw | `Failed` | After 10 minutes | After 10 minutes |
+//! | "Sent", which the client saw | `Succeeded` | At once: a repeat is a second email | After 10 seconds |
 //!
-//! Those 10 minutes are the *warning period*, which ends at `warn_until`. An email may have gone out before the error,
-//! so a repeat in that period first gets a warning.
+//! Those 10 minutes end at `warn_until`. An email may have gone out before the error, so until then a repeat first gets
+//! a warning.
 
 use super::{LONG_AGO, NEVER, Record, SECOND, State, Timestamp};
 
 /// How long a finished call is kept, in case its client cancels late or another process has yet to read the result.
 pub(in crate::guard) const BRIEF_RETENTION: i64 = 10 * SECOND;
 
-const RETENTION: i64 = 7 * 24 * 3_600 * SECOND;
+const LONG_RETENTION: i64 = 7 * 24 * 3_600 * SECOND;
 
 impl Record {
     /// When to delete the record, if it last changed at `now`. `None` keeps the record until it is resolved.
@@ -27,12 +29,11 @@ impl Record {
             return None;
         }
 
-        // With `--identity`, an operation may run only once, so its record must block repeats even after the client has
-        // seen the result.
-        let is_needed_only_briefly =
-            self.state == State::Rejected || (self.seen_at.is_some() && self.identity.is_none());
-        if !is_needed_only_briefly {
-            return Some(now + RETENTION);
+        let may_still_be_retried = self.seen_at.is_none();
+        // With `--identity`, the record must block repeats even after the client has seen the result.
+        let may_run_only_once = self.identity.is_some();
+        if self.state != State::Rejected && (may_still_be_retried || may_run_only_once) {
+            return Some(now + LONG_RETENTION);
         }
         let end_of_warning_period = self.warn_until.unwrap_or(LONG_AGO);
         Some(end_of_warning_period.max(now + BRIEF_RETENTION))
@@ -44,18 +45,21 @@ impl Record {
         match self.state {
             // There is no outcome yet.
             State::Running | State::BackgroundTask | State::Unknown => true,
-            // A person pressed Stop, perhaps after the effect. A repeat normally needs only a warning, but options such
-            // as `--strict` demand a person's check.
+            // Under options such as `--strict`, a person must check a call that was stopped or failed. A stopped call
+            // is still stored as `Stopped`, so the options are tested here. A failed call is stored as `Unknown`.
             State::Stopped => self.treats_failure_as_unknown(),
-            // The server has responded without an error, and will say no more. `--strict` blocks other calls to the
-            // tool until the client has seen that response.
+            // `--strict` blocks other calls to the tool until the client has seen the response.
             State::Succeeded | State::SucceededButSdkMayThrow | State::RepliedStillRunning => {
                 self.is_strict && self.seen_at.is_none()
             }
-            // A warning is enough for these. A failure that needs a person is stored as `Unknown`.
-            State::Failed | State::ReadsLikeTimeout | State::ErrorWithoutCause
-            // These had no effect, or a person has resolved them.
-            | State::NeedsInput | State::Rejected | State::Applied | State::NotApplied => false,
+            // A repeat needs at most a warning, or a person has already checked the call.
+            State::Failed
+            | State::ReadsLikeTimeout
+            | State::ErrorWithoutCause
+            | State::NeedsInput
+            | State::Rejected
+            | State::Applied
+            | State::NotApplied => false,
         }
     }
 
@@ -65,12 +69,15 @@ impl Record {
         if self.state == State::Rejected {
             return LONG_AGO;
         }
-        // A reply such as "Error executing tool send" does not tell the client whether the call took effect. So a
-        // repeat needs a warning for as long as the record exists.
+        // The response does not show whether the call took effect, so a repeat needs a warning however late it comes.
         if self.state.may_hide_timeout() {
             return NEVER;
         }
-        // If neither time is set, the client has no result, and may retry at any time.
-        self.warn_until.or(self.seen_at).unwrap_or(NEVER)
+        match (self.warn_until, self.seen_at) {
+            // The client has no result, and may retry at any time.
+            (None, None) => NEVER,
+            (Some(warn_until), _) => warn_until,
+            (None, Some(seen_at)) => seen_at,
+        }
     }
 }

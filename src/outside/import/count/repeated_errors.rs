@@ -13,31 +13,31 @@ use crate::import::task::{Call, Outcome};
 /// this rule.
 pub(in crate::import) fn mark_repeated_errors_ambiguous(calls: &mut [Call]) {
     // A client may make up a new ID for each attempt. The request is still the same.
-    let request_of = |call: &Call| call.payload_ignoring_caller_ids().map(|payload| payload.stable);
+    let payload_without_ids = |call: &Call| call.payload_ignoring_caller_ids().map(|payload| payload.stable);
     // Calls without logged arguments share the entry `None`, and so count as the same request.
     let mut times_sent: HashMap<Option<Fingerprint>, usize> = HashMap::new();
     for call in &*calls {
-        *times_sent.entry(request_of(call)).or_default() += 1;
+        *times_sent.entry(payload_without_ids(call)).or_default() += 1;
     }
 
     // Going backwards, this holds the payloads that succeeded after the current call.
     let mut accepted_later = HashSet::new();
     for call in calls.iter_mut().rev() {
-        let payload = call.stable_payload();
-        let is_repeated = times_sent[&request_of(call)] > 1;
+        let payload_with_ids = call.stable_payload();
+        let is_repeated = times_sent[&payload_without_ids(call)] > 1;
         let Some(end) = &mut call.end else { continue };
         let is_suspect = match end.outcome {
             // The error is like "something went wrong", and the same request was also sent before or after it.
             Outcome::Failed => is_repeated,
             // An error such as "template not found" blames the arguments, yet the same arguments later succeeded. Here
             // the IDs must be equal too, because a new ID could be what made the call succeed.
-            Outcome::Declined => payload.is_some() && accepted_later.contains(&payload),
+            Outcome::Declined => payload_with_ids.is_some() && accepted_later.contains(&payload_with_ids),
             _ => false,
         };
         if is_suspect {
             end.outcome = Outcome::AmbiguousError;
         } else if end.outcome.is_success() {
-            accepted_later.insert(payload);
+            accepted_later.insert(payload_with_ids);
         }
     }
 }

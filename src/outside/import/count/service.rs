@@ -34,41 +34,7 @@ enum Judgement {
 /// whether the log may lack deliveries.
 pub(super) fn count_from_service(task: &mut Task, source: Source, coverage: Coverage) {
     let mut known_effects = review_existing_effects(task);
-
-    let mut presumed_replays = 0_usize;
-    for call in &mut task.calls {
-        let delivery_count = call.deliveries.len();
-        let client_status = call.late_response.or(call.end).and_then(|end| end.outcome.status());
-        for delivery in call.deliveries.iter_mut().filter(|delivery| !has_certain_or_uncertain_effects(delivery)) {
-            // If the service passed the call on to another, which replayed it, this delivery is a replay too.
-            delivery.is_replay |= delivery.is_replayed_downstream;
-            if delivery.is_replay {
-                continue;
-            }
-
-            // With several deliveries, the log does not say which one sent the status that the client received.
-            let status = if delivery_count == 1 { delivery.status.or(client_status) } else { delivery.status };
-            let judgement = if status.is_some_and(is_success) {
-                judge_success(delivery, &call.key, task.access, source, &known_effects)
-            } else {
-                judge_failure(status, delivery_count, source)
-            };
-            match judgement {
-                Judgement::NoEffect => {}
-                Judgement::Effect => {
-                    let effect_at = delivery.responded_at.unwrap_or(delivery.arrived_at);
-                    delivery.effect_times.push(effect_at);
-                    known_effects.add(&call.key);
-                }
-                Judgement::Uncertain => delivery.uncertain_effects = 1,
-                Judgement::IdempotentRepeat => delivery.is_replay = true,
-                Judgement::PresumedReplay => {
-                    delivery.is_replay = true;
-                    presumed_replays += 1;
-                }
-            }
-        }
-    }
+    let presumed_replays = judge_deliveries_without_effects(task, source, &mut known_effects);
 
     let in_unlogged_deliveries = task.calls.iter().filter(|call| may_have_arrived_unlogged(call, coverage)).count();
     task.uncertain_effects = in_unlogged_deliveries + task.uncertain_effects_of_deliveries();
@@ -98,6 +64,45 @@ fn review_existing_effects(task: &mut Task) -> KnownEffects {
         }
     }
     known_effects
+}
+
+/// Applies a [`Judgement`] to each delivery that has no effect yet. Returns the number of presumed replays.
+fn judge_deliveries_without_effects(task: &mut Task, source: Source, known_effects: &mut KnownEffects) -> usize {
+    let mut presumed_replays = 0;
+    for call in &mut task.calls {
+        let delivery_count = call.deliveries.len();
+        let client_status = call.late_response.or(call.end).and_then(|end| end.outcome.status());
+        for delivery in call.deliveries.iter_mut().filter(|delivery| !has_certain_or_uncertain_effects(delivery)) {
+            // If the service passed the call on to another, which replayed it, this delivery is a replay too.
+            delivery.is_replay |= delivery.is_replayed_downstream;
+            if delivery.is_replay {
+                continue;
+            }
+
+            // With several deliveries, the log does not say which one sent the status that the client received.
+            let status = if delivery_count == 1 { delivery.status.or(client_status) } else { delivery.status };
+            let judgement = if status.is_some_and(is_success) {
+                judge_success(delivery, &call.key, task.access, source, known_effects)
+            } else {
+                judge_failure(status, delivery_count, source)
+            };
+            match judgement {
+                Judgement::NoEffect => {}
+                Judgement::Effect => {
+                    let effect_at = delivery.responded_at.unwrap_or(delivery.arrived_at);
+                    delivery.effect_times.push(effect_at);
+                    known_effects.add(&call.key);
+                }
+                Judgement::Uncertain => delivery.uncertain_effects = 1,
+                Judgement::IdempotentRepeat => delivery.is_replay = true,
+                Judgement::PresumedReplay => {
+                    delivery.is_replay = true;
+                    presumed_replays += 1;
+                }
+            }
+        }
+    }
+    presumed_replays
 }
 
 fn judge_success(

@@ -78,11 +78,11 @@ impl PlaceInCommand {
         {
             return failure;
         }
-        if output.is_error { self.outcome_after_error(output) } else { self.outcome_from_printed_text(output) }
+        if output.is_error { self.outcome_after_error(output) } else { self.outcome_without_error_flag(output) }
     }
 
     /// The log flags no error, but it may have no exit code, or only that of a later `tail`. So the text decides.
-    fn outcome_from_printed_text(&self, output: Output<'_>) -> Outcome {
+    fn outcome_without_error_flag(&self, output: Output<'_>) -> Outcome {
         let printed = output.printed();
         let outcome = outcome_of_text(printed.trim());
         if outcome.is_success() {
@@ -121,6 +121,7 @@ impl PlaceInCommand {
         if matches!(output.exit_code, Some(126 | 127)) || says_program_did_not_start(printed) {
             return Outcome::NotSent;
         }
+        // Ambiguous failures were returned above, so only a rejection is left.
         if let Some(rejection) = request_failure {
             return rejection;
         }

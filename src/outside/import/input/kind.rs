@@ -1,6 +1,6 @@
 //! Recognises a record by its keys, in any order.
 //!
-//! A *record* is a JSON object that is parsed as a whole: a span, a HAR entry, an event, a message or a run.
+//! A *record* is a JSON object that is parsed as a whole: a span, a HAR entry, an event, a message or a traced step.
 //! A *container* only holds records, as `{"spans": [...]}` does.
 
 use crate::evidence::words;
@@ -25,7 +25,7 @@ pub(in crate::import) enum RecordKind {
     /// A message or any other line of a transcript.
     Message,
     /// A Langfuse observation or a `LangSmith` run.
-    Run,
+    TracedStep,
 }
 
 /// What a member or element is expected to hold.
@@ -73,7 +73,7 @@ pub(super) fn record_kind(keys: &[String], expected: Expected) -> Option<RecordK
     let is_langsmith_run = has("run_type") || (has("dotted_order") && has("id"));
     let is_langfuse_run = has("type") && has_any(&["startTime", "start_time"]);
     if is_langsmith_run || is_langfuse_run {
-        return Some(RecordKind::Run);
+        return Some(RecordKind::TracedStep);
     }
 
     let is_otlp_span = has_any(&["spanId", "span_id"]) && has_any(&["startTimeUnixNano", "start_time_unix_nano"]);

@@ -44,15 +44,15 @@ pub(super) struct Position {
 pub(super) enum StreamError {
     /// The input ends inside a value.
     Truncated,
-    /// The input is not JSON.
+    /// The input is not JSON. In JSON Lines, the caller may skip the line and go on.
     Syntax(json::Error),
-    /// A failure that is not about the syntax, such as an I/O error or an exceeded limit.
-    Other(ImportError),
+    /// A failure that ends the reading of the file, such as an I/O error or an exceeded limit.
+    Fatal(ImportError),
 }
 
 impl<E: Into<ImportError>> From<E> for StreamError {
     fn from(error: E) -> Self {
-        Self::Other(error.into())
+        Self::Fatal(error.into())
     }
 }
 
@@ -144,20 +144,20 @@ impl<R: Read> JsonStream<R> {
             }
             b',' => {
                 self.advance(1);
-                if self.peek_required()? == closing { Err(self.invalid("trailing comma")) } else { Ok(true) }
+                if self.peek_required()? == closing { Err(self.syntax_error("trailing comma")) } else { Ok(true) }
             }
-            _ => Err(self.invalid(&format!("expected `,` or `{}`", char::from(closing)))),
+            _ => Err(self.syntax_error(&format!("expected `,` or `{}`", char::from(closing)))),
         }
     }
 
     /// Reads a member's key and the colon after it.
     pub(super) fn key(&mut self) -> Result<String, StreamError> {
         if self.peek_required()? != b'"' {
-            return Err(self.invalid("a key must be a string in double quotes"));
+            return Err(self.syntax_error("a key must be a string in double quotes"));
         }
         let key = self.parse_leniently()?;
         if self.peek_required()? != b':' {
-            return Err(self.invalid("expected `:`"));
+            return Err(self.syntax_error("expected `:`"));
         }
         self.advance(1);
         Ok(key)
@@ -196,7 +196,7 @@ impl<R: Read> JsonStream<R> {
                 self.advance(length);
                 Ok(members.into())
             }
-            Err(error @ StreamError::Other(_)) => Err(error),
+            Err(error @ StreamError::Fatal(_)) => Err(error),
             Err(_) => self.value(),
         }
     }
@@ -224,7 +224,7 @@ impl<R: Read> JsonStream<R> {
         self.peek_required()?;
         let (value, length) = match self.peek_value() {
             Ok(parsed) => parsed,
-            Err(error @ StreamError::Other(_)) => return Err(error),
+            Err(error @ StreamError::Fatal(_)) => return Err(error),
             Err(error) => {
                 let length = self.buffer_value()?;
                 let repaired = repair_unicode(&self.unread()[..length]);
@@ -247,7 +247,7 @@ impl<R: Read> JsonStream<R> {
         let mut values = serde_json::Deserializer::from_slice(start).into_iter();
         match values.next() {
             Some(Ok(value)) if values.byte_offset() < start.len() => return Ok((value, values.byte_offset())),
-            Some(Err(error)) if !error.is_eof() => return Err(self.syntax_error(&error)),
+            Some(Err(error)) if !error.is_eof() => return Err(self.locate_serde_error(&error)),
             _ => {}
         }
 
@@ -257,9 +257,9 @@ impl<R: Read> JsonStream<R> {
         if json_size::is_too_large(text) {
             let message =
                 format!("found one record with more than {}; remove it from the log", limit::json_size_text());
-            return Err(error_at(self.position, message));
+            return Err(fatal_error_at(self.position, message));
         }
-        serde_json::from_slice(text).map(|value| (value, length)).map_err(|error| self.syntax_error(&error))
+        serde_json::from_slice(text).map(|value| (value, length)).map_err(|error| self.locate_serde_error(&error))
     }
 
     /// Reads until the whole next value is in the buffer, and returns its length in bytes.
@@ -274,7 +274,7 @@ impl<R: Read> JsonStream<R> {
                 Some(Ok(IgnoredAny)) if values.byte_offset() < available || self.is_exhausted => {
                     return Ok(values.byte_offset());
                 }
-                Some(Err(error)) if !error.is_eof() => return Err(self.syntax_error(&error)),
+                Some(Err(error)) if !error.is_eof() => return Err(self.locate_serde_error(&error)),
                 _ => {}
             }
 
@@ -284,14 +284,14 @@ impl<R: Read> JsonStream<R> {
             }
             if available > VALUE_BYTES_MAX {
                 let message = format!("found one value of more than {} MiB", VALUE_BYTES_MAX >> 20);
-                return Err(error_at(self.position, message));
+                return Err(fatal_error_at(self.position, message));
             }
             wanted = (4 * available).min(VALUE_BYTES_MAX);
         }
     }
 
     /// `serde_json` counts lines and columns from the start of the value. This counts them from the start of the file.
-    fn syntax_error(&self, error: &serde_json::Error) -> StreamError {
+    fn locate_serde_error(&self, error: &serde_json::Error) -> StreamError {
         let text = error.to_string();
         let problem = text.rsplit_once(" at line ").map_or(text.as_str(), |(problem, _)| problem);
         let column =
@@ -300,7 +300,7 @@ impl<R: Read> JsonStream<R> {
         syntax_error_at(position, problem)
     }
 
-    pub(super) fn invalid(&self, problem: &str) -> StreamError {
+    pub(super) fn syntax_error(&self, problem: &str) -> StreamError {
         syntax_error_at(self.position, problem)
     }
 }
@@ -311,10 +311,10 @@ fn syntax_error_at(position: Position, problem: &str) -> StreamError {
     StreamError::Syntax(error)
 }
 
-pub(super) fn error_at(position: Position, message: impl Into<String>) -> StreamError {
+pub(super) fn fatal_error_at(position: Position, message: impl Into<String>) -> StreamError {
     let mut error = json::Error::at_path("", message);
     error.at = Some((position.line, position.column));
-    StreamError::Other(error.into())
+    StreamError::Fatal(error.into())
 }
 
 struct KeyCollector<'a>(&'a mut Vec<String>);

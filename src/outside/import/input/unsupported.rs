@@ -26,48 +26,38 @@ pub(in crate::import) struct UnsupportedFormat {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Category {
-    /// An archive or compressed data, which may hold anything.
-    Packed,
-    /// Text that mentions tool calls.
-    UnreadCalls,
+    /// An archive, compressed data, text that mentions tool calls, or the JSON log of an unsupported tool.
+    PossibleLog,
     /// Text or bytes without a signature, such as a banner before a log.
     Unidentified,
-    /// A known format that may hold calls.
-    OtherFormat,
-    /// A known format that never holds calls.
-    NoLog,
+    /// A known format that is not taken for a log, such as HTML or metrics.
+    Unrelated,
 }
 
 impl UnsupportedFormat {
     /// A text that [mentions calls](mentions_calls), but has no entry that can be read.
     pub(in crate::import) const UNREAD_CALLS: Self = Self {
-        category: Category::UnreadCalls,
+        category: Category::PossibleLog,
         found: "tool calls in a format that is not read",
         advice: "retryscope import --help lists the formats",
     };
     pub(super) const COMPRESSED_REPEATEDLY: Self =
-        Self { category: Category::Packed, found: "data that is compressed several times", advice: DECOMPRESS };
+        Self { category: Category::PossibleLog, found: "data that is compressed several times", advice: DECOMPRESS };
     /// A collector file that has metrics or logs but no traces.
     pub(super) const OTLP_WITHOUT_SPANS: Self = Self {
-        category: Category::NoLog,
+        category: Category::Unrelated,
         found: "OTLP metrics or logs but no spans",
         advice: "add the file exporter to the collector's traces pipeline",
     };
 
-    /// In a directory, a file with no sign of a log is skipped. If this is true, the file is reported instead, because
-    /// skipping it could hide a duplicate.
-    pub(in crate::import) const fn is_packed_or_mentions_calls(self) -> bool {
-        matches!(self.category, Category::Packed | Category::UnreadCalls)
+    /// In a directory, a possible log is reported, because skipping it could hide a duplicate. Other files are skipped.
+    pub(in crate::import) fn may_be_log(self) -> bool {
+        self.category == Category::PossibleLog
     }
 
     /// Whether JSON may still follow the bytes that [`by_first_bytes`] judged, as it does after a banner.
     pub(super) fn may_be_preamble(self) -> bool {
         self.category == Category::Unidentified
-    }
-
-    /// False only for a format that never has calls, such as metrics.
-    pub(in crate::import) fn can_hold_calls(self) -> bool {
-        self.category != Category::NoLog
     }
 }
 
@@ -109,7 +99,7 @@ pub(super) fn by_first_bytes(head: &[u8]) -> Option<UnsupportedFormat> {
     let (category, found, advice) = if is_binary {
         (Category::Unidentified, "binary data, perhaps OTLP protobuf", TO_JSON_EXPORTER)
     } else if text.starts_with(b"<") {
-        (Category::OtherFormat, "XML or HTML", TO_EVENTS)
+        (Category::Unrelated, "XML or HTML", TO_EVENTS)
     } else if column_count >= 3 {
         (Category::Unidentified, "text that may be CSV", TO_EVENTS)
     } else {
@@ -121,19 +111,19 @@ pub(super) fn by_first_bytes(head: &[u8]) -> Option<UnsupportedFormat> {
 /// Recognises a binary format by its magic number.
 fn by_signature(head: &[u8]) -> Option<UnsupportedFormat> {
     let (category, found, advice) = if head.starts_with(b"PK\x03\x04") {
-        (Category::Packed, "a zip archive", EXTRACT)
+        (Category::PossibleLog, "a zip archive", EXTRACT)
     } else if head.get(257..262) == Some(b"ustar") {
-        (Category::Packed, "a tar archive", EXTRACT)
+        (Category::PossibleLog, "a tar archive", EXTRACT)
     } else if head.starts_with(b"BZh") {
-        (Category::Packed, "bzip2 data", DECOMPRESS)
+        (Category::PossibleLog, "bzip2 data", DECOMPRESS)
     } else if head.starts_with(b"\xfd7zXZ") {
-        (Category::Packed, "xz data", DECOMPRESS)
+        (Category::PossibleLog, "xz data", DECOMPRESS)
     } else if head.starts_with(b"PAR1") {
-        (Category::OtherFormat, "a Parquet file", "export its rows as JSON Lines")
+        (Category::Unrelated, "a Parquet file", "export its rows as JSON Lines")
     } else if head.starts_with(b"SQLite format") {
-        (Category::OtherFormat, "a SQLite database", "export the conversation or spans as JSON")
+        (Category::Unrelated, "a SQLite database", "export the conversation or spans as JSON")
     } else if head.starts_with(b"\xd4\xc3\xb2\xa1") || head.starts_with(b"\x0a\x0d\x0d\x0a") {
-        (Category::OtherFormat, "a packet capture", "record the requests as HAR, with a browser or mitmproxy")
+        (Category::Unrelated, "a packet capture", "record the requests as HAR, with a browser or mitmproxy")
     } else {
         return None;
     };
@@ -165,12 +155,12 @@ pub(super) fn by_keys(keys: &[String]) -> Option<UnsupportedFormat> {
     } else if has_all(&["strategy", "fault"]) {
         let found = "a scenario or the result of a run";
         return Some(UnsupportedFormat {
-            category: Category::NoLog,
+            category: Category::Unrelated,
             found,
             advice: "a scenario opens with `retryscope FILE`",
         });
     } else {
         return None;
     };
-    Some(UnsupportedFormat { category: Category::OtherFormat, found, advice })
+    Some(UnsupportedFormat { category: Category::PossibleLog, found, advice })
 }

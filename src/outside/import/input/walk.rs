@@ -1,6 +1,6 @@
 //! Finds the records in a JSON file, and passes them to a [`Sink`] one at a time.
 //!
-//! A *record* is an object that is parsed as a whole: a span, a HAR entry, an event, a message or a tool run. A
+//! A *record* is an object that is parsed as a whole: a span, a HAR entry, an event, a message or a traced step. A
 //! *container* is an object or array around records. It is streamed, and never held in memory. A *document* is a
 //! top-level value, so JSON Lines has one on each line. This document is a container with one record:
 //!
@@ -32,7 +32,7 @@ use retryscope_core::model::text::{Text, fit};
 use serde_json::{Map, Value};
 
 use super::kind::{Expected, RecordKind, record_kind};
-use super::stream::{JsonStream, Position, StreamError, error_at};
+use super::stream::{JsonStream, Position, StreamError, fatal_error_at};
 use super::unsupported::{self, UnsupportedFormat};
 use crate::import::ImportError;
 use crate::import::transcript::unread;
@@ -99,7 +99,7 @@ pub(in crate::import) fn walk(reader: impl Read, sink: &mut impl Sink) -> Result
     };
     match walker.read_documents() {
         Ok(()) => Ok(walker.format_problems),
-        Err(StreamError::Other(error)) => Err(error),
+        Err(StreamError::Fatal(error)) => Err(error),
         Err(error) => Err(walker.with_location(error)),
     }
 }
@@ -138,7 +138,10 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
     fn read_value(&mut self, expected: Expected, parent: Parent) -> Result<(), StreamError> {
         let first_byte = self.stream.peek_required()?;
         if self.depth > DEPTH_MAX {
-            return Err(error_at(self.stream.position(), format!("found more than {DEPTH_MAX} levels of nesting")));
+            return Err(fatal_error_at(
+                self.stream.position(),
+                format!("found more than {DEPTH_MAX} levels of nesting"),
+            ));
         }
         if expected.implies_log() {
             self.sink.note_log_structure();
@@ -155,7 +158,10 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
             _ => {
                 let position = self.stream.position();
                 let found = json::described(&self.stream.value()?);
-                return Err(error_at(position, format!("found {found}, allowed: an object or an array of objects")));
+                return Err(fatal_error_at(
+                    position,
+                    format!("found {found}, allowed: an object or an array of objects"),
+                ));
             }
         }
         self.depth -= 1;
@@ -213,16 +219,17 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
 
         // `{"messages": []}` and `{"spans": [], "total": 0}` have no records, but their formats are known.
         let has_only_known_keys = keys.iter().all(|key| Expected::under(key).is_some());
-        let is_empty_container =
-            has_only_known_keys || keys.iter().filter_map(|key| Expected::under(key)).any(Expected::implies_log);
-        if expected == Expected::Document && !is_empty_container && self.format_problems.unknown_object_error.is_none()
-        {
+        if has_only_known_keys || keys.iter().filter_map(|key| Expected::under(key)).any(Expected::implies_log) {
+            return;
+        }
+
+        if expected == Expected::Document && self.format_problems.unknown_object_error.is_none() {
             let keys = fit(&Text::new(&keys.join(", ")), 80, "...");
             let message = format!(
                 "found an object in no known format, with the keys {keys}; allowed: an agent transcript, OTLP, Jaeger \
                  or Zipkin spans, HAR, or an event log (see retryscope import --help)"
             );
-            self.format_problems.unknown_object_error = Some(self.with_location(error_at(position, message)));
+            self.format_problems.unknown_object_error = Some(self.with_location(fatal_error_at(position, message)));
         }
     }
 
@@ -307,8 +314,8 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
     fn with_location(&self, error: StreamError) -> ImportError {
         let mut error = match error {
             StreamError::Truncated => json::Error::at_path("", "the file is truncated: it ends inside a JSON value"),
-            StreamError::Syntax(error) | StreamError::Other(ImportError::Invalid(error)) => error,
-            StreamError::Other(other) => return other,
+            StreamError::Syntax(error) | StreamError::Fatal(ImportError::Invalid(error)) => error,
+            StreamError::Fatal(other) => return other,
         };
         let separator = if self.path.is_empty() || error.path.is_empty() { "" } else { "." };
         error.path = format!("{}{separator}{}", self.path, error.path);

@@ -48,7 +48,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         // In JSON Lines, two kinds of damage could still parse: the tail of a record, such as `42}`, and a line such as
         // `{"args":`, which would take the next line for its value.
         if previous_layout == Layout::OneLine && (!b"{[".contains(&first_byte) || self.stream.is_cut_before_value()) {
-            return Err(self.stream.invalid("expected a record"));
+            return Err(self.stream.syntax_error("expected a record"));
         }
         self.read_value(Expected::Document, Parent::None)
     }
@@ -63,7 +63,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
                 previous_layout != Layout::Unknown
             }
             StreamError::Syntax(_) => previous_layout == Layout::OneLine,
-            StreamError::Other(_) => return Err(self.with_location(error).into()),
+            StreamError::Fatal(_) => return Err(self.with_location(error).into()),
         };
         let error = self.with_location(error);
 
