@@ -39,7 +39,9 @@
 //! let world = Snapshot::at(&trace, Time::from_ms(90_000));
 //! assert_eq!((world.belief(), world.ledger.len()), (Belief::Done, 2));
 //!
-//! assert_eq!((trace.tally().verdict(), trace.worst()), (Verdict::Duplicate, OutcomeKind::QuietDuplicate));
+//! assert_eq!(trace.tally().verdict(), Verdict::Duplicate);
+//! // Each agent has an outcome, and `worst` picks the worst. This run has one agent.
+//! assert_eq!(trace.worst(), OutcomeKind::QuietDuplicate);
 //! ```
 //!
 //! # Modules, in the order of the data flow
@@ -52,7 +54,7 @@
 //! The other modules implement the program, and are left out of this documentation. The repository's
 //! `docs/internals/architecture.md` describes them.
 
-#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests simulate plain scenarios"))]
+#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests may simulate without a RunSpec"))]
 
 #[doc(hidden)]
 pub mod cli;

@@ -6,6 +6,7 @@
 use strum::VariantArray;
 
 use crate::model::circumstance::{Circumstance, CircumstanceKind, Rewording};
+use crate::model::fault::{MessageDelivery, RequestDelivery};
 use crate::model::spec::conversion::rewording_in;
 use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::model::{AgentId, Fault, Scenario, SimDuration, Task, Time};
@@ -82,14 +83,15 @@ impl Question {
         }
     }
 
-    /// The change that answers this question about `run`, which is in the circumstances `in_force`.
+    /// The change that answers this question about `run`. `selected` are the circumstances that are on in the
+    /// walkthrough.
     ///
     /// `rewording` is how the model rewords its call in the lesson. Pass `None` if that does not suit the run's task,
     /// and a default rewording is used.
     pub fn change(
         self,
         run: &Trace,
-        in_force: &[Circumstance],
+        selected: &[Circumstance],
         rewording: Option<&Rewording>,
     ) -> Result<RunChange, Obstacle> {
         let scenario = run.scenario();
@@ -97,7 +99,9 @@ impl Question {
         if kind == CircumstanceKind::KeyExpiry && !scenario.contract.stores_keys() {
             return Err(Obstacle::NoStoredKeys);
         }
-        if in_force.iter().any(|other| other.kind() == kind && settles_question(other, run)) {
+        // A question is asked only once, except that a speaker may lengthen the timeout until it exceeds a delay.
+        let was_asked = selected.iter().any(|other| other.kind() == kind && was_simulated(other, run));
+        if was_asked && kind != CircumstanceKind::LongerTimeout {
             return Err(Obstacle::AlreadySo);
         }
 
@@ -120,15 +124,11 @@ impl Question {
     }
 }
 
-/// Whether `circumstance`, which the run already has, makes it pointless to ask the same question again.
-fn settles_question(circumstance: &Circumstance, run: &Trace) -> bool {
-    match circumstance {
-        // A speaker may lengthen the timeout again, until it exceeds a delay.
-        Circumstance::LongerTimeout(_) => false,
-        // The run may have ended before the crash was due, and then the question is still open.
+/// A selected circumstance may never happen: the run ends before the restart is due, or has no room for another agent.
+fn was_simulated(selected: &Circumstance, run: &Trace) -> bool {
+    match selected {
         Circumstance::Restart { .. } => has_restart(run),
-        // Any other settles the question, unless the simulation left it out for adding too many agents.
-        _ => !run.spec().unsimulated_circumstances().contains(&circumstance),
+        _ => !run.spec().unsimulated_circumstances().contains(&selected),
     }
 }
 
@@ -142,19 +142,16 @@ pub fn has_restart(run: &Trace) -> bool {
 }
 
 fn change_to_lost_request(scenario: &Scenario) -> Result<RunChange, Obstacle> {
-    let fault = Fault::preset("lost-request").expect("a preset");
-    let (lost, _response) = fault.of_call(1);
     let (first_request, _response) = scenario.fault.of_call(1);
-    if first_request == lost { Err(Obstacle::AlreadySo) } else { Ok(RunChange::Fault(fault)) }
+    if first_request == RequestDelivery::Once(MessageDelivery::Lost) {
+        return Err(Obstacle::AlreadySo);
+    }
+    Ok(RunChange::Fault(Fault::preset("lost-request").expect("a preset")))
 }
 
 /// Refuses a circumstance that adds nothing to the run, or that cannot be simulated truthfully.
 fn check_can_add(circumstance: &Circumstance, run: &Trace) -> Result<(), Obstacle> {
-    let changed = run.spec().with(|parts| {
-        // The file's expected outcome describes the run before the change.
-        parts.base_scenario.expect = None;
-        parts.add(circumstance.clone());
-    });
+    let changed = spec_with(run, Some(circumstance));
 
     if let Circumstance::Rewording(_) = circumstance {
         let is_decided = run.agents().all(|agent| changed.key_of(agent).defines_reworded_retry(run.strategy_of(agent)));
@@ -162,8 +159,7 @@ fn check_can_add(circumstance: &Circumstance, run: &Trace) -> Result<(), Obstacl
             return Err(Obstacle::UndecidedKey);
         }
     }
-    // Even if the circumstance is not listed, the file's own settings or faults may have the same effect.
-    if is_already_so(circumstance, run, &changed) {
+    if is_implied_by_scenario(circumstance, run, &changed) {
         return Err(Obstacle::AlreadySo);
     }
     if !changed.unsimulated_circumstances().is_empty() {
@@ -172,21 +168,31 @@ fn check_can_add(circumstance: &Circumstance, run: &Trace) -> Result<(), Obstacl
     changed.check().map_err(|_| Obstacle::Contradiction)
 }
 
-/// Whether a circumstance adds nothing to the run. `changed` is the run's spec with the circumstance added and
-/// its `expect` removed.
-fn is_already_so(circumstance: &Circumstance, run: &Trace, changed: &RunSpec) -> bool {
+/// The run's spec with any `added` circumstance. It drops the file's expected outcome, which a change may falsify.
+fn spec_with(run: &Trace, added: Option<&Circumstance>) -> RunSpec {
+    run.spec().with(|parts| {
+        parts.base_scenario.expect = None;
+        if let Some(circumstance) = added {
+            parts.add(circumstance.clone());
+        }
+    })
+}
+
+/// Whether the run's own settings or faults have the effect of a circumstance that nobody selected. For example, the
+/// scenario's service ignores keys anyway. `changed` is the spec with the circumstance.
+fn is_implied_by_scenario(circumstance: &Circumstance, run: &Trace, changed: &RunSpec) -> bool {
     let spec = run.spec();
-    let unchanged = spec.with(|parts| parts.base_scenario.expect = None);
-    let has_same_settings = changed.settings() == unchanged.settings();
+    let has_same_settings = changed.settings() == spec_with(run, None).settings();
     let mut other_tasks = run.agents().skip(1).map(|agent| run.task_of(agent));
     let task = &run.scenario().task;
 
     match circumstance {
         // A file can also state a rewording as its strategy's `drift`, which changes the arguments of a retry.
         Circumstance::Rewording(_) => rewording_in(spec.base_scenario()).is_some(),
-        // This makes the service store errors, and answers the first effect with a 500. Both must be so already.
+        // The circumstance has two parts: a setting (the service stores errors) and a 500 after the first effect.
         Circumstance::ErrorAfterEffect => has_same_settings && has_error_after_first_effect(run),
         Circumstance::NoResponses => loses_every_response(run),
+        // No question asks about these three.
         Circumstance::TurnRepeats(_) | Circumstance::Rejected | Circumstance::PersonDecides(_) => {
             spec.circumstances().contains(circumstance)
         }
@@ -217,13 +223,13 @@ fn loses_every_response(run: &Trace) -> bool {
     responses().count() > 1 && responses().all(|response| response.arrives_at().is_none())
 }
 
-/// The time between the first two of the first agent's requests that reach the service.
+/// How long the service must keep a key to recognise the first agent's retry. `None` unless two attempts arrive.
 fn time_to_retry(run: &Trace) -> Option<SimDuration> {
-    let is_sent_by_first_agent = |message: &&Message| {
+    let is_first_agents_attempt = |message: &&Message| {
         message.agent == AgentId::default() && matches!(message.payload, Payload::Request { copy_of: None, .. })
     };
     let mut arrivals: Vec<Time> =
-        run.messages().filter(is_sent_by_first_agent).filter_map(Message::arrives_at).collect();
+        run.messages().filter(is_first_agents_attempt).filter_map(Message::arrives_at).collect();
     arrivals.sort_unstable();
     let [first, second] = arrivals.first_chunk()?;
     Some(second.since(*first))

@@ -234,11 +234,10 @@ impl SpanBuilder<'_> {
         (method, format!("/{}", self.trace.task_of(agent).tool))
     }
 
-    /// Adds the transport span of a message. A lookup gets its client span here too.
+    /// Finds the name and parent of a message's span. A lookup's parent, its client span, is created here.
     fn on_sent(&mut self, agent: AgentId, message: &Message) {
         let at = message.sent_at;
         let id = message.id;
-        let run_end = self.trace.end();
         let (name, parent) = match message.payload {
             Payload::Request { copy_of: Some(original), .. } => {
                 (format!("copy {id} of {original}"), self.latest_attempt_span(agent))
@@ -263,8 +262,14 @@ impl SpanBuilder<'_> {
             }
         }
 
-        let to = message.arrives_at().unwrap_or(at).min(run_end);
-        let span = self.add(Actor::Transport, name, (at, to), parent);
+        self.add_transport_span(message, name, parent);
+    }
+
+    fn add_transport_span(&mut self, message: &Message, name: String, parent: Option<usize>) {
+        let Message { id, sent_at, .. } = *message;
+        let run_end = self.trace.end();
+        let to = message.arrives_at().unwrap_or(sent_at).min(run_end);
+        let span = self.add(Actor::Transport, name, (sent_at, to), parent);
         if let Payload::Request { copy_of: Some(original), .. } = message.payload {
             self.spans[span].links.push(self.index.transports[original.index()]);
         }

@@ -34,7 +34,7 @@ struct Subject {
 }
 
 impl Clips {
-    /// Records the page's frames as a clip, and returns the clip's index.
+    /// Returns the index of the page's clip, which is added to the film unless an earlier page has the same one.
     pub(super) fn record(&mut self, app: &mut App, film: &mut Film) -> usize {
         // The code is exported as HTML, so the picture must not contain it.
         app.hide_code();
@@ -84,8 +84,7 @@ pub(super) fn capture_step(app: &mut App, film: &mut Film, frame: Frame) -> Step
     let is_question = lesson.page().kind == PageKind::Question;
     let is_stopped_within_instant = frame.position.event_limit.is_some();
     let caption_reveals_too_much = hides_column || shows_chat || is_question || is_stopped_within_instant;
-    let shows_single_run = app.screen == Screen::Run;
-    if caption_reveals_too_much || !shows_single_run {
+    if caption_reveals_too_much || app.screen != Screen::Run {
         step.caption = String::new();
         step.tone = "";
     }

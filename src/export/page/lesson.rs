@@ -47,13 +47,13 @@ const KEYS: Keys = &[
 ];
 
 /// Renders a lesson as one HTML page. The advanced chapters, if any, are linked from its last page.
-pub fn lesson(lesson: &LessonState, ascii: bool) -> Result<String, String> {
+pub fn lesson(state: &LessonState, ascii: bool) -> Result<String, String> {
     let mut recording =
         Recording { film: Film::new(Rows::SHARED_WINDOW), clips: Clips::default(), summaries: Summaries::new(ascii) };
     let mut sections = Vec::new();
-    visit_pages(lesson, ascii, |app| sections.push(section(app, &mut recording)))?;
+    visit_pages(state, ascii, |app| sections.push(section(app, &mut recording)))?;
     sections.extend(recording.summaries.into_sections());
-    let Lesson { title, about, .. } = &lesson.lesson;
+    let Lesson { title, about, .. } = &state.lesson;
     Ok(Page { kind: "lesson", title, description: about, keys: &[KEYS], sections, aside: None, transcript: None }
         .html(&recording.film))
 }
@@ -69,8 +69,8 @@ struct Recording {
 }
 
 /// Opens each page in turn: those of the main lesson, and then those of the advanced chapters.
-pub(super) fn visit_pages(lesson: &LessonState, ascii: bool, mut visit: impl FnMut(&mut App)) -> Result<(), String> {
-    let mut app = App::with_lesson(lesson.clone(), Appearance { ascii, ..Appearance::default() })
+pub(super) fn visit_pages(state: &LessonState, ascii: bool, mut visit: impl FnMut(&mut App)) -> Result<(), String> {
+    let mut app = App::with_lesson(state.clone(), Appearance { ascii, ..Appearance::default() })
         .map_err(|error| error.to_string())?;
     // The app draws only its picture, because the text and the controls are HTML.
     app.medium = Medium::Page;
@@ -96,14 +96,14 @@ pub(super) fn is_summary(app: &App) -> bool {
 
 /// The CSS classes of the page's section.
 pub(super) fn section_classes(app: &App) -> &'static str {
-    let lesson = app.lesson_state();
-    match (lesson.page().kind, app.slide()) {
+    let state = app.lesson_state();
+    match (state.page().kind, app.slide()) {
         (PageKind::Question, _) => "question",
         (PageKind::Answer, _) => "answer",
         // A text slide looks like a title, unless it has a bar chart.
-        (_, Some(Slide::Text { .. })) if bars(lesson.staging()).is_empty() => "title",
+        (_, Some(Slide::Text { .. })) if bars(state.staging()).is_empty() => "title",
         // The lesson opens with a conversation, in place of the explanation of its run.
-        _ if lesson.is_title_page() && lesson.staging().chat.is_some() => "plain opening",
+        _ if state.is_title_page() && state.staging().chat.is_some() => "plain opening",
         _ => "plain",
     }
 }
@@ -115,13 +115,13 @@ fn section(app: &mut App, recording: &mut Recording) -> Element {
     let has_stage = app.slide().is_none() && !is_summary;
     let clip = if has_stage { Some(clips.record(app, film)) } else { None };
 
-    let lesson = app.lesson_state();
-    let (number, _) = lesson.progress();
-    let id = if lesson.is_advanced() { format!("advanced-{number}") } else { number.to_string() };
+    let state = app.lesson_state();
+    let (number, _) = state.progress();
+    let id = if state.is_advanced() { format!("advanced-{number}") } else { number.to_string() };
     let mut section = element("section")
         .attribute("id", &id)
         .class(section_classes(app))
-        .attribute("data-chapter", lesson.beat().chapter)
+        .attribute("data-chapter", state.beat().chapter)
         .optional_attribute("data-clip", clip);
     let text = text(app);
 
@@ -135,15 +135,15 @@ fn section(app: &mut App, recording: &mut Recording) -> Element {
     } else {
         section = section.child(text.children(cues(app))).children(figure::of_page(app));
     }
-    section.children(question_options(lesson)).children(ending(lesson))
+    section.children(question_options(state)).children(ending(state))
 }
 
-fn question_options(lesson: &LessonState) -> Option<Element> {
-    let question = lesson.beat().question.as_ref()?;
-    if lesson.page().kind == PageKind::Question {
+fn question_options(state: &LessonState) -> Option<Element> {
+    let question = state.beat().question.as_ref()?;
+    if state.page().kind == PageKind::Question {
         return Some(question::options(question));
     }
-    let has_headline = lesson.staging().headline.is_some();
+    let has_headline = state.staging().headline.is_some();
     Some(question::answers(question, has_headline))
 }
 
@@ -179,53 +179,53 @@ fn cues(app: &App) -> Option<Element> {
 
 /// The chapter, the headline, the sentences and the source.
 pub(super) fn text(app: &App) -> Element {
-    let lesson = app.lesson_state();
+    let state = app.lesson_state();
     // The line above the headline may also list the fixes that the lesson has tried so far.
     let fixes = tried_fixes(app).map(|fixes| element("span").class("trail").text(fixes));
-    let chapter = element("p").class("place").text(chapter_label(lesson)).children(fixes);
+    let chapter = element("p").class("place").text(chapter_label(state)).children(fixes);
     let text = element("div").class("text").child(chapter);
     let headline = headline(app).map(|words| element("h2").prose(words));
-    let sentences = lesson.narration().iter().map(|sentence| element("p").prose(sentence));
+    let sentences = state.narration().iter().map(|sentence| element("p").prose(sentence));
 
     // A question follows the sentences that set it up.
-    if lesson.page().kind == PageKind::Question {
+    if state.page().kind == PageKind::Question {
         return text.children(sentences).children(headline).children(speech::paragraph(app));
     }
     // The sentences of a text slide are part of its figure.
     if matches!(app.slide(), Some(Slide::Text { .. })) {
         return text.children(headline);
     }
-    let source = lesson.staging().source.as_deref().map(link::paragraph);
+    let source = state.staging().source.as_deref().map(link::paragraph);
     text.children(headline).children(sentences).children(source).children(speech::paragraph(app))
 }
 
 /// A question page shows its question. Any other page shows its own headline, or else the question that it answers, or
 /// else the lesson's title if it is the title page.
 fn headline(app: &App) -> Option<&Text> {
-    let lesson = app.lesson_state();
-    let question = lesson.beat().question.as_ref().map(|question| &question.ask);
-    if lesson.page().kind == PageKind::Question {
+    let state = app.lesson_state();
+    let question = state.beat().question.as_ref().map(|question| &question.ask);
+    if state.page().kind == PageKind::Question {
         return question;
     }
-    let shows_title = lesson.is_title_page() && !lesson.is_at_end() && app.slide().is_none();
-    let title = if shows_title { Some(&lesson.lesson.title) } else { None };
-    lesson.staging().headline.as_ref().or(question).or(title)
+    let shows_title = state.is_title_page() && !state.is_at_end() && app.slide().is_none();
+    let title = if shows_title { Some(&state.lesson.title) } else { None };
+    state.staging().headline.as_ref().or(question).or(title)
 }
 
 /// The chapter's title. A question has its number instead, because a title can give the answer away.
-pub(super) fn chapter_label(lesson: &LessonState) -> String {
-    let part = if lesson.is_advanced() { format!("{}: ", advanced_heading(lesson)) } else { String::new() };
-    if lesson.page().kind == PageKind::Question {
-        let earlier = lesson.lesson.beats[..lesson.page().beat].iter().filter(|beat| beat.question.is_some());
+pub(super) fn chapter_label(state: &LessonState) -> String {
+    let part = if state.is_advanced() { format!("{}: ", advanced_heading(state)) } else { String::new() };
+    if state.page().kind == PageKind::Question {
+        let earlier = state.lesson.beats[..state.page().beat].iter().filter(|beat| beat.question.is_some());
         format!("{part}Question {}", earlier.count() + 1)
     } else {
-        format!("{part}{}", lesson.lesson.chapters[lesson.beat().chapter].title)
+        format!("{part}{}", state.lesson.chapters[state.beat().chapter].title)
     }
 }
 
 /// The recipe and the next step, on the last summary.
-pub(super) fn next_steps(lesson: &LessonState) -> Vec<Element> {
-    if !offers_next_steps(lesson) {
+pub(super) fn next_steps(state: &LessonState) -> Vec<Element> {
+    if !offers_next_steps(state) {
         return Vec::new();
     }
     vec![
@@ -235,21 +235,21 @@ pub(super) fn next_steps(lesson: &LessonState) -> Vec<Element> {
 }
 
 /// The next steps and, on a last page, the score and the link to the advanced chapters.
-fn ending(lesson: &LessonState) -> Option<Element> {
-    let mut parts = next_steps(lesson);
-    if lesson.is_at_end() {
+fn ending(state: &LessonState) -> Option<Element> {
+    let mut parts = next_steps(state);
+    if state.is_at_end() {
         // The script fills in the score.
-        parts.push(element("p").child(element("span").class("score")).children(advanced_link(lesson)));
+        parts.push(element("p").child(element("span").class("score")).children(advanced_link(state)));
     }
     if parts.is_empty() { None } else { Some(element("div").class("ending").children(parts)) }
 }
 
 /// The link to the advanced chapters, if the next chapter is the first of them.
-fn advanced_link(lesson: &LessonState) -> Option<Element> {
-    let mut next_chapter = lesson.clone();
+fn advanced_link(state: &LessonState) -> Option<Element> {
+    let mut next_chapter = state.clone();
     next_chapter.chapter_forward();
-    if lesson.is_advanced() || !next_chapter.is_advanced() {
+    if state.is_advanced() || !next_chapter.is_advanced() {
         return None;
     }
-    Some(element("a").attribute("href", "#advanced-1").text(advanced_heading(lesson)))
+    Some(element("a").attribute("href", "#advanced-1").text(advanced_heading(state)))
 }

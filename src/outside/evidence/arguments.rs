@@ -144,7 +144,7 @@ impl Arguments {
         }
     }
 
-    /// Compares by `identity` instead of the whole payload. For a shell command, `identity` omits options such as
+    /// Changes what is compared, but not what is shown. For a shell command, `identity` omits options such as
     /// `--timeout`.
     pub(crate) fn identified_by(self, tool_or_route: &str, identity: &Value) -> Self {
         let normalized = spelling::normalized_json(identity);
@@ -157,7 +157,7 @@ impl Arguments {
         }
     }
 
-    /// A copy that shows `fields`, but is still compared by the original arguments.
+    /// Changes what is shown, but not what is compared.
     pub(crate) fn shown_as(&self, fields: &Value) -> Self {
         Self {
             shown_json: StoredJson::new(fields),
@@ -237,13 +237,13 @@ fn shortened(value: &Value) -> Value {
     }
 }
 
-/// Whether a field describes the attempt rather than the task, as `retry_count` does.
+/// Whether a retry may give a field any new value, as with `retry_count`.
 pub(crate) fn is_retry_setting(name: &str) -> bool {
     words::list_contains_any(RETRY_SETTING_WORDS, &words::split(name))
 }
 
-/// Whether a field is named after one run or attempt, as `run_id` is.
-pub(super) fn names_run(name: &str) -> bool {
+/// Whether a field is named after one execution of a job, as `run_id` is. A UUID in it may change if the job restarts.
+pub(super) fn names_job_execution(name: &str) -> bool {
     words::split(name)
         .iter()
         .any(|word| words::list_contains(PER_ATTEMPT_WORDS, word) || words::list_contains("job workflow step", word))

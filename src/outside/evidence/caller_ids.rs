@@ -3,11 +3,12 @@
 //! Such an ID works like an idempotency key, so a new one does not prove a new operation. A different ID of an
 //! existing object does prove one: `create_refund` with another `order_id` refunds another order.
 //!
-//! | The field | Example | Made up if |
+//! | The first row that fits the field | Example | Made up? |
 //! |---|---|---|
-//! | is for deduplication | `MessageDeduplicationId` | always |
-//! | is named as the caller's own | `newClientOrderId` | the call does not act on an existing object of that kind |
-//! | names what the call creates | `order_id` in `place_order` | its value looks random |
+//! | Is for deduplication | `MessageDeduplicationId` | Yes |
+//! | May name an existing object | `client_order_id` in `cancel_order` | No |
+//! | Is named as the caller's own | `newClientOrderId` | Yes |
+//! | Names the new object | `order_id` in `place_order` | If its value looks random |
 //!
 //! These are guesses. They may link a retry to a failed call, but a repeated value never counts as protection against
 //! duplicates.
@@ -108,29 +109,38 @@ impl CallName {
             return true;
         }
 
-        // In `refund_order`, `client_order_id` names an existing order. But `client_refund_id` repeats the verb, so it
-        // names the new refund, and `client_request_id` is new too.
-        let verb = self.words.iter().find(|word| words::list_contains(ACTS_ON_EXISTING, word));
-        let may_be_existing =
-            verb.is_some_and(|verb| !subject.contains(verb)) && !words::list_contains_any(REQUESTS, &subject);
-        if may_be_existing || words::list_contains_any(EXISTING_SUBJECTS, &subject) {
+        if self.may_name_existing_object(&subject) {
             return false;
         }
-
-        let is_callers_own = match subject.as_slice() {
-            // A bare `reference` is made up, but a bare `id` need not be.
-            [] => ending == "reference",
-            // `external_id` is made up, but `client_id` names the caller itself.
-            [word] if ending == "id" || ending == "uuid" => words::list_contains(CALLER_ASSIGNED, word),
-            _ => words::list_contains_any(CALLERS, &subject) || words::list_contains_any(CALLER_ASSIGNED, &subject),
-        };
-        if is_callers_own {
+        if is_named_as_callers_own(&subject, ending) {
             return true;
         }
 
         // In `place_order`, an `order_id` or a `request_id` is made up if its value looks random.
         let names_new_object = subject.last() == self.words.last() || fields::may_identify_request(name);
         words::list_contains_any(CREATES, &self.words) && names_new_object && looks_random(value)
+    }
+
+    /// In `refund_order`, `client_order_id` names an existing order. But `client_refund_id` repeats the verb, so it
+    /// names the new refund, and `client_request_id` is new too.
+    fn may_name_existing_object(&self, subject: &[String]) -> bool {
+        if words::list_contains_any(EXISTING_SUBJECTS, subject) {
+            return true;
+        }
+        let Some(verb) = self.words.iter().find(|word| words::list_contains(ACTS_ON_EXISTING, word)) else {
+            return false;
+        };
+        !subject.contains(verb) && !words::list_contains_any(REQUESTS, subject)
+    }
+}
+
+fn is_named_as_callers_own(subject: &[String], ending: &str) -> bool {
+    match subject {
+        // A bare `reference` is made up, but a bare `id` need not be.
+        [] => ending == "reference",
+        // `external_id` is made up, but `client_id` names the caller itself.
+        [word] if ending == "id" || ending == "uuid" => words::list_contains(CALLER_ASSIGNED, word),
+        _ => words::list_contains_any(CALLERS, subject) || words::list_contains_any(CALLER_ASSIGNED, subject),
     }
 }
 

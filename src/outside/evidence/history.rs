@@ -144,7 +144,7 @@ pub(crate) fn group(calls: &[LoggedCall<'_>]) -> Vec<Membership> {
         task: history.tasks.root(call),
         part: history.parts.root(call),
         link: history.links[call],
-        may_have_unfound_retry: history.is_search_incomplete[call] && history.is_unmatched_failure(call),
+        may_have_unfound_retry: history.is_search_incomplete[call] && history.is_failure_without_retry(call),
     };
     (0..calls.len()).map(membership).collect()
 }
@@ -208,11 +208,12 @@ impl History<'_> {
         self.links[later].get_or_insert(link);
     }
 
-    /// A call with a task name is left out here and below, because the name alone decides its task.
-    fn is_unmatched_failure(&self, index: usize) -> bool {
+    /// Whether to look for a later attempt. A call with a task name needs no search: the name decides its task.
+    fn is_failure_without_retry(&self, index: usize) -> bool {
         !self.calls[index].succeeded && !self.is_retried[index] && self.calls[index].name.is_none()
     }
 
+    /// Whether a call is still free to be linked as another call's retry.
     fn lacks_earlier_attempt(&self, index: usize) -> bool {
         self.links[index].is_none() && self.calls[index].name.is_none()
     }
@@ -255,11 +256,12 @@ impl History<'_> {
                 let is_other_task = earlier_with_same_content.is_none()
                     && self.calls[earlier].succeeded
                     && known_to_differ(self.calls[earlier].content(), call.content());
-                if !is_other_task {
-                    self.link(earlier, index, Link::Key);
-                    self.has_repeated_key[earlier] = true;
-                    self.has_repeated_key[index] = true;
+                if is_other_task {
+                    continue;
                 }
+                self.link(earlier, index, Link::Key);
+                self.has_repeated_key[earlier] = true;
+                self.has_repeated_key[index] = true;
             }
         }
     }
@@ -293,7 +295,7 @@ impl History<'_> {
                 failed.remove(&lookup);
                 self.link(earlier, index, Link::Payload);
             }
-            if self.is_unmatched_failure(index) {
+            if self.is_failure_without_retry(index) {
                 failed.insert(lookup, index);
             }
         }
@@ -314,7 +316,7 @@ impl History<'_> {
                 failed.remove(&lookup);
                 self.link(earlier, index, Link::NewId);
             }
-            if self.is_unmatched_failure(index) {
+            if self.is_failure_without_retry(index) {
                 failed.insert(lookup, index);
             }
         }

@@ -223,8 +223,8 @@ impl Ledger {
         !self.tasks.all[task].is_acknowledged()
     }
 
-    /// Whether the service sent a success for a task, or the client received one.
-    fn got_success(&self, task: TaskId) -> bool {
+    /// Whether a task succeeded, even if the response was lost and the task `failed_for_client`.
+    fn succeeded_at_service(&self, task: TaskId) -> bool {
         self.accounts[task].first_success.is_some() || self.tasks.all[task].is_acknowledged()
     }
 

@@ -12,7 +12,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use chrono::{DateTime, NaiveDateTime};
 use serde_json::Value;
 
-use super::arguments::{is_uuid_or_ulid, names_run};
+use super::arguments::{is_uuid_or_ulid, names_job_execution};
 use super::fields::{self, Role};
 use super::payload::Fingerprint;
 
@@ -112,7 +112,7 @@ impl Hashers {
         }
         if !is_uuid_or_ulid(scalar) {
             scalar.hash(&mut self.other_values);
-        } else if names_run(name) {
+        } else if names_job_execution(name) {
             scalar.hash(&mut self.run_ids);
         } else {
             scalar.hash(&mut self.other_uuids);

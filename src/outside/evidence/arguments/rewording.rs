@@ -94,8 +94,8 @@ impl Comparison {
         }
 
         // A changed single word, such as an id or an amount, means another task.
-        let has_several_words = [first, second].iter().any(|text| text.split_whitespace().nth(1).is_some());
-        if !has_several_words {
+        let are_single_words = [first, second].iter().all(|text| text.split_whitespace().nth(1).is_none());
+        if are_single_words {
             self.has_conflict = true;
             return;
         }
@@ -103,7 +103,10 @@ impl Comparison {
         // In prose, only a replaced number means another task. But a long text that was written anew has other
         // numbers anyway.
         let is_rewritten = !shares_half && first_words.len().min(second_words.len()) >= LONG_TEXT_WORDS;
-        self.has_conflict |= !self.has_same_title && !is_rewritten && replaces_number(first, second);
+        if is_rewritten || self.has_same_title {
+            return;
+        }
+        self.has_conflict |= replaces_number(first, second);
     }
 }
 

@@ -73,10 +73,9 @@ impl History<'_> {
     fn link_to_following(&mut self, index: usize, following: &[usize]) {
         let call = &self.calls[index];
         let is_logged_by_client = call.client.is_some();
-        // A success in the client's own log needs no retry. If only the server logged it, the client may have timed
-        // out.
-        let may_need_retry = !call.succeeded || !is_logged_by_client;
-        if self.is_retried[index] || !may_need_retry {
+        // If only the server logged a success, the client may have timed out and retried.
+        let client_saw_success = call.succeeded && is_logged_by_client;
+        if client_saw_success || self.is_retried[index] {
             return;
         }
 

@@ -13,6 +13,7 @@ use super::{History, Link, LoggedCall, known_to_differ};
 use crate::evidence::arguments::{Label, LabelKind};
 
 impl History<'_> {
+    /// Applies the table above, and also checks the calls' times and keys.
     pub(super) fn compare_as_retry(&self, failed: usize, later: usize) -> Option<Link> {
         let failed_call = &self.calls[failed];
         let later_call = &self.calls[later];
@@ -33,7 +34,7 @@ pub(super) fn may_follow_from_same_client(earlier: &LoggedCall<'_>, later: &Logg
     later.sent_at >= earlier.ended_at && !known_to_differ(earlier.client, later.client)
 }
 
-/// The table above, regardless of times and keys.
+/// Applies only the table above.
 pub(super) fn compare_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<Link> {
     if has_other_payload(earlier, later) || known_to_differ(earlier.client, later.client) {
         return None;

@@ -44,7 +44,6 @@ struct Candidate {
 impl History<'_> {
     /// Links each failed call to its retry in the same scope.
     pub(super) fn link_by_order_within_scope(&mut self, pass: Pass) {
-        let is_last_pass = pass == Pass::AllLinks;
         let mut failed_by_route_and_scope: HashMap<Fingerprint, VecDeque<usize>> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
             let route_and_scope = Fingerprint::of((call.route, call.scope));
@@ -54,17 +53,17 @@ impl History<'_> {
                 if let Some(Candidate { position, link }) = self.best_candidate(failed, index, pass) {
                     self.link(failed[position], index, link);
                     failed.remove(position);
-                } else if is_last_pass {
+                } else if pass == Pass::AllLinks {
                     self.note_incomplete_comparisons(failed, index);
                 }
             }
 
-            if self.is_unmatched_failure(index) {
+            if self.is_failure_without_retry(index) {
                 let failed = failed_by_route_and_scope.entry(route_and_scope).or_default();
                 if failed.len() == CANDIDATES_MAX
                     && let Some(dropped) = failed.pop_front()
                 {
-                    self.is_search_incomplete[dropped] |= is_last_pass;
+                    self.is_search_incomplete[dropped] |= pass == Pass::AllLinks;
                 }
                 failed.push_back(index);
             }
@@ -76,7 +75,7 @@ impl History<'_> {
         let later_call = &self.calls[later];
         let candidates = failed.iter().enumerate().filter_map(|(position, &earlier)| {
             let earlier_call = &self.calls[earlier];
-            let may_compare_words = pass == Pass::AllLinks && is_recent(failed, position);
+            let may_compare_words = pass == Pass::AllLinks && position >= first_compared_by_words(failed);
             // Another payload rules out a plain retry, but may still be the same request in other words.
             let link = if may_compare_words && has_other_payload(earlier_call, later_call) {
                 compare_as_rewording(earlier_call, later_call)?
@@ -100,16 +99,17 @@ impl History<'_> {
         for (position, earlier) in failed.iter().enumerate() {
             let earlier_call = &self.calls[*earlier];
             let is_shortened = |call: &LoggedCall<'_>| call.arguments.is_some_and(Arguments::is_shortened);
-            let is_incomplete = !is_recent(failed, position) || is_shortened(earlier_call) || is_shortened(later_call);
-            self.is_search_incomplete[*earlier] |= is_incomplete
-                && later_call.sent_at >= earlier_call.ended_at
-                && has_other_payload(earlier_call, later_call);
+            let is_too_old = position < first_compared_by_words(failed);
+            let is_too_long = is_shortened(earlier_call) || is_shortened(later_call);
+            let may_be_reworded =
+                later_call.sent_at >= earlier_call.ended_at && has_other_payload(earlier_call, later_call);
+            self.is_search_incomplete[*earlier] |= may_be_reworded && (is_too_old || is_too_long);
         }
     }
 }
 
-fn is_recent(failed: &VecDeque<usize>, position: usize) -> bool {
-    failed.len() - position <= REWORDED_MAX
+fn first_compared_by_words(failed: &VecDeque<usize>) -> usize {
+    failed.len().saturating_sub(REWORDED_MAX)
 }
 
 fn compare_as_rewording(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<Link> {

@@ -54,8 +54,7 @@ impl Judge<'_> {
             return Absence::Unknown(Doubt::PossibleRetry);
         }
 
-        let service_sent_success = ledger.got_success(task);
-        if !service_sent_success {
+        if !ledger.succeeded_at_service(task) {
             return self.explain_task_without_success(task);
         }
 

@@ -22,7 +22,7 @@ impl Ledger {
 
     /// Whether a task neither succeeded for the client nor took effect.
     pub(crate) fn has_abandoned_task(&self) -> bool {
-        self.tasks.all.iter().zip(&self.accounts).any(|(task, account)| !task.is_acknowledged() && account.effects == 0)
+        self.task_indices().any(|task| self.failed_for_client(task) && !self.has_effect(task))
     }
 
     /// Whether a missing effect can be blamed on a client that kept a completed task's key for its next task.

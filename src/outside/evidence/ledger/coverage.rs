@@ -34,9 +34,8 @@ enum Feature {
 impl Coverage {
     pub(super) fn new(ledger: &Ledger) -> Self {
         let mut coverage = Self::default();
-        let has_count = ledger.counting == Counting::Total;
-        let has_uncounted_endpoint = has_count && ledger.task_indices().any(|task| !ledger.endpoint_has_effect(task));
-        if !has_uncounted_endpoint {
+        // There is nothing to judge without a count, or if every endpoint has changed it.
+        if ledger.counting != Counting::Total || ledger.task_indices().all(|task| ledger.endpoint_has_effect(task)) {
             return coverage;
         }
 
@@ -78,7 +77,7 @@ impl Judge<'_> {
         other_requests_write && self.successful_endpoints.contains(&ledger.endpoint(task))
     }
 
-    /// A doubt if a task on such an endpoint may be a write that was lost or repeated.
+    /// A doubt if a task on an uncounted endpoint may be a write that was lost or repeated.
     pub(super) fn doubt_about_uncounted_endpoint(&self, task: usize) -> Option<Doubt> {
         // A request that reuses an earlier task's key may have received that task's response.
         let is_doubtful = self.ledger.tasks.reuses_earlier_key(task)
@@ -104,5 +103,5 @@ pub(super) fn creates_object(delivery: &Delivery) -> bool {
 fn happened_once(ledger: &Ledger, task: usize) -> bool {
     let originals = ledger.deliveries_of(task).filter(|delivery| delivery.returned_object != ReturnedObject::Same);
     let possible_effects = estimate(originals.map(|delivery| &delivery.response));
-    ledger.tasks.all[task].is_acknowledged() && possible_effects.max <= 1
+    !ledger.failed_for_client(task) && possible_effects.max <= 1
 }

@@ -84,23 +84,28 @@ impl Ledger {
             // The lab counts the service's effects.
             Counting::Total => self.attribute_after_delivery(id, total),
             // It has only the responses to go by.
-            Counting::Responses => self.infer_effect(id),
+            Counting::Responses => self.infer_effect_from_success(id),
             // The lab's mock service reports each effect itself.
             Counting::PerCall => {}
         }
         // A replay can reveal an effect that the ledger has missed, such as one from the previous run.
-        self.infer_earlier_effect(id);
+        self.infer_effect_from_replay(id);
 
-        let account = &mut self.accounts[self.deliveries[id].task];
-        // The task's effect may have been credited to it by a guess. A success suggests that the guess was right, but a
-        // replayed 202 only shows that the work was queued. (A first 202 has the outcome `Accepted`.)
-        let is_done = matches!(response.outcome, Outcome::Success | Outcome::Replay) && response.status != Some(202);
-        account.success_confirms_effect |= is_done && account.effects > 0;
+        self.confirm_effect_if_done(id);
         std::mem::take(&mut self.new_effects)
     }
 
-    /// A "key in use" response, such as 409, is a rejection only if another request may hold the key. Otherwise it
-    /// becomes ambiguous, because the conflict may be with this request's own effect, as when a gateway resent it.
+    /// A task's effect may have been credited to it by a guess. A success suggests that the guess was right, but a
+    /// replayed 202 only shows that the work was queued.
+    fn confirm_effect_if_done(&mut self, id: DeliveryId) {
+        let Delivery { task, response, .. } = self.deliveries[id];
+        let account = &mut self.accounts[task];
+        let is_done = matches!(response.outcome, Outcome::Success | Outcome::Replay) && response.status != Some(202);
+        account.success_confirms_effect |= is_done && account.effects > 0;
+    }
+
+    /// A "key in use" response, such as 409, becomes ambiguous if only this request can hold the key. The conflict
+    /// may then be with the request's own effect, as when a gateway resent it.
     fn reclassify_conflict(&self, id: DeliveryId, mut response: Response) -> Response {
         let are_effects_known = self.counting == Counting::PerCall;
         if !response.claims_key_in_use || are_effects_known {
@@ -109,9 +114,9 @@ impl Ledger {
 
         let task = self.deliveries[id].task;
         let mut others = self.accounts[task].deliveries.iter().filter(|other| **other != id);
-        let another_may_hold_key = self.tasks.shares_key(task)
-            || others.any(|other| self.deliveries[*other].response.outcome != Outcome::Rejected);
-        if !another_may_hold_key {
+        let is_sole_holder_of_key = !self.tasks.shares_key(task)
+            && others.all(|other| self.deliveries[*other].response.outcome == Outcome::Rejected);
+        if is_sole_holder_of_key {
             response.outcome = Outcome::Ambiguous;
         }
         response
@@ -131,9 +136,9 @@ impl Ledger {
             self.deliveries[id].response = response;
             self.deliveries[id].returned_object = self.register_response(id);
             if self.counting == Counting::Responses {
-                self.infer_effect(id);
+                self.infer_effect_from_success(id);
             }
-            self.infer_earlier_effect(id);
+            self.infer_effect_from_replay(id);
         }
         std::mem::take(&mut self.new_effects)
     }

@@ -13,8 +13,8 @@ impl Ledger {
     /// Records that a fault touched a call, unless the service turned that call away.
     pub fn mark_tested(&mut self, call: usize) {
         // If the fault kept the call from arriving, there is no entry. That counts: the client must cope with the loss.
-        let was_turned_away = self.reached_handler.get(&call) == Some(&false);
-        if !was_turned_away || self.was_overtaken_by_retry(call) {
+        let fault_counts = self.reached_handler.get(&call).copied().unwrap_or(true);
+        if fault_counts || self.was_overtaken_by_retry(call) {
             self.tasks.all[self.tasks.calls[call].task].was_faulted = true;
         }
     }

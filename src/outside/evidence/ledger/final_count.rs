@@ -19,18 +19,19 @@ impl Ledger {
         self.attribution.service_writes_late || self.deliveries.iter().any(may_still_write)
     }
 
-    /// Whether any delivery has had no effect so far, so that an effect that lags may still be its own.
+    /// Unlike [`Self::may_grow`], this includes rejections and replays. If the count has lagged before, the lab waits
+    /// even for those.
     pub(crate) fn has_delivery_without_effect(&self) -> bool {
         self.deliveries.iter().any(|delivery| delivery.effects == 0)
     }
 
-    /// Whether a delivery was accepted and has not taken effect.
+    /// Whether a delivery got a response such as "202 Accepted", and has not taken effect.
     pub fn has_queued_work(&self) -> bool {
         self.deliveries.iter().any(|delivery| delivery.effects == 0 && delivery.response.outcome == Outcome::Accepted)
     }
 
-    /// Whether a delivery got no response, or a timeout, and has not taken effect, so that its handler may still be
-    /// running.
+    /// Whether a delivery got no response, or a timeout, and has not taken effect, in which case the lab waits
+    /// longer, because the handler may still be running.
     pub fn has_unanswered_work(&self) -> bool {
         self.deliveries.iter().any(|delivery| delivery.effects == 0 && delivery.response.is_timeout())
     }

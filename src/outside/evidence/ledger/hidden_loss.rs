@@ -73,7 +73,7 @@ impl Judge<'_> {
         // This is `None` if the task has never failed.
         let Some(first_possible_retry) = task.first_possible_retry else { return false };
         let only_earlier_calls_took_effect = last_call_with_effect.is_some_and(|last| last < first_possible_retry);
-        !task.is_acknowledged() && only_earlier_calls_took_effect
+        self.ledger.failed_for_client(index) && only_earlier_calls_took_effect
     }
 
     /// The writes without an effect that no key, name or response links to a task with an effect.

@@ -6,7 +6,7 @@ use crate::evidence::Doubt;
 
 #[derive(Debug, Default)]
 pub(super) struct Interference {
-    refused_possibly_valid_write: bool,
+    dropped_write: bool,
     refused_invalid_write: bool,
     other: Option<Doubt>,
 }
@@ -19,14 +19,14 @@ impl Interference {
 
     /// Why a missing effect may be the lab's fault. An invalid write is the client's fault, so it is no such reason.
     pub(super) fn doubt(&self) -> Option<Doubt> {
-        self.other.or(self.refused_possibly_valid_write.then_some(Doubt::Refused))
+        self.other.or(self.dropped_write.then_some(Doubt::Refused))
     }
 }
 
 impl Ledger {
-    /// Records that the lab refused a write that may have been valid, such as one over the lab's own size limit.
+    /// Records that the lab dropped a write that may have been valid, such as one over the lab's own size limit.
     pub(crate) const fn record_dropped_write(&mut self) {
-        self.interference.refused_possibly_valid_write = true;
+        self.interference.dropped_write = true;
     }
 
     /// Records that the lab, acting as the mock payment API, refused a write as invalid.
@@ -40,7 +40,8 @@ impl Ledger {
         self.interference.other = Some(doubt);
     }
 
+    /// Whether the client sent a write that never became a task, whoever is to blame.
     pub(super) const fn lab_refused_write(&self) -> bool {
-        self.interference.refused_possibly_valid_write || self.interference.refused_invalid_write
+        self.interference.dropped_write || self.interference.refused_invalid_write
     }
 }

@@ -34,7 +34,7 @@ pub(super) struct Judge<'a> {
 
 impl<'a> Judge<'a> {
     pub(super) fn new(ledger: &'a Ledger) -> Self {
-        let successful = ledger.task_indices().filter(|task| ledger.got_success(*task));
+        let successful = ledger.task_indices().filter(|task| ledger.succeeded_at_service(*task));
         let with_effect =
             ledger.task_indices().filter(|task| ledger.has_effect(*task)).map(|task| ledger.identity(task));
 

@@ -164,7 +164,8 @@ impl<'a> Links<'a> {
         self.fingerprint(task, link).is_some_and(|fingerprint| self.failed_with_effect.contains(&fingerprint))
     }
 
-    pub(super) fn linked_task_failed_under_fault(&self, task: usize, link: Link) -> bool {
+    /// Whether a fault touched a linked task that failed, in which case this operation has been tested.
+    pub(super) fn matches_failed_task_with_fault(&self, task: usize, link: Link) -> bool {
         self.fingerprint(task, link).is_some_and(|fingerprint| self.failed_under_fault.contains(&fingerprint))
     }
 

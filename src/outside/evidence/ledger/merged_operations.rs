@@ -30,17 +30,16 @@ impl Judge<'_> {
                 // A key proves nothing if the client uses it for several tasks.
                 Bond::OnlyKey => self.caller_and_key(call.task).is_some_and(|key| shared_keys.contains(&key)),
                 // The two books above, or charges of 20 and 35 that share only the field that `--key` selects. The
-                // later call is trusted as a retry only if the client had no success yet, and the service saw both
-                // calls and chose to write once.
+                // later call may be a new operation if the client already had a success, or if the service never
+                // handled the first call.
                 Bond::OnlyPayload | Bond::OnlyName => {
-                    let is_trusted_retry = !call.follows_success && self.service_handled_first_call(call.task);
-                    !is_trusted_retry
+                    call.follows_success || !self.service_handled_first_call(call.task)
                 }
                 // The mock payment API groups calls by customer, but one customer may well pay twice.
                 Bond::OnlyCustomer => true,
             };
             if may_be_other_operation {
-                // Both doubts say that the call may or may not be a new operation.
+                // The call is a new operation, or else a repeat (after a success) or a retry (before one).
                 return Some(if call.follows_success { Doubt::PossibleRepeat } else { Doubt::PossibleRetry });
             }
         }

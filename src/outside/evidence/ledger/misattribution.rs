@@ -65,8 +65,7 @@ impl Judge<'_> {
     }
 
     fn tasks_with_guessed_effect(&self) -> impl Iterator<Item = usize> {
-        let accounts = &self.ledger.accounts;
-        (0..accounts.len()).filter(|task| accounts[*task].has_guessed_effect)
+        self.ledger.task_indices().filter(|task| self.ledger.accounts[*task].has_guessed_effect)
     }
 
     /// Whether B may be a read, and A's retry got a replay in the same batch. A defective service may write again as
@@ -96,9 +95,8 @@ impl Judge<'_> {
     /// Whether A's retry is listed as a task of its own, as when it carries a refreshed token, and succeeded beside B
     /// with no sign of deduplication. That task has no effect, so `suspect_repeats` misses it.
     fn has_overlapping_attempt_without_effect(&self) -> bool {
-        let Ledger { tasks, accounts, .. } = self.ledger;
-        (0..accounts.len()).filter(|task| accounts[*task].effects == 0).any(|task| {
-            let has_key = tasks.all[task].identity.key.is_some();
+        self.ledger.task_indices().filter(|task| !self.ledger.has_effect(*task)).any(|task| {
+            let has_key = self.ledger.identity(task).key.is_some();
             let looks_new = self.deliveries(task).any(|delivery| {
                 // Under a key, a success without an id may be a replay that the service did not mark.
                 let has_own_id = delivery.response.id_and_body().is_some();

@@ -17,7 +17,7 @@ use crate::evidence::{Doubt, Outcome, Remark};
 impl Ledger {
     /// Called only if the lab has no count. A success is an effect if it is its task's first, or looks like a new
     /// write.
-    pub(super) fn infer_effect(&mut self, delivery: DeliveryId) {
+    pub(super) fn infer_effect_from_success(&mut self, delivery: DeliveryId) {
         let Delivery { call, task, response, returned_object, .. } = self.deliveries[delivery];
         if response.outcome != Outcome::Success {
             return;
@@ -53,17 +53,17 @@ impl Ledger {
             self.doubts.insert(Doubt::Uncounted);
         }
 
-        // Without a shared key, the service had no reason to mistake B for A, so assume that B wrote.
-        let is_replay_of_other_task = got_other_tasks_object && shares_key;
-        if !is_replay_of_other_task {
-            self.credit_effect(delivery, Cause::ThisDelivery);
+        // With both A's order and A's key, B got a replay. In every other case, assume that B wrote.
+        if got_other_tasks_object && shares_key {
+            return;
         }
+        self.credit_effect(delivery, Cause::ThisDelivery);
     }
 
     /// A replay shows that an earlier request took effect. This credits that effect, if the ledger does not have it
     /// yet. For example, a request gets 504, which leaves its effect unknown, and its retry gets order 1, marked as a
     /// replay.
-    pub(super) fn infer_earlier_effect(&mut self, delivery: DeliveryId) {
+    pub(super) fn infer_effect_from_replay(&mut self, delivery: DeliveryId) {
         let Delivery { task, response, returned_object, .. } = self.deliveries[delivery];
         let is_replay_of_own_task = response.outcome == Outcome::Replay
             && returned_object != ReturnedObject::OfOtherTask

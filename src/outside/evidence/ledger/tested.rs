@@ -18,11 +18,9 @@ impl Judge<'_> {
             return true;
         }
 
-        // The lab knows the intended number of effects, as from `--expect 1`, so the total will show a lost order. It
-        // can therefore take two kinds of task for retries. If "a book" took effect, "one book" has none. Otherwise
-        // "one book" has the effect, and comes right after the attempt that the fault hit.
-        let passes_for_retry = !self.ledger.has_effect(task) || self.follows_faulted_attempt(task);
-        !passes_for_retry
+        // With an intended number, as from `--expect 1`, the total will show a lost order. Only a task with an effect
+        // then needs a test, unless it looks like the retry of the attempt that the fault hit.
+        self.ledger.has_effect(task) && !self.follows_faulted_attempt(task)
     }
 
     /// Whether a task failed under a fault with this task's route and payload, apart from fields such as `note`.
@@ -31,7 +29,7 @@ impl Judge<'_> {
         // their keys and their names are equal too. `SameKeyAndPayload` compares all three.
         let has_name = self.ledger.identity(task).name.is_some();
         let link = if has_name { Link::SameKeyAndPayload } else { Link::SameCallerAndPayload };
-        self.links.linked_task_failed_under_fault(task, link)
+        self.links.matches_failed_task_with_fault(task, link)
     }
 
     /// Whether the previous task is the same write, which failed under a fault and had no effect.

@@ -91,7 +91,7 @@ impl Ledger {
         })
     }
 
-    /// The kinds of request that are known to have had an effect.
+    /// The kinds of request that certainly had an effect. The lab expects later runs to send them too.
     pub(crate) fn write_kinds(&self) -> HashSet<Fingerprint> {
         let has_one_kind = self.tasks.all.iter().all(|task| task.identity.kind() == self.identity(0).kind());
 
@@ -114,7 +114,7 @@ impl Ledger {
         self.tasks.all[self.tasks.calls[call].task].identity.kind()
     }
 
-    /// Whether the count rose while only one task could have caused it.
+    /// Whether the count rose while only one task could have caused it. Until then, a fault may have hit a read.
     pub(crate) fn has_proven_write(&self) -> bool {
         !self.attribution.endpoints_with_certain_effect.is_empty()
     }

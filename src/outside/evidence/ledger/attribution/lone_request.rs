@@ -19,14 +19,14 @@ impl Ledger {
     /// Whether a successful repeat, like the book's retry, should get the new effect.
     pub(super) fn is_clear_duplicate(&self, repeat: DeliveryId) -> bool {
         let Delivery { call, returned_object, .. } = self.deliveries[repeat];
-        let may_be_deduplicated = match returned_object {
+        let looks_like_second_write = match returned_object {
             // The first attempt got order 1, and the retry got order 2.
-            ReturnedObject::New => false,
-            ReturnedObject::Same | ReturnedObject::OfOtherTask => true,
-            // The response shows nothing, so go by whether the retry kept its idempotency key.
-            ReturnedObject::Unknown => self.tasks.calls[call].has_original_key,
+            ReturnedObject::New => true,
+            ReturnedObject::Same | ReturnedObject::OfOtherTask => false,
+            // The response shows nothing, but a retry without its original key probably wrote again.
+            ReturnedObject::Unknown => !self.tasks.calls[call].has_original_key,
         };
-        self.has_expect_option() && self.attribution.is_task_alone() && !may_be_deduplicated
+        self.has_expect_option() && self.attribution.is_task_alone() && looks_like_second_write
     }
 
     /// The only delivery since the lab last counted an idle service, if it should get the remaining effects too.

@@ -6,6 +6,7 @@
 //!
 //! | Option | Effects | Duplicate? |
 //! |---|---|---|
+//! | No `--expect` | Two books in one task | Yes |
 //! | Any | Two books under one idempotency key | Yes: one key is one operation |
 //! | `--expect 1` | Two books | Yes: there are too many |
 //! | `--expect 2` | Two books, and an order for a lamp had none | Yes: a book has taken the lamp's place |
@@ -73,8 +74,8 @@ impl Judge<'_> {
     }
 
     fn is_excess_proven(&self, intended: usize) -> bool {
-        let is_total_inferred_from_responses = self.ledger.counting == Counting::Responses;
-        if !is_total_inferred_from_responses {
+        let service_reported_total = self.ledger.counting != Counting::Responses;
+        if service_reported_total {
             return true;
         }
 

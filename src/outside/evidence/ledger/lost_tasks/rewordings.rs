@@ -44,7 +44,7 @@ impl Judge<'_> {
     }
 
     fn same_words_took_effect_twice(&self) -> bool {
-        self.equal_requests_took_effect() || self.has_call_that_wrote_twice() || self.took_effect_on_two_routes()
+        self.equal_requests_took_effect() || self.network_copy_wrote_again() || self.took_effect_on_two_routes()
     }
 
     /// Whether a failed task took effect, and so did a later one that differs only in a `note` or a UUID, say.
@@ -76,7 +76,7 @@ impl Judge<'_> {
         }
         let has_previous_task_failed = index > 0 && self.ledger.failed_for_client(index - 1);
         // A success without an effect, under a key that was used before, is what a deduplicated retry gets.
-        let looks_deduplicated = self.ledger.tasks.reuses_earlier_key(index) && task.is_acknowledged();
+        let looks_deduplicated = self.ledger.tasks.reuses_earlier_key(index) && !self.ledger.failed_for_client(index);
         has_previous_task_failed || self.got_other_tasks_response(index) || looks_deduplicated
     }
 
@@ -88,7 +88,7 @@ impl Judge<'_> {
     }
 
     /// Whether the network delivered one request (a *call*) twice, and both copies took effect.
-    fn has_call_that_wrote_twice(&self) -> bool {
+    fn network_copy_wrote_again(&self) -> bool {
         let ledger = self.ledger;
         let mut calls = HashSet::new();
         let mut writes = ledger.deliveries.iter().filter(|delivery| delivery.effects > 0);

@@ -37,7 +37,7 @@ impl Judge<'_> {
             let is_rejected_for_key = first_failure.is_some_and(|failed| failed < task)
                 && tasks.all[task].client_saw_rejection()
                 && tasks.reuses_earlier_key(task);
-            // A replay without a shared key means that the service has recognised the request by its content.
+            // No other task, earlier or later, has this key. A replay then means that the service knew the content.
             let is_recognised = self.has_outcome(task, Outcome::Replay) && !tasks.shares_key(task);
             follows_concurrent_failure || is_rejected_for_key || is_recognised
         })
