@@ -69,20 +69,19 @@ impl ToolUses {
         let source = runner::source(base_name, &input);
         let action = if source.is_none() { gateway_action(base_name, &input) } else { None };
 
-        // `--write-tool` and `--read-tool` override every guess below.
-        let names = [Some(tool), Some(base_name), source.as_ref().map(Source::text), action.as_deref()];
-        let names: Vec<&str> = names.into_iter().flatten().collect();
-        let declared = options.declared_access(&names);
+        // `--write-tool` and `--read-tool` override every guess below. Their patterns may match any of these texts.
+        let match_candidates = [Some(tool), Some(base_name), source.as_ref().map(Source::text), action.as_deref()];
+        let match_candidates: Vec<&str> = match_candidates.into_iter().flatten().collect();
+        let declared = options.declared_access(&match_candidates);
         let is_declared_read = declared == Some(Access::Read);
 
+        // Arguments that were too large to parse may hide a write, unless the user says that the tool only reads.
         let mut limits = BTreeSet::new();
         if !is_declared_read && has_unparsed_json(&input) {
             limits.insert(Limit::ArgumentSize);
         }
 
         let mut uses = match (&source, &action) {
-            (None, None) => vec![ToolUse::direct(tool, input, options)],
-            (None, Some(action)) => vec![ToolUse::through_gateway(tool, action, input, options)],
             (Some(source), _) => {
                 let found = if is_declared_read { WriteList::default() } else { source.find_writes() };
                 limits.extend(found.limits_reached);
@@ -91,6 +90,8 @@ impl ToolUses {
                 let commands = if found.writes.is_empty() { vec![source.as_one_read()] } else { found.writes };
                 commands.into_iter().map(|command| ToolUse::in_source(tool, command, &input, options)).collect()
             }
+            (None, Some(action)) => vec![ToolUse::through_gateway(tool, action, input, options)],
+            (None, None) => vec![ToolUse::direct(tool, input, options)],
         };
 
         if let Some(access) = declared {

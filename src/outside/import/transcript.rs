@@ -5,10 +5,10 @@
 //! `{"role": "tool", "tool_call_id": "a", "content": "OK"}` becomes an `Entry::Result`, which ends the call `a`.
 //!
 //! A *conversation* is one agent's messages in one file. A *session* may have several, because each subagent has its
-//! own. Here, a *run* is one step of an agent that Langfuse or `LangSmith` traced, and not a simulation.
+//! own. A session may also go on in another file, so files are joined by the session id in their records.
 //!
-//! Such a tracing tool logs a call twice: as a tool run, and in the model's messages. Those messages name no session.
-//! So in a file with tool runs, the conversations without a session are ignored.
+//! Langfuse and `LangSmith` export *traced steps*, which `LangSmith` calls runs. They log a call twice: as a traced
+//! step, and in the model's messages. [`is_judged`] keeps such a call from counting twice.
 //!
 //! The importer passes each record to [`Transcripts::add_message`] or [`Transcripts::add_run`], and finally calls
 //! [`Transcripts::analyze`].
@@ -19,6 +19,7 @@ mod conversation;
 mod copies;
 mod copilot;
 mod entry;
+mod gaps;
 mod messages;
 mod orphans;
 mod responses;
@@ -58,10 +59,10 @@ pub(super) struct Transcripts {
     conversation_by_line: HashMap<Fingerprint, usize>,
     /// The session of a log that names it only on its first line.
     declared_session_id: Option<String>,
-    /// Whether the agent has replaced earlier messages with a summary, and has made no call since. That explains an
-    /// *orphan*: a result whose call is not in the conversation.
+    /// Whether the agent has replaced earlier messages with a summary, and has made no call since. That explains a
+    /// result whose call is not in the conversation.
     follows_summary: bool,
-    runs: Runs,
+    traced_steps: Runs,
     unread: UnreadCalls,
     pub understood_any_record: bool,
 }
@@ -74,9 +75,6 @@ impl Transcripts {
         place: Place<'_>,
         options: &TrackedOptions,
     ) -> MemoryUsage {
-        /// The memory that one line takes in `seen_lines` and `conversation_by_line`.
-        const LINE_INDEX_BYTES: usize = 64;
-
         let record = messages::unwrap_progress(Value::Object(record));
         let parsed = codex::parse(&record)
             .or_else(|| copilot::parse(&record))
@@ -85,52 +83,65 @@ impl Transcripts {
         self.unread.add(&record, parsed.as_ref());
         self.follows_summary |= orphans::is_summary(&record);
 
-        let Some(ParsedRecord { format, entries }) = parsed else { return MemoryUsage::default() };
+        let Some(parsed) = parsed else { return MemoryUsage::default() };
         self.understood_any_record = true;
         if let Some(session) = codex::session(&record).or_else(|| copilot::session(&record)) {
             self.declared_session_id = Some(session.to_owned());
         }
 
-        let uuid = record["uuid"].as_str();
-        if let Some(uuid) = uuid {
-            // A log may reuse a `uuid`, so a line is a copy only if its message is equal too.
-            let is_new_line = self.seen_lines.insert(Fingerprint::of((uuid, &record["message"])));
-            if !is_new_line {
-                return MemoryUsage::default();
-            }
-        }
+        let is_new_line = self.insert_line(&record);
+        if is_new_line { self.add_to_conversation(parsed, &record, place, options) } else { MemoryUsage::default() }
+    }
 
-        let known_conversations = self.conversations.len();
-        let position = self.find_or_add_conversation(&record, place);
-        let is_new_conversation = position >= known_conversations;
-        if let Some(uuid) = uuid {
-            self.conversation_by_line.insert(Fingerprint::of(uuid), position);
-        }
+    /// Remembers a line. Returns false for a copy of an earlier line, which has the same `uuid` and the same message.
+    fn insert_line(&mut self, record: &Value) -> bool {
+        let Some(uuid) = record["uuid"].as_str() else { return true };
+        self.seen_lines.insert(Fingerprint::of((uuid, &record["message"])))
+    }
 
-        let time = time::any_timestamp(&record["timestamp"]);
-        let stamp = Stamp {
-            line: place.line,
-            time,
-            // This is compared across files. A copy keeps its time, unlike another line that reuses the `uuid`.
-            line_id: uuid.map(|uuid| Fingerprint::of((uuid, time))),
-            has_session_id: self.session_id(&record).is_some(),
-            follows_summary: self.follows_summary,
-        };
-        if entries.iter().any(|entry| matches!(entry, Entry::Call(_))) {
+    fn add_to_conversation(
+        &mut self,
+        parsed: ParsedRecord,
+        record: &Value,
+        place: Place<'_>,
+        options: &TrackedOptions,
+    ) -> MemoryUsage {
+        /// The memory that one line takes in `seen_lines` and `conversation_by_line`.
+        const LINE_INDEX_BYTES: usize = 64;
+
+        let stamp = self.stamp(record, place.line);
+        if parsed.entries.iter().any(|entry| matches!(entry, Entry::Call(_))) {
             self.follows_summary = false;
         }
 
+        let known_conversations = self.conversations.len();
+        let position = self.find_or_add_conversation(record, place);
         let conversation = &mut self.conversations[position];
         // A new conversation starts with some usage, which counts towards this record.
-        let before = if is_new_conversation { MemoryUsage::default() } else { conversation.memory };
-        for entry in entries {
-            conversation.add(entry, stamp, format, options);
+        let before = if position >= known_conversations { MemoryUsage::default() } else { conversation.memory };
+        for entry in parsed.entries {
+            conversation.add(entry, stamp, parsed.format, options);
         }
+
         let mut added = conversation.memory.since(before);
-        if uuid.is_some() {
+        if let Some(uuid) = record["uuid"].as_str() {
+            self.conversation_by_line.insert(Fingerprint::of(uuid), position);
             added.text_bytes += LINE_INDEX_BYTES;
         }
         added
+    }
+
+    /// Where and when a record was logged.
+    fn stamp(&self, record: &Value, line: usize) -> Stamp {
+        let time = time::any_timestamp(&record["timestamp"]);
+        Stamp {
+            line,
+            time,
+            // A copy in another file keeps its time, unlike another line that reuses the `uuid`.
+            line_id: record["uuid"].as_str().map(|uuid| Fingerprint::of((uuid, time))),
+            records_name_session: self.session_id(record).is_some(),
+            follows_summary: self.follows_summary,
+        }
     }
 
     /// Counts the tool calls in a part of the file that no reader was given. `member` is `{key: value}`.
@@ -175,61 +186,23 @@ impl Transcripts {
     }
 
     fn judged_conversations(&self) -> impl Iterator<Item = &Conversation> {
-        let has_tool_runs = self.runs.has_tools();
-        self.conversations.iter().filter(move |conversation| is_judged(conversation, has_tool_runs))
+        let has_traced_tools = self.traced_steps.has_tools();
+        self.conversations.iter().filter(move |conversation| is_judged(conversation, has_traced_tools))
     }
 
     pub(super) fn has_calls(&self) -> bool {
-        self.runs.has_tools() || self.conversations.iter().any(|conversation| !conversation.call_identities.is_empty())
+        self.traced_steps.has_tools()
+            || self.conversations.iter().any(|conversation| !conversation.call_identities.is_empty())
     }
 
-    /// How many tool calls have a shape that no reader understands.
-    pub(super) fn calls_in_unknown_shape(&self) -> usize {
-        let in_runs = self.runs.untraced_calls();
-        // If tools were traced as runs, the messages only repeat those runs.
-        if self.runs.has_tools() {
-            return in_runs;
-        }
-        let nameless_calls = self.conversations.iter().map(|conversation| conversation.nameless_calls).sum();
-        // The three counts may include the same calls, so they are not added up.
-        in_runs.max(self.unread.count()).max(nameless_calls)
-    }
-
-    /// How many calls are known only from their results, in conversations that no other file can continue. A file that
-    /// has such results, and no readable call, is refused.
-    pub(super) fn calls_with_only_results(&self) -> usize {
-        let standalone = self.conversations.iter().filter(|conversation| !conversation.has_session_id);
-        standalone.map(|conversation| conversation.unexplained_orphans().count()).sum()
-    }
-
-    /// The line of each result whose call is in none of the logs. This is for a warning, once all files have been read.
-    pub(super) fn lines_of_results_without_call(&self, calls: &CallIndex, options: &TrackedOptions) -> Vec<usize> {
-        let mut lines = self.runs.lines_of_results_without_call(options);
-        for conversation in self.judged_conversations() {
-            if options.selects_trace(&conversation.id) {
-                let orphans = conversation.unexplained_orphans();
-                lines.extend(
-                    orphans.filter(|orphan| !calls.has_call_elsewhere(conversation, orphan)).map(|orphan| orphan.line),
-                );
-            }
-        }
-        lines
-    }
-
-    /// How many shell commands without a recognised write ran again after a timeout.
-    pub(super) fn rerun_commands(&self, options: &TrackedOptions) -> usize {
-        let selected = self.conversations.iter().filter(|conversation| options.selects_trace(&conversation.id));
-        selected.map(|conversation| conversation.rerun_commands).sum()
-    }
-
+    /// Reads a traced step. Returns the memory that it adds.
     pub(super) fn add_run(&mut self, record: Map<String, Value>, line: usize, options: &TrackedOptions) -> MemoryUsage {
-        let usage = self.runs.add(Value::Object(record), line, options);
+        let usage = self.traced_steps.add(Value::Object(record), line, options);
         self.understood_any_record |= usage.is_some();
         usage.unwrap_or_default()
     }
 
     /// Sets the id of a conversation from the JSON object around it, such as `{"messages": [...], "session_id": "s1"}`.
-    /// This leaves `has_session_id` as it is, which only the records themselves set.
     pub(super) fn name_conversation(&mut self, container: usize, session: &str) {
         if let Some(conversation) = self.conversations.last_mut().filter(|last| last.container == container) {
             conversation.id = session.into();
@@ -247,10 +220,10 @@ impl Transcripts {
         emit: &mut dyn FnMut(Task),
     ) -> usize {
         let mut conversations = self.conversations;
-        let has_tool_runs = self.runs.has_tools();
-        conversations.retain(|conversation| is_judged(conversation, has_tool_runs));
-        if has_tool_runs {
-            conversations.extend(self.runs.into_conversations(options));
+        let has_traced_tools = self.traced_steps.has_tools();
+        conversations.retain(|conversation| is_judged(conversation, has_traced_tools));
+        if has_traced_tools {
+            conversations.extend(self.traced_steps.into_conversations(options));
         }
 
         let mut tool_calls = 0;
@@ -264,7 +237,8 @@ impl Transcripts {
     }
 }
 
-/// A tracing tool's messages only repeat its tool runs, so they are ignored. Those messages name no session.
-const fn is_judged(conversation: &Conversation, file_has_tool_runs: bool) -> bool {
-    conversation.has_session_id || !file_has_tool_runs
+/// Whether to look for duplicates in a conversation. In a file with traced tools, its records must name a session.
+/// Otherwise it is taken for the tracing tool's own messages, which only repeat the traced steps.
+const fn is_judged(conversation: &Conversation, file_has_traced_tools: bool) -> bool {
+    conversation.records_name_session || !file_has_traced_tools
 }

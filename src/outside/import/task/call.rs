@@ -225,15 +225,19 @@ impl Call {
 
     /// What the client learned about the call's effect.
     pub(in crate::import) fn client_view(&self) -> evidence::Response {
+        if let Some(response) = &self.response {
+            return **response;
+        }
         let outcome = match self.outcome() {
             Some(Outcome::Status(status)) if is_success(status) => evidence::Outcome::Success,
             // Such a redirect may follow a successful form post, or only say that the URL has moved. `Unreadable` is
             // the outcome for a response that may pass for a success, but proves none.
             Some(Outcome::Status(301 | 302)) => evidence::Outcome::Unreadable,
-            Some(outcome) if !outcome.is_ambiguous() => evidence::Outcome::Rejected,
-            _ => evidence::Outcome::Ambiguous,
+            Some(outcome) if outcome.is_ambiguous() => evidence::Outcome::Ambiguous,
+            Some(_) => evidence::Outcome::Rejected,
+            None => evidence::Outcome::Ambiguous,
         };
-        self.response.as_deref().copied().unwrap_or(evidence::Response::new(outcome))
+        evidence::Response::new(outcome)
     }
 
     /// Whether its client cannot know if it took effect.

@@ -45,7 +45,7 @@ impl Search {
     const DECLARED: Self = Self { includes_lookalikes: false, skipped_keys: SKIPPED_KEYS };
     const WITH_LOOKALIKES: Self = Self { includes_lookalikes: true, skipped_keys: SKIPPED_KEYS };
     /// Skips only the definitions of tools.
-    const OUTSIDE_RECORDS: Self = Self { includes_lookalikes: true, skipped_keys: "tools" };
+    const WITH_LOOKALIKES_AND_DATA: Self = Self { includes_lookalikes: true, skipped_keys: "tools" };
 }
 
 #[derive(Debug, Default)]
@@ -57,7 +57,7 @@ pub(super) struct UnreadCalls {
     unread_without_id: usize,
     /// The `CALL_TAGS` in the model's text, and the declared calls and lookalikes outside all records. They count if no
     /// call was read.
-    possible_calls: usize,
+    weak_signs: usize,
 }
 
 impl UnreadCalls {
@@ -70,7 +70,7 @@ impl UnreadCalls {
                 self.read_ids.insert(Fingerprint::of(call.id.as_str()));
                 read_count += 1;
             } else if let Entry::AssistantMessage(text) = entry {
-                self.possible_calls +=
+                self.weak_signs +=
                     text.lines().filter(|line| CALL_TAGS.iter().any(|tag| line.starts_with(tag))).count();
             }
         }
@@ -80,18 +80,18 @@ impl UnreadCalls {
         let is_known_format = parsed.is_some_and(|parsed| parsed.format.is_some());
         let has_result = entries.iter().any(|entry| matches!(entry, Entry::Result(_)));
         let search = if is_known_format || has_result { Search::DECLARED } else { Search::WITH_LOOKALIKES };
-        self.add_calls(&find_calls(record, search), read_count);
+        self.add_unread(&find_calls(record, search), read_count);
     }
 
     /// Searches a part of the file that no reader was given. `member` is `{key: value}`. Its declared calls are unread.
-    /// Those and its lookalikes also go to `possible_calls`, which count only if no call at all is read.
+    /// Those and its lookalikes also go to `weak_signs`, which count only if no call at all is read.
     pub(super) fn add_skipped(&mut self, member: &Value) {
-        self.add_calls(&find_calls(member, Search::DECLARED), 0);
-        self.possible_calls += find_calls(member, Search::OUTSIDE_RECORDS).len();
+        self.add_unread(&find_calls(member, Search::DECLARED), 0);
+        self.weak_signs += find_calls(member, Search::WITH_LOOKALIKES_AND_DATA).len();
     }
 
     /// Takes the objects in one record that look like calls, of which a reader has understood `read_count`.
-    fn add_calls(&mut self, calls: &[&Value], read_count: usize) {
+    fn add_unread(&mut self, calls: &[&Value], read_count: usize) {
         if calls.len() <= read_count {
             return;
         }
@@ -106,11 +106,11 @@ impl UnreadCalls {
     pub(super) fn count(&self) -> usize {
         let count = self.unread_without_id + self.unread_ids.difference(&self.read_ids).count();
         // Both numbers may include the same declared calls, so they are not added up.
-        if self.read_ids.is_empty() { count.max(self.possible_calls) } else { count }
+        if self.read_ids.is_empty() { count.max(self.weak_signs) } else { count }
     }
 }
 
-/// Whether an object with these members resembles a tool call.
+/// Whether an object has keys for a tool and its arguments. Unlike [`is_lookalike`], this needs no values.
 pub(in crate::import) fn is_call<'a>(mut keys: impl Iterator<Item = &'a String> + Clone) -> bool {
     keys.clone().any(|key| words::list_contains(TOOL_KEYS, key))
         && keys.any(|key| words::list_contains(ARGUMENT_KEYS, key))

@@ -94,13 +94,10 @@ impl Aim {
 }
 
 impl Target {
-    /// Whether the client is past this request, and nothing shows that it wrote.
+    /// Whether the fault should move on (step 3): the client is past this request, and nothing shows that it wrote.
     fn may_have_only_read(self, detection: WriteDetection, ledger: &Ledger) -> bool {
         if detection == WriteDetection::Count {
-            if ledger.has_proven_write() {
-                return false;
-            }
-            self.has_recovered || ledger.succeeded_without_effect(self.call)
+            !ledger.has_proven_write() && (self.has_recovered || ledger.succeeded_without_effect(self.call))
         } else {
             self.has_recovered && !self.is_declared_write
         }

@@ -84,7 +84,7 @@ impl Attempts {
 
     /// Adds a request whose body stopped after `bytes` bytes. The service never saw it.
     fn add_unfinished_body(&mut self, request: &SentRequest, bytes: usize) {
-        let first = self.entries.iter().find(|entry| entry.awaits_retry() && entry.request.has_same_target(request));
+        let first = self.entries.iter().find(|entry| entry.awaits_retry() && entry.request.may_pair_by_head(request));
         let Some(first) = first else { return };
         let Some(defect) = first.request.unfinished_body_defect(bytes) else { return };
         self.last_id += 1;

@@ -12,8 +12,8 @@ use super::state::State;
 use crate::evidence::Ledger;
 
 impl State {
-    /// `Some` if every call that a fault hit was only delayed, and the client outlasted each delay without resending.
-    /// If no call was hit, the delay is zero.
+    /// Shows that the fault tested nothing: each call that it hit was only delayed, and the client waited without
+    /// resending. Returns the longest such wait, or zero if no call was hit. `None` if the client was tested.
     pub(super) fn longest_outlasted_delay(&self, ledger: &Ledger) -> Option<SimDuration> {
         let mut longest = SimDuration::ZERO;
         for call in self.live.faulted_calls() {

@@ -50,11 +50,12 @@ impl Engine {
         let mut state = self.lock();
         // The simulator sees neither requests that the lab rejected, nor those that `--match` did not select.
         let RunState { invalid, unmatched, .. } = &state.current;
-        let has_other_request = invalid.requests > 0 || unmatched.requests > 0 || unmatched.writes > 0;
-        if state.live.calls() + state.live.lookups() == 0 && !has_other_request {
-            state.current.diagnostics.start_error = Some(mask_text(&error));
-            state.record_error(error);
+        let has_unsimulated_request = invalid.requests > 0 || unmatched.requests > 0 || unmatched.writes > 0;
+        if state.live.calls() + state.live.lookups() > 0 || has_unsimulated_request {
+            return;
         }
+        state.current.diagnostics.start_error = Some(mask_text(&error));
+        state.record_error(error);
     }
 
     pub(crate) fn client_start_error(&self) -> Option<String> {

@@ -1,8 +1,8 @@
 //! Finds a request's idempotency key, for the mocks, the proxy and the comparison of retries.
 //!
-//! By default, a key counts in any *usual place*: a header, body field or query parameter with a well-known name such
-//! as `Idempotency-Key`. A vendor's contract or `--key` can name the place instead. If the vendor reads only a header,
-//! a key in the body is *misplaced*, and the lab assumes that the service ignores it.
+//! By default, a key is *accepted* in any *usual place*: a header, body field or query parameter with a well-known name
+//! such as `Idempotency-Key`. A vendor's contract or `--key` can name the place instead. If the vendor reads only a
+//! header, a key in the body is *misplaced*, and the lab assumes that the service ignores it.
 //!
 //! `--key` can name the place of the key, or just a field that tells tasks apart. That depends on the service:
 //!
@@ -34,10 +34,10 @@ const TASK_NOUNS: &str = "order invoice customer user account ticket task job it
 /// The words that may follow such a noun.
 const IDENTIFIER_WORDS: &str = "id number no name";
 
-/// The places in which a key counts.
+/// The places in which a key is accepted.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct KeyRule {
-    /// If this is empty, every usual place counts. Otherwise the first is the one to recommend for a misplaced key.
+    /// If this is empty, every usual place is accepted. Otherwise the first is recommended for a misplaced key.
     places: Vec<KeyPlace>,
     matching: NameMatching,
     /// Whether `places` is only a fallback, for a request that has no key in a usual place.
@@ -122,7 +122,7 @@ impl KeyRule {
         Self { places, matching, prefers_usual_places: false }
     }
 
-    /// The key that counts, or else a misplaced one.
+    /// The accepted key, or else a misplaced one.
     pub(crate) fn find(&self, request: KeySources<'_>) -> Option<FoundKey> {
         let read_named_places = |matching| self.places.iter().find_map(|place| request.read(place, matching));
         if self.prefers_usual_places {
@@ -133,7 +133,7 @@ impl KeyRule {
             return Some(FoundKey { value, place, placement: Placement::Accepted });
         }
 
-        // A key anywhere else is misplaced, unless the rule names no place.
+        // If the rule names places, a key anywhere else is misplaced. If it names none, every usual place is accepted.
         let (place, value) = read_named_places(NameMatching::AnyDepth).or_else(|| request.read_usual_places())?;
         let placement = match self.places.first() {
             Some(right_place) => Placement::Misplaced { belongs_in: right_place.clone() },

@@ -41,8 +41,8 @@ impl Repeats {
         match assessment.verdict {
             // More tasks took effect than were expected, so some of them must be changed retries.
             Some(Verdict::Duplicate) if ledger.has_surplus_task() => {
-                let effective: Vec<_> = changed_retries.filter(|retry| retry.have_both_taken_effect).collect();
-                Self::of_duplicate(&effective, ledger, live)
+                let with_two_effects: Vec<_> = changed_retries.filter(|retry| retry.have_both_taken_effect).collect();
+                Self::of_duplicate(&with_two_effects, ledger, live)
             }
             Some(Verdict::Duplicate) => Self::of_duplicate(&[], ledger, live),
             // The verdict is unknown, and a warning already says that such a request may be a retry or a new task.

@@ -3,10 +3,10 @@
 //! | Example | Waits as | Is needed to |
 //! |---|---|---|
 //! | `BashOutput`, which asks about a running command | `Poll` | learn how that command's writes ended |
-//! | `get_issue`, or `Bash` with no recognised write | `Read` | show whether the agent checked before a retry |
 //! | `create_issue`, or `Bash` with `curl -d a=1 URL` | `Writes` | find duplicates |
-//! | `Edit`, which is safe to repeat | `Change` | explain why the agent repeats a write |
+//! | `get_issue`, or `Bash` with no recognised write | `Read` | show whether the agent checked before a retry |
 //! | `TodoWrite` | `Note` | recognise its result, which is ignored |
+//! | `Edit`, which is safe to repeat | `Change` | explain why the agent repeats a write |
 //!
 //! If the user gives `--match`, the calls that it names are the writes, and any other write is treated like an edit.
 

@@ -37,7 +37,7 @@ impl Changes {
 
     /// A wider test than `has_change_between`. `gh auth login` can make a second `gh issue create` succeed, so if the
     /// write is itself a command, any unrecognised command counts too, however it ended.
-    pub(super) fn may_have_change_between(&self, write: &Write, repeat: &Write) -> bool {
+    pub(super) fn has_change_or_command_between(&self, write: &Write, repeat: &Write) -> bool {
         let follows_command = write.is_command() && has_step_between(&self.command_starts, write, repeat);
         follows_command || self.has_change_between(write, repeat)
     }

@@ -18,9 +18,9 @@ use crate::import::transcript::{LoggedAs, ToolCall};
 #[derive(Debug, Default)]
 pub(super) struct Events {
     /// The ids that came from an event, like `c` above, and not from a request, like `a`.
-    unrequested_ids: HashSet<Fingerprint>,
+    event_only_ids: HashSet<Fingerprint>,
     /// The tool of each event since the model's latest request, by [`Conversation::event_key`].
-    recent_tools: HashMap<Fingerprint, Fingerprint>,
+    tools_since_request: HashMap<Fingerprint, Fingerprint>,
     latest_request_id: String,
 }
 
@@ -29,7 +29,7 @@ impl Conversation {
     pub(super) fn is_already_logged(&self, call: &ToolCall) -> bool {
         // `waiting_calls` keeps every id so far. `unfinished_calls` is empty once all calls with that id have ended.
         let Some(unfinished_calls) = self.waiting_calls.get(&call.id) else { return false };
-        let recent_event_tool = self.events.recent_tools.get(&self.event_key(&call.id));
+        let recent_event_tool = self.events.tools_since_request.get(&self.event_key(&call.id));
 
         match call.logged_as {
             // `event a: pay`, and now `request a: pay`.
@@ -38,7 +38,7 @@ impl Conversation {
             LoggedAs::RequestSnapshot => true,
             LoggedAs::HarnessEvent => {
                 // `request a`, and now `event a`.
-                let follows_request = !self.events.unrequested_ids.contains(&Fingerprint::of(&call.id));
+                let follows_request = !self.events.event_only_ids.contains(&Fingerprint::of(&call.id));
                 // `event c` for the start of a call, and now `event c` for its end.
                 let follows_start_event = recent_event_tool.is_some() || !unfinished_calls.is_empty();
                 follows_request || follows_start_event
@@ -52,14 +52,14 @@ impl Conversation {
     }
 
     pub(super) fn note_request(&mut self, id: &str) {
-        self.events.recent_tools = HashMap::new();
+        self.events.tools_since_request = HashMap::new();
         id.clone_into(&mut self.events.latest_request_id);
     }
 
     /// Remembers an event, and attributes its writes to the script that the model is waiting for, if there is one.
     pub(super) fn note_event(&mut self, id: &str, tool: Fingerprint, event: &WaitingCall) {
-        self.events.unrequested_ids.insert(Fingerprint::of(id));
-        self.events.recent_tools.insert(self.event_key(id), tool);
+        self.events.event_only_ids.insert(Fingerprint::of(id));
+        self.events.tools_since_request.insert(self.event_key(id), tool);
 
         let WaitingCall::Writes(logged_range) = event else { return };
         // The model waits either for the script itself, or for a `Poll`: a call that asks for more of its output.

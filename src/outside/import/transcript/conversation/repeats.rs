@@ -3,7 +3,7 @@
 //! | First result | Alone, it counts as | It is doubted if the call |
 //! |---|---|---|
 //! | "Error: something went wrong" | `Failed`, with no effect | is repeated, with no change in between |
-//! | "Error: template not found" | `Declined`, with no effect | later succeeds, with no change in between |
+//! | "Error: template not found" | `Declined`, with no effect | later succeeds, with no change or command in between |
 //! | `{}` from `create_ticket` | a success | later succeeds, and [`unconfirmed`] finds the first result too weak |
 //!
 //! A *change* is something that the agent did, such as editing a file. A doubted call may or may not have taken effect,
@@ -63,10 +63,9 @@ fn revise_calls_that_later_succeed(writes: &mut [Write], changes: &Changes) {
 /// How `first` ended, given that `repeat` succeeded. `None` if it keeps its outcome.
 fn revised_outcome(first: &Write, repeat: &Write, changes: &Changes) -> Option<Outcome> {
     match first.call.outcome()? {
-        // If nothing changed, a tool that had really refused these arguments would have refused them again. This test
-        // is wider than that of the first row: any command between two shell calls, such as `gh auth login`, is a
-        // change.
-        Outcome::Declined if !changes.may_have_change_between(first, repeat) => Some(Outcome::AmbiguousError),
+        // If nothing changed, a tool that had really refused these arguments would have refused them again. Between
+        // two shell calls, any command may have removed the reason, as `gh auth login` does.
+        Outcome::Declined if !changes.has_change_or_command_between(first, repeat) => Some(Outcome::AmbiguousError),
         outcome if outcome.is_success() => unconfirmed::revised_outcome(first, repeat, changes),
         _ => None,
     }

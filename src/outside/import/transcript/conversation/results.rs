@@ -1,7 +1,7 @@
 //! Adds a tool's result to a conversation, which ends the latest call that waits under the same id.
 //!
 //! A result for which no call is waiting is an *orphan*. Its call may be missing from the log, so it is kept for a
-//! warning. An id is *shared* if it cannot tell calls apart, because it is empty or only the name of a tool.
+//! warning. In some formats, an id is empty or only the name of a tool, and so cannot tell calls apart.
 
 use super::{Conversation, WaitingCall};
 use crate::evidence::Fingerprint;
@@ -42,11 +42,11 @@ impl Conversation {
     fn is_orphan(&self, id: &str) -> bool {
         let Some(waiting) = self.waiting_calls.get(id) else { return true };
         // An answered id keeps its entry, which is then empty. A second result for `call_7` is only a repeated line. A
-        // second result for a shared id, such as `charge`, belongs to another call, which the log lacks.
-        waiting.is_empty() && self.is_shared_id(id)
+        // second result for a tool's name, such as `charge`, belongs to another call, which the log lacks.
+        waiting.is_empty() && self.is_empty_or_tool_name(id)
     }
 
-    fn is_shared_id(&self, id: &str) -> bool {
+    fn is_empty_or_tool_name(&self, id: &str) -> bool {
         id.is_empty() || self.tool_names.contains(&Fingerprint::of(id))
     }
 
@@ -67,14 +67,15 @@ impl Conversation {
     /// orphan at most, and needs no warning, because a call without a result already counts as a possible effect.
     pub(in crate::import::transcript) fn unexplained_orphans(&self) -> impl Iterator<Item = &Orphan> {
         let mut unanswered_calls: usize = self.waiting_calls.values().map(Vec::len).sum();
-        let is_any_waiting_id_shared =
-            self.waiting_calls.iter().any(|(id, calls)| !calls.is_empty() && self.is_shared_id(id));
+        let has_waiting_call_without_own_id =
+            self.waiting_calls.iter().any(|(id, calls)| !calls.is_empty() && self.is_empty_or_tool_name(id));
 
         self.orphans.iter().filter(move |orphan| {
             // This happens if a result was logged before its call.
             let has_call_with_same_id = self.waiting_calls.get(&orphan.id).is_some_and(|calls| !calls.is_empty());
-            // If the call or the result has a shared id, the two may belong together although their ids differ.
-            let may_have_call = has_call_with_same_id || is_any_waiting_id_shared || self.is_shared_id(&orphan.id);
+            // If the call or the result has no id of its own, the two may belong together although their ids differ.
+            let may_have_call =
+                has_call_with_same_id || has_waiting_call_without_own_id || self.is_empty_or_tool_name(&orphan.id);
             let is_explained = may_have_call && unanswered_calls > 0;
             if is_explained {
                 unanswered_calls -= 1;

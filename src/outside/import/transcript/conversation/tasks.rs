@@ -62,7 +62,7 @@ impl Conversation {
         let last = &writes[writes.len() - 1];
         let mut task = Task {
             trace_id: (!self.id.is_empty()).then(|| Arc::clone(&self.id)),
-            conversation: self.has_session_id.then(|| Fingerprint::of(id)),
+            conversation: self.records_name_session.then(|| Fingerprint::of(id)),
             access: first.access,
             last_message: self.last_messages.get(&last.turn).cloned(),
             is_tool: true,
@@ -96,7 +96,7 @@ fn assign_to_tasks(writes: &[Write]) -> Vec<Membership> {
     let mut calls = Vec::with_capacity(writes.len());
     for write in writes {
         let facts = write.call.grouping_facts(Fingerprint::of(&write.operation));
-        let mut call = LoggedCall { name: write.task_name, turn: turn_id(write), ..facts };
+        let mut call = LoggedCall { name: write.task_name, turn: duplicate_scope(write), ..facts };
 
         // The model calls `pay()`, and the tool declines with "amount is required". Missing arguments normally count as
         // not logged, so any later `pay` would pass for a retry. After a refusal, assume that there really were none.
@@ -108,9 +108,9 @@ fn assign_to_tasks(writes: &[Write]) -> Vec<Membership> {
     history::group(&calls)
 }
 
-/// An equal call after a success, as in "charge, charge", is a duplicate only if both calls have the same turn id.
+/// An equal call after a success, as in "charge, charge", is a duplicate only if both calls have the same scope.
 /// `None` if such a call is always a new task.
-fn turn_id(write: &Write) -> Option<Fingerprint> {
+fn duplicate_scope(write: &Write) -> Option<Fingerprint> {
     // If a tool creates nothing, a repeat is usually deliberate.
     if write.access != Access::Create {
         return None;

@@ -60,7 +60,7 @@ fn object_ids_show_effects(first: &Write, repeat: &Write) -> bool {
 /// Whether the repeat shows that a real success looks different from the empty or unclear result of `first`.
 fn success_looks_different(first: &Write, repeat: &Write, changes: &Changes) -> bool {
     // After a change such as an edit, a different result proves nothing.
-    if changes.may_have_change_between(first, repeat) {
+    if changes.has_change_or_command_between(first, repeat) {
         return false;
     }
     if repeat.receipt == Receipt::Confirmed {

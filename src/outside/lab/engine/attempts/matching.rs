@@ -33,14 +33,12 @@ impl Attempts {
 
         // A request that repeats order A in full, as this or an earlier comparison has found, may lack the fields of B.
         // But after a match by key, `comparisons` holds only writes with that key, so any lack is suspect.
-        let may_suspect = is_matched_by_key || !self.entries[later].is_known_retry;
+        let retries_other_write = self.entries[later].is_known_retry && !is_matched_by_key;
         for (first, comparison) in comparisons {
             match comparison {
                 Comparison::Complete(difference) => self.add_complete_retry(first, later, difference, hints),
-                Comparison::Incomplete(defect, certainty) if may_suspect => {
-                    self.suspect(first, later, defect, certainty);
-                }
-                Comparison::Incomplete(..) => {}
+                Comparison::Incomplete(..) if retries_other_write => {}
+                Comparison::Incomplete(defect, certainty) => self.suspect(first, later, defect, certainty),
             }
         }
     }

@@ -79,9 +79,9 @@ impl State {
         if self.ended_in_timeout() && !has_retried && judgement.shortfall.is_none() {
             warnings.push(TRY_RESET.to_owned());
         }
-        let has_given_up = self.gave_up_at_once() && !judgement.has_unrecognised_retry;
+        let never_retried = self.gave_up_at_once() && !judgement.has_unrecognised_retry;
         let may_have_missed_write = judgement.shortfall.is_some_and(Shortfall::may_have_missed_write);
-        if has_given_up && !may_have_missed_write && judgement.protocol == Protocol::Http {
+        if never_retried && !may_have_missed_write && judgement.protocol == Protocol::Http {
             warnings.push(NEVER_RETRIED.to_owned());
         }
         if judgement.has_several_request_kinds {

@@ -1,7 +1,7 @@
 //! Collects where a run's requests had their idempotency keys, for the report.
 //!
-//! A key *counts* if it is where the service reads it. Anywhere else it is *misplaced*, such as a key in the body for a
-//! vendor that reads only a header.
+//! A key is *accepted* if it is where the service reads it. Anywhere else it is *misplaced*, such as a key in the body
+//! for a vendor that reads only a header.
 
 use std::collections::BTreeSet;
 
@@ -51,7 +51,7 @@ impl KeyPlace {
 /// Where the keys of a run were.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct KeyPlaces {
-    counted: BTreeSet<KeyPlace>,
+    accepted: BTreeSet<KeyPlace>,
     /// The first misplaced key.
     misplaced: Option<FoundKey>,
 }
@@ -61,24 +61,24 @@ impl KeyPlaces {
         if key.is_misplaced() {
             self.misplaced.get_or_insert(key);
         } else {
-            self.add_place(key.place);
+            self.add_accepted(key.place);
         }
     }
 
-    fn add_place(&mut self, place: KeyPlace) {
-        if self.counted.len() < PLACES_MAX {
-            self.counted.insert(place);
+    fn add_accepted(&mut self, place: KeyPlace) {
+        if self.accepted.len() < PLACES_MAX {
+            self.accepted.insert(place);
         }
     }
 
-    /// Whether a key counted in a place with this name.
+    /// Whether a key was accepted in a place with this name.
     pub(in crate::lab::engine) fn has_place_named(&self, name: &str) -> bool {
-        self.counted.iter().any(|place| place.name().eq_ignore_ascii_case(name))
+        self.accepted.iter().any(|place| place.name().eq_ignore_ascii_case(name))
     }
 
-    /// The places of the keys that counted.
+    /// The places of the accepted keys.
     pub(crate) fn describe(&self, protocol: Protocol) -> Vec<String> {
-        self.counted.iter().map(|place| place.describe(protocol)).collect()
+        self.accepted.iter().map(|place| place.describe(protocol)).collect()
     }
 
     /// Two sentences that say where a misplaced key was, and where it belongs.
@@ -91,13 +91,13 @@ impl KeyPlaces {
 }
 
 impl Engine {
-    /// Records where the mock payment API has found a key.
+    /// Records where the mock payment API has found a key, which may be misplaced.
     pub(crate) fn record_key(&self, key: FoundKey) {
         self.lock().current.key_places.add(key);
     }
 
-    /// The same for a key that is known to count.
+    /// Records the place of an accepted key.
     pub(crate) fn record_key_place(&self, place: KeyPlace) {
-        self.lock().current.key_places.add_place(place);
+        self.lock().current.key_places.add_accepted(place);
     }
 }

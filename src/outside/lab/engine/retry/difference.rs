@@ -175,13 +175,13 @@ impl Differences {
         let sizes = Sizes::of(first, retry);
         // A number that is a piece of another, as 1000000 is of 10000000, is just another value.
         let is_number = first.iter().all(|byte| byte.is_ascii_digit() || *byte == b'.');
-        // A field that identifies no task, such as a remark or a timestamp, may get shorter in a correct retry.
+        // Only an identifying field must stay whole. A remark or a timestamp may get shorter in a correct retry.
         let must_stay_whole = field.may_identify_task() && !is_number && first.len() >= CUT_TEXT_BYTES_MIN;
         if must_stay_whole && (is_cut_short(first, retry) || is_base64_cut_short(first, retry)) {
             return self.add_defect(field, FieldDefect::CutText(sizes));
         }
         // A much shorter text that is not part of the first may belong to another task, so it is a change as well.
-        if must_stay_whole && first.len() >= CONTENT_BYTES_MIN && has_shrunk(sizes) {
+        if must_stay_whole && first.len() >= CONTENT_BYTES_MIN && is_much_smaller(sizes) {
             self.add_defect(field, FieldDefect::CutText(sizes));
         }
         self.add_change(field);
@@ -196,7 +196,7 @@ impl Differences {
             return self.add_defect(field, FieldDefect::CutFile(sizes));
         }
         // A smaller file that is not part of the first may belong to another task, so it is a change as well.
-        if has_shrunk(sizes) || has_only_deletions(first, retry) {
+        if is_much_smaller(sizes) || has_only_deletions(first, retry) {
             self.add_defect(field, FieldDefect::CutFile(sizes));
         }
         self.add_change(field);
@@ -283,6 +283,6 @@ fn has_only_deletions(first: &[u8], retry: &[u8]) -> bool {
     retry.len() < first.len() && retry.iter().all(|byte| remaining.any(|other| other == byte))
 }
 
-const fn has_shrunk(sizes: Sizes) -> bool {
+const fn is_much_smaller(sizes: Sizes) -> bool {
     sizes.retry.saturating_mul(100) < sizes.first.saturating_mul(KEPT_PERCENT_MIN)
 }

@@ -12,14 +12,14 @@ pub(super) const RESUMPTION_HEADERS: [&str; 4] =
 const CONDITION_WORDS: &str = "if condition precondition overwrite lease";
 
 /// The first header that the retry must keep, but lacks or has emptied.
-pub(super) fn first_dropped<'a>(first: &'a HeaderMap, retry: &HeaderMap) -> Option<&'a HeaderName> {
-    first.keys().find(|name| is_dropped(name, first, retry) && must_be_kept(name))
+pub(super) fn first_dropped<'a>(original: &'a HeaderMap, retry: &HeaderMap) -> Option<&'a HeaderName> {
+    original.keys().find(|name| is_dropped(name, original, retry) && must_be_kept(name))
 }
 
-fn is_dropped(name: &HeaderName, first: &HeaderMap, retry: &HeaderMap) -> bool {
-    // `If-Match: *` accepts any version, so it does not replace the version that the first attempt named.
-    let is_widened = name == IF_MATCH && first[name] != "*" && retry.get(name).is_some_and(|value| value == "*");
-    has_value(first, name) && (!has_value(retry, name) || is_widened)
+fn is_dropped(name: &HeaderName, original: &HeaderMap, retry: &HeaderMap) -> bool {
+    // `If-Match: *` accepts any version, so it does not replace the version that the original request named.
+    let is_widened = name == IF_MATCH && original[name] != "*" && retry.get(name).is_some_and(|value| value == "*");
+    has_value(original, name) && (!has_value(retry, name) || is_widened)
 }
 
 fn has_value(headers: &HeaderMap, name: &HeaderName) -> bool {

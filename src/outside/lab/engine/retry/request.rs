@@ -4,12 +4,11 @@
 //!
 //! | The later request | Its [`Pairing`] |
 //! |---|---|
-//! | `POST /orders` with `k1` | `SamePathAndTask` |
+//! | `PUT /orders`, or `POST /orders/cancel` with `k1` | None |
 //! | `POST /v2/orders` with `k1` | `SameKeyOnAnotherPath` |
-//! | `POST /orders` without a key | `NoKeyOnSamePath` |
+//! | `POST /orders` with `k1`, or with the same task name | `SamePathAndTask` |
 //! | `POST /orders` with `k2` | `NewKeyOnSamePath` |
-//! | `POST /orders/cancel` with `k1`, or `PUT /orders` | None |
-//! | `POST /orders` with `k2`, but the same task name | `SamePathAndTask` |
+//! | `POST /orders` without a key | `NoKeyOnSamePath` |
 //!
 //! A *task name* is the value of the field that the user names with `--key`, such as an order's ID.
 
@@ -132,15 +131,18 @@ impl SentRequest {
     }
 
     /// Whether the head of `later` alone makes it a possible retry.
-    pub(in crate::lab::engine) fn has_same_target(&self, later: &Self) -> bool {
+    pub(in crate::lab::engine) fn may_pair_by_head(&self, later: &Self) -> bool {
         self.head.method == later.head.method
             && self.head.uri.path() == later.head.uri.path()
-            && !self.has_other_range(later)
+            && !self.is_resumed_by_range_header(later)
     }
 
     /// `None` if `later` is another task, another procedure or the rest of this upload.
     pub(super) fn pair_with(&self, later: &Self, hints: &TaskHints<'_>) -> Option<Pairing> {
-        if self.head.method != later.head.method || self.has_other_range(later) || self.is_resumed_by(later) {
+        if self.head.method != later.head.method
+            || self.is_resumed_by_range_header(later)
+            || self.is_resumed_by_custom_offset(later)
+        {
             return None;
         }
         let [first, retry] = [self, later].map(|request| request.features(hints));
@@ -176,9 +178,9 @@ impl SentRequest {
         let [first, retry] = [self, later].map(|request| request.features(hints).identity);
         // Requests are of one kind if they have the same endpoint and field names.
         let is_only_task = hints.tasks == TaskCount::One && first.kind() == retry.kind();
-        // Two keys that differ suggest two tasks, however similar the payloads are.
-        let both_have_keys = first.has_same_key(&retry).is_some();
-        is_only_task || (!both_have_keys && first.resembles(&retry))
+        // Similar payloads count only if a key is missing, because two different keys suggest two tasks.
+        let is_key_missing = first.has_same_key(&retry).is_none();
+        is_only_task || (is_key_missing && first.resembles(&retry))
     }
 
     /// The place of this request's key, if `later` has none there.
@@ -200,7 +202,7 @@ impl SentRequest {
     }
 
     /// Whether `later` sends another part of a resumable upload.
-    fn has_other_range(&self, later: &Self) -> bool {
+    fn is_resumed_by_range_header(&self, later: &Self) -> bool {
         // A real resumption keeps the total size. If the total falls from 500 to 400 bytes, the first attempt has
         // consumed 100 bytes of a stream, and this is a retry that sends what is left.
         if let (Some(first), Some(retry)) = (self.announced_total(), later.announced_total())
@@ -222,7 +224,7 @@ impl SentRequest {
 
     /// Whether `later` sends only the end of this body, and states the offset in some header or parameter. For example,
     /// it sends the last 400 of 500 bytes, and `?offset=0` has become `?offset=100`.
-    fn is_resumed_by(&self, later: &Self) -> bool {
+    fn is_resumed_by_custom_offset(&self, later: &Self) -> bool {
         if later.body.len() >= self.body.len() || !self.body.ends_with(&later.body) {
             return false;
         }
