@@ -26,6 +26,7 @@ impl fmt::Display for StartError {
         match self {
             Self::NoCommand => f.write_str("there is no command"),
             Self::Spawn { program, source } => {
+                // For example, "pyton cannot be started: there is no such program".
                 write!(f, "{program} cannot be started: {}", reason(source, "program", "run it"))
             }
             Self::Pipes(error) => write!(f, "cannot read the command's output: {}", cause(error)),

@@ -120,23 +120,22 @@ impl Runner<'_> {
             return Ok(());
         }
 
-        // Everything in `trials` is judged, so it keeps only one run. The others go to `auxiliary`, which is not
-        // judged.
-        let mut first_run = self.observations.trials.remove(&check).unwrap_or_default();
+        // Only `trials` is judged, so it holds one try of the check at a time. The other tries go to `auxiliary`.
+        let mut first_try = self.observations.trials.remove(&check).unwrap_or_default();
         for _ in 0..CONFIRMATIONS_MAX {
             if !self.can_afford(check.requests_max()) {
                 break;
             }
             Box::pin(self.run_check(check)).await?;
             if judge::finding_of(check, &self.observations).status == Status::Fail {
-                self.observations.auxiliary.extend(first_run);
+                self.observations.auxiliary.extend(first_try);
                 return Ok(());
             }
             self.observations.auxiliary.extend(self.observations.trials.remove(&check).unwrap_or_default());
         }
 
-        first_run[finding.trial_index].problem = Some(UNCONFIRMED.to_owned());
-        self.observations.trials.insert(check, first_run);
+        first_try[finding.trial_index].problem = Some(UNCONFIRMED.to_owned());
+        self.observations.trials.insert(check, first_try);
         Ok(())
     }
 
@@ -160,7 +159,7 @@ impl Runner<'_> {
         self.send(Role::First, request).await;
         let succeeded = self.trial.first().success().is_some();
         if succeeded {
-            self.require_effect().await;
+            self.await_effect_or_distrust_count().await;
         }
         succeeded
     }
@@ -179,6 +178,6 @@ impl Runner<'_> {
     }
 
     fn has_failed_or_is_unknown(&self, check: Check) -> bool {
-        judge::worst_trial_finding(check, &self.observations).status.is_fail_or_unknown()
+        judge::finding_despite_unreliable_count(check, &self.observations).status.is_fail_or_unknown()
     }
 }

@@ -97,9 +97,9 @@ fn fail(defect: Defect, summary: impl Into<String>) -> Finding {
 /// it finds a duplicate. A whole check returns `RuleResult<Finding>`, which means the same in `Ok` and in `Err`.
 type RuleResult<T = ()> = Result<T, Finding>;
 
-/// The result of a check.
+/// The result of a check, as the report shows it.
 pub(super) fn finding_of(check: Check, observations: &Observations) -> Finding {
-    let worst = worst_trial_finding(check, observations);
+    let worst = finding_despite_unreliable_count(check, observations);
     // A failure stands even if the count has turned out to be unreliable. Any other finding then becomes unknown,
     // because the user asked for a count.
     if worst.status == Status::Fail {
@@ -113,8 +113,8 @@ pub(super) fn finding_of(check: Check, observations: &Observations) -> Finding {
     }
 }
 
-/// The most severe finding among a check's trials, even if the count has turned out to be unreliable.
-pub(super) fn worst_trial_finding(check: Check, observations: &Observations) -> Finding {
+/// The most severe finding among a check's trials. A running check uses it to decide whether to send further trials.
+pub(super) fn finding_despite_unreliable_count(check: Check, observations: &Observations) -> Finding {
     judge_trials(check, observations, |trial| observations.effects(trial))
 }
 

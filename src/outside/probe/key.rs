@@ -152,7 +152,7 @@ impl KeyLocation {
     }
 
     /// Sets the key in the query of a `target` such as `/run?ClientToken=1`, or removes it if `key` is `None`.
-    pub(super) fn apply_to_path(&self, target: String, key: Option<&str>) -> String {
+    pub(super) fn apply_to_query(&self, target: String, key: Option<&str>) -> String {
         let Some(name) = &self.query else { return target };
         let (path, query) = target.split_once('?').unwrap_or((&target, ""));
         format!("{path}?{}", set_form_field(query, name, key))
@@ -192,15 +192,17 @@ fn form_value(form: &str, name: &str) -> Option<String> {
 
 /// Replaces the field in its place, or else adds it at the end. Removes the field if `key` is `None`.
 fn set_form_field(form: &str, name: &str, key: Option<&str>) -> String {
-    let field = key.map(|key| format!("{name}={key}"));
     let mut pairs: Vec<&str> = if form.is_empty() { Vec::new() } else { form.split('&').collect() };
+    let Some(key) = key else {
+        pairs.retain(|pair| field_name(pair) != name);
+        return pairs.join("&");
+    };
+
+    let field = format!("{name}={key}");
     if !pairs.iter().any(|pair| field_name(pair) == name) {
-        // The bare name marks the place, and is replaced below like an existing field.
-        pairs.push(name);
+        pairs.push(&field);
     }
-    let pairs =
-        pairs.into_iter().filter_map(|pair| if field_name(pair) == name { field.as_deref() } else { Some(pair) });
-    pairs.collect::<Vec<_>>().join("&")
+    pairs.into_iter().map(|pair| if field_name(pair) == name { &field } else { pair }).collect::<Vec<_>>().join("&")
 }
 
 /// The path of a key in nested objects. An object's own members come first, in the order of their names.
@@ -243,7 +245,7 @@ mod tests {
     #[test]
     fn a_key_in_the_query_replaces_the_header() {
         let location = KeyLocation::find(None, &HeaderMap::new(), "ClientToken=1", "").unwrap();
-        assert_eq!(location.apply_to_path("/run?ClientToken=1".to_owned(), Some("K")), "/run?ClientToken=K");
+        assert_eq!(location.apply_to_query("/run?ClientToken=1".to_owned(), Some("K")), "/run?ClientToken=K");
         assert_eq!(location.header, None);
     }
 }

@@ -1,4 +1,4 @@
-//! Everything that a run has observed, and what follows from it about the service's usual behaviour.
+//! Everything that the probe has observed, and what follows from it about the service's usual behaviour.
 //!
 //! A *trial* is one experiment of a check, such as a request and its retry. The *count* is the service's number of
 //! effects, read through an option such as `--count`. The *calibration checks*, `replay` and `new-key`, run first and
@@ -125,10 +125,10 @@ impl Observations {
         // The last retry of `replay` shows how the service refuses such a repeat, such as "409, order 1 exists". A
         // similar refusal is final too, unless only one of the two looks temporary, as with a `Retry-After` header.
         // Both look temporary if they quote an order that is "processing".
-        let Some(usual_answer) = replay_trial.last().reply() else { return false };
-        is_final_refusal(usual_answer, usual_success)
-            && reply.resembles(usual_answer)
-            && reply.is_temporary_error() == usual_answer.is_temporary_error()
+        let Some(usual_retry_response) = replay_trial.last().reply() else { return false };
+        is_final_refusal(usual_retry_response, usual_success)
+            && reply.resembles(usual_retry_response)
+            && reply.is_temporary_error() == usual_retry_response.is_temporary_error()
     }
 }
 

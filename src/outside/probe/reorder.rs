@@ -17,11 +17,11 @@ fn rewrite(json: &str, depth_left: usize) -> String {
     }
     if let Some(members) = json_text::members(json) {
         let text = |member: &Member<'_>| format!("{}: {}", member.quoted_name, rewrite(member.value, depth_left - 1));
-        // Of several members with one name, the last counts. They keep their order, so that the value stays the same.
-        let mut seen = HashSet::new();
-        let has_repeated_name = !members.iter().all(|member| seen.insert(member.name()));
         let mut texts: Vec<String> = members.iter().map(text).collect();
-        if !has_repeated_name {
+        // Reversing `{"a": 1, "a": 2}` would change its value, because the last member of a name counts.
+        let mut seen = HashSet::new();
+        let are_names_unique = members.iter().all(|member| seen.insert(member.name()));
+        if are_names_unique {
             texts.reverse();
         }
         return format!("{{{}}}", texts.join(", "));

@@ -187,9 +187,9 @@ impl<'a> Runner<'a> {
         self.retry_until(request, |_| false).await;
     }
 
-    /// Like [`Self::retry`], but also stops when `is_final` accepts a response.
-    pub(super) async fn retry_until(&mut self, request: &Request, is_final: impl Fn(&Exchange) -> bool) {
-        self.retry_within(Role::Retry, request, self.lock_wait(), is_final).await;
+    /// Like [`Self::retry`], with one more reason to stop.
+    pub(super) async fn retry_until(&mut self, request: &Request, also_stops_on: impl Fn(&Exchange) -> bool) {
+        self.retry_within(Role::Retry, request, self.lock_wait(), also_stops_on).await;
     }
 
     /// Like [`Self::retry_until`], but records the requests under `role`, and keeps trying for the time `budget`.
@@ -199,7 +199,7 @@ impl<'a> Runner<'a> {
         role: Role,
         request: &Request,
         budget: Duration,
-        is_final: impl Fn(&Exchange) -> bool,
+        also_stops_on: impl Fn(&Exchange) -> bool,
     ) {
         self.honour_retry_after(request).await;
         let start = Instant::now();
@@ -216,7 +216,7 @@ impl<'a> Runner<'a> {
             let is_hopeless = last.is_rate_limited()
                 || matches!(last.ending, Ending::TimedOut)
                 || retry_after > self.retry_after_max();
-            if is_last_attempt || is_hopeless || self.observations.got_final_answer(last) || is_final(last) {
+            if is_last_attempt || is_hopeless || self.observations.got_final_answer(last) || also_stops_on(last) {
                 return;
             }
 

@@ -154,7 +154,7 @@ impl Template {
     pub(super) fn request(&self, operation: &Operation) -> Request {
         let key = operation.key.as_deref();
         let path = self.endpoint.url().map_or_else(|| "/".to_owned(), path_and_query);
-        let path = self.key_location.apply_to_path(operation.fill(&path), key);
+        let path = self.key_location.apply_to_query(operation.fill(&path), key);
         let body = self.key_location.apply_to_body(operation.fill(&self.body), key);
 
         let mut http = hyper::Request::new(body);

@@ -45,6 +45,7 @@ impl CheckResult {
         Self::of_file(file, run, CheckOptions { strict, has_explicit_horizon })
     }
 
+    /// Like [`Self::of`], for a caller that knows whether the file states its horizon, even if that is the default one.
     pub(crate) fn of_file(
         file: Text,
         mut run: Trace,

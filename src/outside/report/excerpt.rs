@@ -40,8 +40,7 @@ enum Importance {
     LastReport,
     /// A crash, a cached success or a person's decision.
     Cause,
-    /// An effect, or a report other than the last.
-    Effect,
+    EffectOrEarlierReport,
     Response,
     Attempt,
     Timeout,
@@ -144,7 +143,7 @@ const fn importance(event: &Event) -> Option<Importance> {
         EventKind::HarnessCrashed { .. } | EventKind::ServiceCrashed { .. } | EventKind::Remembered => {
             Importance::Cause
         }
-        EventKind::Committed { .. } | EventKind::Reported(_) => Importance::Effect,
+        EventKind::Committed { .. } | EventKind::Reported(_) => Importance::EffectOrEarlierReport,
         EventKind::Failed { .. }
         | EventKind::Refused { .. }
         | EventKind::Replayed { .. }
@@ -168,7 +167,10 @@ fn narration(run: &Trace, proof: &[&Event], at: Time) -> String {
 
     let mut narrated = Vec::new();
     for event in run.events_at(at) {
-        let is_major = matches!(importance(event), Some(Importance::Cause | Importance::Effect | Importance::Response));
+        let is_major = matches!(
+            importance(event),
+            Some(Importance::Cause | Importance::EffectOrEarlierReport | Importance::Response)
+        );
         if proof.contains(&event) || (is_major && narrated.len() < events_max) {
             narrated.push(event);
         }

@@ -63,7 +63,7 @@ pub(crate) fn text_of_length(file: Option<&str>, search: &Exploration<'_>, lengt
     let summary = summary_line(search);
     if let Some(failure) = &failure {
         report.details([summary, format!("Forbidden: {}.", describe_forbidden_runs(search, failure))]);
-    } else if is_complete(search) {
+    } else if first_gap(search).is_none() {
         report.line(format!("Certificate: {summary}"));
     } else {
         report.line(summary);
@@ -109,15 +109,14 @@ fn first_gap(search: &Exploration<'_>) -> Option<Gap> {
     None
 }
 
-fn is_complete(search: &Exploration<'_>) -> bool {
-    first_gap(search).is_none()
-}
-
 fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, failure: Option<&Failure>) {
     let assumed = Assumptions::of(search);
     if let Some(failure) = failure {
-        let problem =
-            if never_works(failure) { NEVER_WORKS.to_owned() } else { format!("it can {}", harm_of(failure)) };
+        let problem = if witness_found_no_effect(failure) {
+            NEVER_WORKS.to_owned()
+        } else {
+            format!("it can {}", harm_of(failure))
+        };
         report.line(format!("FAIL {subject}: {problem}."));
         assumptions::add_failed(report, &assumed);
         if search.bounds().faults == 0 {
@@ -127,7 +126,7 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
     }
 
     let forbidden = forbidden_outcomes(search).join(" or ");
-    if !is_complete(search) {
+    if first_gap(search).is_some() {
         report.line(format!("UNKNOWN {subject}: no plan so far ends in {forbidden}, but the search is incomplete."));
     } else if assumed.never_works() {
         // The service refuses this client's requests. That normally fails the search above, but passes if `--forbid`
@@ -146,14 +145,14 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
 
 /// A witness normally fails the search by a wrong outcome.
 /// If it fails with an honest one, it has shown that the operation never takes effect, even without a fault.
-fn never_works(failure: &Failure) -> bool {
+fn witness_found_no_effect(failure: &Failure) -> bool {
     failure.trigger == Trigger::Witness && !is_wrong(failure.counterexample.kind)
 }
 
 fn add_example_and_fix(report: &mut Outline, search: &Exploration<'_>, failure: &Failure) -> ClientFix {
     excerpt::add_example(report, failure);
     // A user can also forbid an honest outcome, which needs no fix.
-    if !is_wrong(failure.counterexample.kind) && !never_works(failure) {
+    if !is_wrong(failure.counterexample.kind) && !witness_found_no_effect(failure) {
         return ClientFix::NotNeeded;
     }
 
@@ -255,7 +254,7 @@ fn describe_forbidden_runs(search: &Exploration<'_>, failure: &Failure) -> Strin
 /// A `JUnit` test case. A counterexample is a failure, and an incomplete search is an error.
 pub fn case(file: Option<&str>, search: &Exploration<'_>) -> Case {
     let result = match search.failure() {
-        Some(failure) if never_works(&failure) => Found::Failure(NEVER_WORKS.to_owned()),
+        Some(failure) if witness_found_no_effect(&failure) => Found::Failure(NEVER_WORKS.to_owned()),
         Some(failure) => Found::Failure(format!("{}: {}", failure.counterexample.kind, failure.describe())),
         None => match first_gap(search) {
             Some(Gap::Interrupted) => Found::Error("interrupted before all plans were searched".to_owned()),
@@ -304,7 +303,7 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
         "missing": findings.missing.all(),
         "forbidden": forbidden_count,
         "extraRuns": extra_runs_json(search),
-        "certificate": is_complete(search) && failure.is_none(),
+        "certificate": first_gap(search).is_none() && failure.is_none(),
         "assumptions": assumptions::json(&Assumptions::of(search)),
         "counterexample": failure.as_ref().map(counterexample_json),
     });

@@ -5,8 +5,7 @@
 //!
 //! `retry` resends a request until it gets the result, or until `--lock-wait` is over. Once the `replay` check has
 //! shown that the service refuses every repeat, as with "409, already done", that refusal stops it too. `retry_until`
-//! adds one more reason to stop. `await_effects` waits for the effects that are due, `settle` until the count stays
-//! still, and `await_late_effects` for much later ones.
+//! adds one more reason to stop.
 //!
 //! `observations.latency` is the time of one successful request. It serves as an estimate of how long the service's
 //! *handler* runs, so the hang-ups and pauses are scaled to it.
@@ -186,7 +185,7 @@ impl Runner<'_> {
                 self.send_once(Role::Truncated, &request, Delivery::Truncate(hang_up_after)).await;
                 // The service may handle the half body, and store the response under the key. Leave time for both.
                 sleep(2 * latency + STORE_WAIT).await;
-                self.settle().await;
+                self.await_steady_count().await;
             }
         }
 
@@ -248,7 +247,7 @@ impl Runner<'_> {
         self.send(Role::First, &request).await;
         let first = self.trial.first().clone();
         if first.success().is_none() {
-            self.settle().await;
+            self.await_steady_count().await;
             let fails_alike = |retry: &Exchange| {
                 retry.status() == first.status()
                     && retry.is_temporary_error() == first.is_temporary_error()

@@ -27,45 +27,47 @@ impl Judge<'_> {
             return Ok(fail(Defect::Duplicate, "the failed request and its retry both wrote"));
         }
 
-        // The retry must fail again, or be answered with a success or with the service's usual "already done" refusal.
         let failed_again = has_failed_again(first, retry);
         if !failed_again && !self.retry_got_final_answer() {
             return Ok(self.stuck_key_finding());
         }
 
-        // A success and that refusal both claim that the operation is done, which is wrong if it had no effect.
+        // The retry failed again, succeeded, or was refused as "already done". The last two both claim an effect.
         let is_refused_as_done = !failed_again && retry.success().is_none();
-        if self.effects == Some(0) && is_refused_as_done {
-            return Ok(self.stuck_key_finding());
-        }
-        if self.effects == Some(0) && retry.success().is_some() {
-            return Ok(fail(Defect::LostWrite, "the retry succeeded, with no effect"));
-        }
+        Ok(match self.effects {
+            Some(0) if is_refused_as_done => self.stuck_key_finding(),
+            Some(0) if retry.success().is_some() => fail(Defect::LostWrite, "the retry succeeded, with no effect"),
+            _ => self.harmless_error(is_refused_as_done),
+        })
+    }
 
-        // There was no harm, but the trial may have proved too little.
+    /// No harm was found. Warns if the trial proved too little, or if no retry can ever succeed.
+    fn harmless_error(&self, is_refused_as_done: bool) -> Finding {
+        let first = self.trial.first();
+        let retry = self.trial.last();
         if self.effects.is_none() && !retry.is_marked_replay() {
-            return Ok(warn(DUPLICATES_UNTESTED));
+            return warn(DUPLICATES_UNTESTED);
         }
         if !is_refused_as_done && got_other_error(first, retry) {
-            return Ok(warn("no duplicate, but the retry got a different error; check that it is not a lock"));
+            return warn("no duplicate, but the retry got a different error; check that it is not a lock");
         }
         if is_rejected_as_invalid(first) {
-            return Ok(warn(format!(
+            return warn(format!(
                 "--failing-data got {}, so it may not have reached the handler",
                 first.describe_status()
-            )));
+            ));
         }
 
         // A stored error blocks every later attempt under the same key.
         let is_error_replayed = retry.success().is_none() && retry.is_marked_replay();
         let is_error_temporary = first.is_temporary_error() || first.status() == Some(503);
         if is_error_replayed && self.effects == Some(0) {
-            return Ok(warn("the error had no effect but is replayed, so no retry can succeed"));
+            return warn("the error had no effect but is replayed, so no retry can succeed");
         }
         if is_error_replayed && self.effects.is_none() && is_error_temporary {
-            return Ok(warn("a temporary error is replayed, so no retry can succeed"));
+            return warn("a temporary error is replayed, so no retry can succeed");
         }
-        Ok(pass(format!("no duplicate and no stuck key after {}", first.describe_status())))
+        pass(format!("no duplicate and no stuck key after {}", first.describe_status()))
     }
 }
 

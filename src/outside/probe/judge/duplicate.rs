@@ -25,7 +25,7 @@ impl Judge<'_> {
     pub(super) fn ensure_no_duplicate(&self) -> RuleResult {
         let requests = self.trial.exchanges.len();
         let Some(effects) = self.effects else {
-            if self.has_different_results() || self.unclear_results_show_two_effects() {
+            if self.has_clearly_different_results() || self.unclear_results_show_two_effects() {
                 return Err(fail(Defect::Duplicate, format!("{requests} requests with one key got different results")));
             }
             return Ok(());
@@ -41,7 +41,7 @@ impl Judge<'_> {
         Ok(())
     }
 
-    pub(super) fn has_different_results(&self) -> bool {
+    pub(super) fn has_clearly_different_results(&self) -> bool {
         self.any_two_results(|one, other| self.comparison.relation(one, other) == Relation::Different)
     }
 

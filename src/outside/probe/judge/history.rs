@@ -96,7 +96,7 @@ impl Judge<'_> {
             warn(format!("{result}, but {rate_limited} of {requests} requests got 429 and tested nothing"))
         } else if self.effects.is_none() && self.trial.has_role(Role::Abandoned) {
             warn(DUPLICATES_UNTESTED)
-        } else if operations.iter().any(|operation| self.narrowed_to(operation).has_different_results()) {
+        } else if operations.iter().any(|operation| self.narrowed_to(operation).has_clearly_different_results()) {
             warn(format!("{result}, but a retry got a different body"))
         } else {
             pass(format!("{result} after {requests} interleaved requests"))

@@ -19,6 +19,7 @@ use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, RuleResult, fail
 use crate::probe::Check;
 use crate::probe::catalog::COPIES;
 use crate::probe::comparison::Relation;
+use crate::probe::reply::Reply;
 use crate::probe::trial::{Ending, Exchange, Role, Trial};
 
 impl Judge<'_> {
@@ -84,35 +85,36 @@ impl Judge<'_> {
             return Ok(self.stuck_key_finding());
         }
         self.ensure_one_effect_is_proven()?;
+        Ok(self.round_with_one_effect(original))
+    }
 
+    /// Decides whether the copies really raced, and got proper responses. `original` is the round's first result.
+    fn round_with_one_effect(&self, original: &Reply) -> Finding {
         // The round proves something only if at least two copies reached the service, and all have ended.
         let copies: Vec<_> = self.trial.with_role(Role::Copy).collect();
         if copies.iter().any(|copy| matches!(copy.ending, Ending::TimedOut)) {
-            return Ok(unknown("a copy timed out and may still take effect; raise --timeout"));
+            return unknown("a copy timed out and may still take effect; raise --timeout");
         }
         if copies.iter().filter(|copy| copy.reply().is_some()).count() < 2 {
-            return Ok(unknown("the service did not accept simultaneous connections; allow them, or use --skip"));
+            return unknown("the service did not accept simultaneous connections; allow them, or use --skip");
         }
         let admitted: Vec<_> = copies.into_iter().filter(|copy| !copy.is_rate_limited()).collect();
         if admitted.len() < 2 {
-            return Ok(warn("1 effect, but simultaneous copies got 429; if that is a rate limit, no race was tested"));
+            return warn("1 effect, but simultaneous copies got 429; if that is a rate limit, no race was tested");
         }
 
         // Each copy should get either 409 or the result.
         if let Some(copy) = admitted.iter().find(|copy| copy.success().is_none() && !copy.is_refused_with(409)) {
-            return Ok(warn(format!(
-                "1 effect, but a simultaneous copy got {} instead of 409",
-                copy.describe_status()
-            )));
+            return warn(format!("1 effect, but a simultaneous copy got {} instead of 409", copy.describe_status()));
         }
         let all_have_result =
             self.trial.successes().all(|reply| self.comparison.relation(reply, original) == Relation::Same);
         if self.comparison.has_unique_object_ids() && !all_have_result {
-            return Ok(warn("1 effect, but a simultaneous copy succeeded without the result"));
+            return warn("1 effect, but a simultaneous copy succeeded without the result");
         }
 
         let rounds = self.observations.trials_of(Check::Concurrent).len();
-        Ok(pass(format!("1 effect in each of {rounds} rounds of {COPIES} simultaneous copies")))
+        pass(format!("1 effect in each of {rounds} rounds of {COPIES} simultaneous copies"))
     }
 
     /// Adds the cause to a duplicate that the copies did not make.

@@ -114,8 +114,8 @@ impl Judge<'_> {
 
         // The first retry got order 7 again. If the last one did too, the key was kept, and the handler ran despite the
         // replay. Otherwise the replay deleted the key, and a later retry made order 8.
-        if self.is_replayed(first_retry) {
-            let is_key_kept = self.is_replayed(self.trial.last());
+        if self.has_replay_mark_or_first_id(first_retry) {
+            let is_key_kept = self.has_replay_mark_or_first_id(self.trial.last());
             return Some(if is_key_kept { Cause::HandlerRunsOnReplay } else { Cause::ReplayDeletesKey });
         }
 
@@ -129,8 +129,7 @@ impl Judge<'_> {
         None
     }
 
-    /// Whether a retry is marked as a replay, or names the result of the first request.
-    fn is_replayed(&self, retry: &Exchange) -> bool {
+    fn has_replay_mark_or_first_id(&self, retry: &Exchange) -> bool {
         let results = retry.success().zip(self.trial.first().success());
         retry.is_marked_replay() || results.is_some_and(|(reply, original)| reply.names_same_object(original))
     }

@@ -75,7 +75,7 @@ impl Runner<'_> {
         self.poll_count(1, FIRST_EFFECT_TIMEOUT_MIN).await;
         // `poll_count` has just measured this lag.
         self.meter.first_lag = self.meter.longest_lag;
-        self.settle().await;
+        self.await_steady_count().await;
 
         if self.is_counting() {
             self.observations.counting = match self.trial.count_increase() {
@@ -93,7 +93,7 @@ impl Runner<'_> {
     }
 
     /// Waits for the effect of a new operation that has succeeded. If none shows, the count has stalled.
-    pub(in crate::probe) async fn require_effect(&mut self) {
+    pub(in crate::probe) async fn await_effect_or_distrust_count(&mut self) {
         self.await_effects(1).await;
         if self.effects() == Some(0) {
             self.observations.counting = Counting::StoppedRising;
@@ -124,7 +124,7 @@ impl Runner<'_> {
     ///
     /// Allows one period for each request of the trial, because a queue may apply them one at a time. A count that
     /// keeps rising well beyond that is noisy.
-    pub(in crate::probe) async fn settle(&mut self) {
+    pub(in crate::probe) async fn await_steady_count(&mut self) {
         const SPARE_PERIODS: usize = 4;
         for _ in 0..self.trial.exchanges.len() + SPARE_PERIODS {
             if !self.is_counting() {
@@ -164,7 +164,7 @@ impl Runner<'_> {
     /// Waits for `expected` effects and for any further ones, then returns the trial and starts an empty one.
     pub(in crate::probe) async fn take_settled_trial(&mut self, expected: u64) -> Trial {
         self.await_effects(expected).await;
-        self.settle().await;
+        self.await_steady_count().await;
         mem::take(&mut self.trial)
     }
 

@@ -145,15 +145,15 @@ fn write_recipe(out: &mut impl Write, advice: &SpecAdvice) -> fmt::Result {
 }
 
 fn write_counterexample(out: &mut impl Write, advice: &SpecAdvice) -> fmt::Result {
-    let Some(run) = advice.counterexample().and_then(|run| run.simulate().ok()) else {
+    let Some(run) = advice.counterexample().and_then(|spec| spec.simulate().ok()) else {
         return Ok(());
     };
     writeln!(out, "\n## Counterexample\n\n```text\n{}```", story::text(&run))
 }
 
 fn write_scenario_and_ci(out: &mut impl Write, advice: &SpecAdvice, file: &str) -> fmt::Result {
-    let is_safe = advice.results().is_recommendation_safe();
-    let with_policy = if is_safe { "with the recommended policy" } else { "with the policy for today's service" };
+    let is_fix_safe = advice.results().is_recommendation_safe();
+    let with_policy = if is_fix_safe { "with the recommended policy" } else { "with the policy for today's service" };
     writeln!(out, "\n## The scenario file\n\n`{file}`, {with_policy}:\n")?;
     writeln!(out, "```json\n{}```\n", pretty(&advice.recommended()))?;
 
@@ -171,11 +171,11 @@ fn tool_and_contract(advice: &SpecAdvice) -> String {
 }
 
 /// Each relevant question that `advise` asks, with the answer that describes the user's scenario.
-fn answers(run: &RunSpec) -> Vec<(String, String)> {
-    let scenario = run.settings();
+fn answers(spec: &RunSpec) -> Vec<(String, String)> {
+    let scenario = spec.settings();
     let effect = scenario.task.effect();
     let relevant = all_questions().into_iter().filter(|question| is_relevant(question, scenario));
-    relevant.map(|question| (effect.substitute_nouns(&question.ask), answer_text_in(&question, run))).collect()
+    relevant.map(|question| (effect.substitute_nouns(&question.ask), answer_text_in(&question, spec))).collect()
 }
 
 /// The advice as JSON. `assumed` means that the user gave no answers.

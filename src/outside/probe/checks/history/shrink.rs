@@ -39,37 +39,42 @@ impl Runner<'_> {
         let budget = SHRINK_TIME + SHRINK_LATENCIES * self.observations.latency;
         let deadline = Instant::now() + if is_only_in_history { budget } else { budget / 2 };
         let failed_trial = &self.observations.trials_of(Check::History)[0];
-        let mut latest_run_time = failed_trial.last().ended.saturating_sub(failed_trial.first().sent);
+        let mut latest_trial_time = failed_trial.last().ended.saturating_sub(failed_trial.first().sent);
 
-        // Run the suspect operation alone. This ignores the deadline, because the report can name the cause of the
-        // duplicate only if a single operation is left.
         let mut steps = self.planned_history();
         let suspect = self.suspect_operation(failed_trial, &steps);
         if is_only_in_history
             && defect == Defect::Duplicate
             && let Some(suspect) = suspect
+            && let Some(suspect_steps) = self.reproduce_duplicate_alone(&steps, suspect).await
         {
-            let suspect_steps: Vec<Step> = steps.iter().copied().filter(|step| step.operation == suspect).collect();
-            for _ in 0..ISOLATION_TRIES {
-                if self.can_afford_history(&suspect_steps) && self.reproduce_with(&suspect_steps, defect).await {
-                    steps = suspect_steps;
-                    break;
-                }
-            }
+            steps = suspect_steps;
         }
 
         // Try the shorter plans in turn. Whenever a plan fails too, go on with the shorter versions of that plan.
         let mut candidates = history::reductions(&steps, suspect).into_iter();
         while let Some(candidate) = candidates.next() {
             let start = Instant::now();
-            if start + latest_run_time > deadline || !self.can_afford_history(&candidate) {
+            if start + latest_trial_time > deadline || !self.can_afford_history(&candidate) {
                 return;
             }
             if self.reproduce_with(&candidate, defect).await {
                 candidates = history::reductions(&candidate, suspect).into_iter();
             }
-            latest_run_time = start.elapsed();
+            latest_trial_time = start.elapsed();
         }
+    }
+
+    /// Sends only the steps of the operation `suspect`, and returns them if they still make a duplicate. There is no
+    /// deadline, because the report can name the cause of the duplicate only if a single operation is left.
+    async fn reproduce_duplicate_alone(&mut self, steps: &[Step], suspect: usize) -> Option<Vec<Step>> {
+        let alone: Vec<Step> = steps.iter().copied().filter(|step| step.operation == suspect).collect();
+        for _ in 0..ISOLATION_TRIES {
+            if self.can_afford_history(&alone) && self.reproduce_with(&alone, Defect::Duplicate).await {
+                return Some(alone);
+            }
+        }
+        None
     }
 
     fn other_check_found(&self, defect: Defect) -> bool {

@@ -43,7 +43,8 @@ pub(super) fn classify_repeats(observations: &Observations) -> Option<Repeats> {
     // Without a count, the responses must tell a run from a replay. `{"ok": true}` every time does not.
     let comparison = observations.comparison();
     let has_count = observations.effects(trial).is_some();
-    let shows_which_ran = has_count || comparison.can_tell_results_apart() || has_two_results(trial, &comparison);
+    let shows_which_ran =
+        has_count || comparison.can_tell_results_apart() || any_result_differs_from_first(trial, &comparison);
     if !shows_which_ran {
         return None;
     }
@@ -54,7 +55,7 @@ pub(super) fn classify_repeats(observations: &Observations) -> Option<Repeats> {
         Repeats::NoneRuns
     } else if retries_that_ran == 0 {
         // Only copies ran. They either replaced the stored result, or reached workers that did not know the key yet.
-        if has_lost_first_result(trial, &comparison) { Repeats::FewRunThenStop } else { Repeats::OnePerWorker }
+        if no_repeat_got_first_result(trial, &comparison) { Repeats::FewRunThenStop } else { Repeats::OnePerWorker }
     } else if retries_that_ran < retries_sent && replays_older_result(trial, &comparison) {
         // The results 1, 2, 1 show that two stored results exist at once.
         Repeats::OnePerWorker
@@ -87,23 +88,22 @@ pub(super) fn handler_runs(trial: &Trial, observations: &Observations, select: i
     for (index, exchange) in selected {
         let Some(reply) = exchange.success() else { continue };
         let mut earlier = trial.exchanges[..index].iter().filter_map(Exchange::success);
-        if earlier.all(|other| are_different_results(&comparison, reply, other)) {
+        if earlier.all(|other| are_probably_different(&comparison, reply, other)) {
             new_results += 1;
         }
     }
     new_results
 }
 
-fn has_two_results(trial: &Trial, comparison: &Comparison) -> bool {
+fn any_result_differs_from_first(trial: &Trial, comparison: &Comparison) -> bool {
     trial
         .first()
         .success()
-        .is_some_and(|first| trial.successes().any(|reply| are_different_results(comparison, reply, first)))
+        .is_some_and(|first| trial.successes().any(|reply| are_probably_different(comparison, reply, first)))
 }
 
-/// Whether every repeat got another result than the first request did. With a key store for each worker, some
-/// repeats would reach the worker that has the first result.
-fn has_lost_first_result(trial: &Trial, comparison: &Comparison) -> bool {
+/// Rules out a key store for each worker, because some repeats would then reach the worker that has the first result.
+fn no_repeat_got_first_result(trial: &Trial, comparison: &Comparison) -> bool {
     let Some((first, repeats)) = trial.exchanges.split_first() else { return false };
     // A replay may differ in a field that changes anyway, so an unclear difference is not enough.
     let is_certainly_other_result = |repeat: &Exchange| {
@@ -124,12 +124,12 @@ fn replays_older_result(trial: &Trial, comparison: &Comparison) -> bool {
     // Look for three requests, one after another, with the results A, B and A.
     for (first, result) in &results {
         for (second, other_result) in &results {
-            if second.sent < first.ended || !are_different_results(comparison, other_result, result) {
+            if second.sent < first.ended || !are_probably_different(comparison, other_result, result) {
                 continue;
             }
             if results
                 .iter()
-                .any(|(third, again)| third.sent >= second.ended && !are_different_results(comparison, again, result))
+                .any(|(third, again)| third.sent >= second.ended && !are_probably_different(comparison, again, result))
             {
                 return true;
             }
@@ -138,7 +138,7 @@ fn replays_older_result(trial: &Trial, comparison: &Comparison) -> bool {
     false
 }
 
-fn are_different_results(comparison: &Comparison, one: &Reply, other: &Reply) -> bool {
+fn are_probably_different(comparison: &Comparison, one: &Reply, other: &Reply) -> bool {
     match comparison.relation(one, other) {
         Relation::Same => false,
         Relation::Different => true,

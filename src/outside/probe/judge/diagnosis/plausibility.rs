@@ -64,7 +64,7 @@ impl Repeats {
             // If the handler ran behind each replay, the repeats would have had effects.
             Cause::HandlerRunsOnReplay => self == Self::NoneRuns,
             // These blame something special, such as a race, a hang-up or a restart. That explains no duplicate
-            // if ordinary repeats make duplicates too.
+            // if ordinary repeats run again too, even at a worker that has already seen the key.
             Cause::ClaimNotAtomic
             | Cause::ClaimOrRefusal
             | Cause::GapInLock
@@ -74,14 +74,10 @@ impl Repeats {
             | Cause::VolatileFingerprint
             | Cause::RawFingerprint
             | Cause::LocalKeys
-            | Cause::RefusalFreesOrOverwritesKey => defect == Defect::Duplicate && self.some_ran_again(),
+            | Cause::RefusalFreesOrOverwritesKey => {
+                defect == Defect::Duplicate && !matches!(self, Self::NoneRuns | Self::OnePerWorker)
+            }
             _ => false,
         }
-    }
-
-    /// Whether a repeat ran, other than by reaching a worker whose own key store had not seen the key yet. Two such
-    /// workers give the order IDs 1, 2, 1, 2.
-    const fn some_ran_again(self) -> bool {
-        !matches!(self, Self::NoneRuns | Self::OnePerWorker)
     }
 }

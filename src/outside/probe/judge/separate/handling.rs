@@ -32,7 +32,7 @@ impl Judge<'_> {
         control: Option<&Trial>,
     ) -> RuleResult<Handling> {
         let second = self.trial.last();
-        if second.reply().is_some_and(|reply| self.is_replay_of(original, reply)) {
+        if second.reply().is_some_and(|reply| self.is_evident_replay_of(original, reply)) {
             return Ok(Handling::Replayed);
         }
 
@@ -47,7 +47,7 @@ impl Judge<'_> {
         };
         let Some(reply) = second.success() else { return self.handling_of_unsuccessful_second(option) };
 
-        if self.second_has_effect() {
+        if self.count_shows_second_effect() {
             return Ok(Handling::Executed);
         }
 
@@ -74,12 +74,12 @@ impl Judge<'_> {
         self.effects.is_some()
     }
 
-    fn second_has_effect(&self) -> bool {
+    fn count_shows_second_effect(&self) -> bool {
         self.counted_more_than(1) || (self.has_reliable_count() && raised_other_users_count(self.trial))
     }
 
     /// Whether `reply` is evidently the original again, so that no control is needed.
-    fn is_replay_of(&self, original: &Reply, reply: &Reply) -> bool {
+    fn is_evident_replay_of(&self, original: &Reply, reply: &Reply) -> bool {
         if reply.is_marked_replay && reply.is_success() {
             return true;
         }
@@ -96,13 +96,13 @@ impl Judge<'_> {
         let replay_trials = self.observations.trials_of(Check::Replay);
         let writes_on_replay =
             replay_trials.iter().filter_map(|trial| self.observations.effects(trial)).any(|effects| effects > 1);
-        !self.second_has_effect() || writes_on_replay
+        !self.count_shows_second_effect() || writes_on_replay
     }
 
     /// What became of a second request that got an error or no response.
     fn handling_of_unsuccessful_second(&self, option: &str) -> RuleResult<Handling> {
         let second = self.trial.last();
-        if self.second_has_effect() {
+        if self.count_shows_second_effect() {
             Err(fail(Defect::RefusedWrite, format!("{option} got {}, but took effect", second.describe_status())))
         } else if second.is_refused() {
             Ok(Handling::Refused)
