@@ -179,7 +179,7 @@ impl Response {
         own.wording == other.wording && own.numbers != other.numbers
     }
 
-    /// The best available name of the object, for finding it among many responses.
+    /// Recognises an object that one task has received before: by its id, its `Location` or the numbers in its body.
     pub(super) fn object_fingerprint(&self) -> Option<Fingerprint> {
         self.id.or(self.location).or(self.body.map(|body| body.numbers))
     }
@@ -189,14 +189,14 @@ impl Response {
         self.body?.shape
     }
 
-    /// Whether the service or a gateway stopped waiting for the handler, or never responded in full.
+    /// Whether the handler may still be running: the response broke off, never arrived, or reports a timeout.
     pub(super) fn is_timeout(&self) -> bool {
         let never_arrived = *self == Self::ABSENT;
         let by_status = self.status.map(|status| reader::read(Input::status(status), Call::default()).rule);
         self.is_broken || never_arrived || matches!(by_status, Some(Rule::Timeout | Rule::ServerError(504)))
     }
 
-    /// Id and body together, if there is an id.
+    /// Recognises an object across tasks, which takes both an equal id and an equal body. `None` without an id.
     pub(super) fn id_and_body(&self) -> Option<Fingerprint> {
         self.id.zip(self.body).map(|(id, body)| Fingerprint::of((id, body.numbers, body.wording)))
     }
@@ -301,11 +301,11 @@ pub fn estimate<'a>(responses: impl IntoIterator<Item = &'a Response>) -> Effect
     for response in responses {
         match response.outcome {
             Outcome::Success => {
-                let is_distinct = first_success.is_none_or(|first| response.is_distinct_from(first));
+                let is_first_or_differs_from_first = first_success.is_none_or(|first| response.is_distinct_from(first));
                 first_success.get_or_insert(response);
                 // Any success may be an effect, but only a new object proves one. With the ids 1, 2 and 2, the third
                 // differs from the first, so the set is needed to see that it is not new.
-                if is_distinct && objects.insert(response.object_fingerprint()) {
+                if is_first_or_differs_from_first && objects.insert(response.object_fingerprint()) {
                     range.min += 1;
                 }
                 range.max += 1;

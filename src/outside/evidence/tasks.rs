@@ -128,53 +128,57 @@ impl Tasks {
         let deduplication_key = identity.deduplication_key();
         let is_new_task = index == self.all.len();
         if is_new_task {
-            self.all.push(Task {
-                identity: *identity,
-                first_call: self.calls.len(),
-                last_call: self.calls.len(),
-                successes: 0,
-                latest_failure: None,
-                first_possible_retry: None,
-                was_faulted: false,
-                is_repeated_after_success: false,
-                follows_failure: self.awaiting_retry_count > 0,
-                follows_failure_under_key: deduplication_key
-                    .and_then(|key| self.keys.get(&key))
-                    .is_some_and(|key| key.has_last_call_failed),
-            });
+            self.start_task(identity);
+        }
+        if let Some(key) = deduplication_key {
+            self.note_key_use(key, index);
         }
 
         let task = &mut self.all[index];
         task.last_call = self.calls.len();
-        let has_same_key = identity.key.is_some() && identity.key == task.identity.key;
-        let has_same_key_or_name = has_same_key || identity.is_named_by_user();
-        task.is_repeated_after_success |= task.is_acknowledged() && !has_same_key_or_name;
+        let has_original_key = identity.key.is_some() && identity.key == task.identity.key;
+        let has_original_key_or_name = has_original_key || identity.is_named_by_user();
+        task.is_repeated_after_success |= task.is_acknowledged() && !has_original_key_or_name;
 
-        let has_same_payload = identity.payload.stable == task.identity.payload.stable;
-        let is_task_certain = identity.is_named_by_user() || (has_same_key && has_same_payload);
+        let has_original_payload = identity.payload.stable == task.identity.payload.stable;
+        let is_task_certain = identity.is_named_by_user() || (has_original_key && has_original_payload);
         self.is_inferred |= !is_task_certain;
 
         let has_essential_change =
             identity.route_and_essential_payload() != task.identity.route_and_essential_payload();
-        if let Some(key) = deduplication_key {
-            let usage = self.keys.entry(key).or_insert(KeyUse {
-                first_task: index,
-                is_shared: false,
-                has_last_call_failed: false,
-            });
-            usage.is_shared |= usage.first_task != index;
-        }
         self.calls.push(Call {
             task: index,
             deduplication_key,
             bond: Bond::between(task, identity),
-            has_original_key: has_same_key,
-            has_original_payload: has_same_payload,
+            has_original_key,
+            has_original_payload,
             has_essential_change,
             follows_success: task.is_acknowledged(),
             has_ended: false,
         });
         index
+    }
+
+    fn start_task(&mut self, identity: &Identity) {
+        let earlier_key_use = identity.deduplication_key().and_then(|key| self.keys.get(&key));
+        self.all.push(Task {
+            identity: *identity,
+            first_call: self.calls.len(),
+            last_call: self.calls.len(),
+            successes: 0,
+            latest_failure: None,
+            first_possible_retry: None,
+            was_faulted: false,
+            is_repeated_after_success: false,
+            follows_failure: self.awaiting_retry_count > 0,
+            follows_failure_under_key: earlier_key_use.is_some_and(|key| key.has_last_call_failed),
+        });
+    }
+
+    fn note_key_use(&mut self, key: Fingerprint, task: usize) {
+        let usage =
+            self.keys.entry(key).or_insert(KeyUse { first_task: task, is_shared: false, has_last_call_failed: false });
+        usage.is_shared |= usage.first_task != task;
     }
 
     /// The index of a call's task under the four rules above. A new task gets the next free index.
@@ -220,7 +224,7 @@ impl Tasks {
         task
     }
 
-    /// Records how a call ended for its client. Only the first ending counts.
+    /// Records that the client saw a success, or else an ambiguous failure. Only a call's first ending counts.
     pub(super) fn end_call(&mut self, call: usize, succeeded: bool) {
         self.end(call, if succeeded { Ending::Success } else { Ending::Failure(Failure::Ambiguous) });
     }
@@ -230,7 +234,7 @@ impl Tasks {
         self.end(call, Ending::Failure(Failure::Rejected));
     }
 
-    /// Records that the client received a call's success after all.
+    /// Records that the client received a call's success, even if the call has already ended as a failure.
     pub(super) fn acknowledge(&mut self, call: usize) {
         if !self.all[self.calls[call].task].is_acknowledged() {
             // Reopen the call, because `end` ignores a second ending.
@@ -294,7 +298,7 @@ impl Tasks {
             && first.identity.endpoint == identity.endpoint
     }
 
-    /// Whether another task uses the same key, so that the service may confuse the two.
+    /// Whether an earlier or a later task uses the same key, so that the service may confuse the two.
     pub(super) fn shares_key(&self, task: usize) -> bool {
         self.all[task].identity.deduplication_key().is_some_and(|key| self.keys[&key].is_shared)
     }

@@ -52,8 +52,8 @@ struct PendingRequest<M> {
     call: NewCall,
     /// When the client is presumed to give up. A disconnection moves this time into the past.
     deadline: Timestamp,
-    /// Whether the passing of the deadline has been handled, so that the journal is updated only once.
-    is_past_deadline: bool,
+    /// Keeps a passed deadline from being reported to the journal twice.
+    is_deadline_handled: bool,
     /// `None` until the request is sent or joins a call.
     binding: Option<Binding>,
 }
@@ -67,6 +67,7 @@ impl<M> PendingRequest<M> {
         self.binding.is_some_and(|binding| binding.role == role)
     }
 
+    /// Whether this request caused that send. Unlike `has_role(Role::Sender)`, it stays true after the response.
     fn is_sender_of(&self, send_id: SendId) -> bool {
         self.binding.is_some_and(|binding| binding.send_id == send_id && binding.role != Role::Follower)
     }
@@ -121,7 +122,7 @@ impl<M: Clone> Coordinator<M> {
         now: Timestamp,
     ) -> Option<Action<M>> {
         let deadline = call.arrived_at + self.settings.client_timeout;
-        let pending = PendingRequest { id, message, call, deadline, is_past_deadline: false, binding: None };
+        let pending = PendingRequest { id, message, call, deadline, is_deadline_handled: false, binding: None };
         self.advance(store, pending, now)
     }
 

@@ -128,7 +128,7 @@ impl Case<'_> {
         !record.has_environment(&self.client.environment)
     }
 
-    fn had_seen_result(&self, record: &Record) -> bool {
+    fn saw_result_before_new_call(&self, record: &Record) -> bool {
         record.seen_at.is_some_and(|at| at <= self.call.arrived_at)
     }
 

@@ -78,12 +78,12 @@ impl Journal {
         durability: Durability,
         work: impl FnOnce(&mut CallsTable<'_>) -> Result<T>,
     ) -> Result<T> {
-        let result = self.try_access(durability, work);
+        let result = self.open_and_transact(durability, work);
         self.lock_timeout = if matches!(result, Err(JournalError::Locked)) { LOCK_RETRY_TIMEOUT } else { LOCK_TIMEOUT };
         result
     }
 
-    fn try_access<T>(
+    fn open_and_transact<T>(
         &mut self,
         durability: Durability,
         work: impl FnOnce(&mut CallsTable<'_>) -> Result<T>,

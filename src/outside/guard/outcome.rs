@@ -5,14 +5,16 @@
 //!
 //! | The tool's result | `isError` | Outcome | Did the call take effect? |
 //! |---|---|---|---|
+//! | The id of a task | false | `BackgroundTask` | It may yet |
+//! | A request for input, such as "Confirm?" | false | `NeedsInput` | No |
 //! | "sent" | false | `Success` | Yes |
-//! | "sent", in a form that an SDK may reject | false | `SuccessButSdkMayThrow` | Yes, but the model may see an error |
 //! | "Still running" | false | `RepliedStillRunning` | It may yet |
 //! | "Input validation error: 'to' is required" | true | `Rejected` | No |
 //! | "no such folder" | true | `Failed` | Perhaps, before the error |
-//! | "Request timed out" | true | `Unknown` | A person must check |
-//! | "Request timed out" | false | `ReadsLikeTimeout` | Unclear, as the text may be stored data |
 //! | "Error executing tool send" | true | `ErrorWithoutCause` | Unclear, as the cause may be a timeout |
+//! | "Request timed out" | false | `ReadsLikeTimeout` | Unclear: without the flag, the text may be stored data |
+//! | "Request timed out" | true | `Unknown` | The timeout is real, so a person must check |
+//! | "sent", in a form that an SDK may reject | false | `SuccessButSdkMayThrow` | Yes, but the model may see an error |
 //!
 //! A *task* is MCP's background job: the server returns its id, and the client polls for the result.
 

@@ -1,7 +1,7 @@
 //! Finds the failure that a text names outright, such as "HTTP 404" or "timed out".
 //!
-//! A failure is *ambiguous* if the call may have succeeded unseen. A status is *relayed* if a tool quotes it from a
-//! request of its own.
+//! A failure is *ambiguous* if the call may have succeeded unseen. A status or a failure to connect is *relayed* if
+//! a tool quotes it from a request of its own.
 //!
 //! [`Matches`] holds the words of a text, and the phrases from each [`List`] of `assets/phrases.txt` among them.
 
@@ -27,7 +27,7 @@ pub(super) fn find(matches: &Matches) -> Option<Rule> {
     if matches.has(List::ConnectTimeout) || matches.has(List::NotConnected) {
         return Some(Rule::RelayedNotSent);
     }
-    matches.statuses().max().map(http::read_relayed_status)
+    highest_status(matches, |_| true)
 }
 
 /// The rule for the highest status in a text, among the statuses whose rule is wanted.

@@ -22,13 +22,13 @@ use super::phrases::List;
 use super::{Reading, Rule, content, http, page};
 use crate::evidence::response::{is_object_id_field, object_id};
 
-/// How far below the top a member may report a failure. GraphQL's `data.mutation.userErrors` is at level 2.
-const REPORT_LEVEL_MAX: usize = 3;
+/// How far below the top a member may report a failure. GraphQL's `data.mutation.userErrors` is at depth 2.
+const OBJECT_DEPTH_MAX: usize = 3;
 
 /// Reads a value whose protocol wrappers have been removed.
 pub(super) fn read(value: &Value, context: Context<'_>) -> Reading {
-    // Under a flag such as `"isError": true`, even an empty value is an error, so no value is read as less.
-    let reading = read_at_level(value, 0, context).max(context.read_empty_part());
+    // Under a flag such as `"isError": true`, even an empty value is an error.
+    let reading = read_at_depth(value, 0, context).max(context.read_empty_part());
     match reading.rule {
         // In `{"id": 7, "status": "pending"}`, the call has finished: it made an object that is pending.
         Rule::StillRunning if object_id(value).is_some() => Rule::UnfinishedObject.into(),
@@ -37,19 +37,19 @@ pub(super) fn read(value: &Value, context: Context<'_>) -> Reading {
     }
 }
 
-/// `level` counts the objects around the value. `descend` enforces a separate limit on all nesting, including lists.
-fn read_at_level(value: &Value, level: usize, context: Context<'_>) -> Reading {
-    if level > REPORT_LEVEL_MAX {
+/// Lists do not add to `object_depth`, so `descend` enforces a separate limit on all nesting.
+fn read_at_depth(value: &Value, object_depth: usize, context: Context<'_>) -> Reading {
+    if object_depth > OBJECT_DEPTH_MAX {
         return Rule::NoError.into();
     }
     match value {
         Value::Object(object) => {
-            let reading = context.descend(|inner| read_object(object, level, inner));
+            let reading = context.descend(|inner| read_object(object, object_depth, inner));
             // A refusal that comes with the id of an object may have followed that object's creation.
             let may_have_created = reading.rule == Rule::WordedRefusal && object_id(value).is_some();
             if may_have_created { Rule::PartialFailure.into() } else { reading }
         }
-        Value::Array(items) => context.descend(|inner| read_items(items, level, inner)),
+        Value::Array(items) => context.descend(|inner| read_items(items, object_depth, inner)),
         // A client that cannot parse a gateway's HTML page passes it on, in a member of any name.
         Value::String(text) if context.is_inside_error => {
             page::server_error(text, context.arguments).unwrap_or(Rule::NoError).into()
@@ -59,15 +59,16 @@ fn read_at_level(value: &Value, level: usize, context: Context<'_>) -> Reading {
 }
 
 /// The worst failure among the items of a list.
-fn read_items(items: &[Value], level: usize, context: Context<'_>) -> Reading {
+fn read_items(items: &[Value], object_depth: usize, context: Context<'_>) -> Reading {
     let mut worst = Reading::from(Rule::NoError);
     for item in items {
         // In `{"jobs": [{"id": 1, "status": "failed"}]}`, an old job has failed, and not this call.
-        let is_stored_object = level > 0 && item.as_object().is_some_and(has_own_id) && !has_false_success_flag(item);
+        let is_stored_object =
+            object_depth > 0 && item.as_object().is_some_and(has_top_level_id) && !has_false_success_flag(item);
         if is_stored_object {
             continue;
         }
-        let reading = read_at_level(item, level, context);
+        let reading = read_at_depth(item, object_depth, context);
         if reading.kind.is_error() {
             worst = worst.max(reading);
         }
@@ -76,31 +77,31 @@ fn read_items(items: &[Value], level: usize, context: Context<'_>) -> Reading {
     worst.into_guess_unless(context.is_inside_error)
 }
 
-fn read_object(object: &Map<String, Value>, level: usize, context: Context<'_>) -> Reading {
+fn read_object(object: &Map<String, Value>, object_depth: usize, context: Context<'_>) -> Reading {
     let members: Vec<_> = object.iter().map(|(name, value)| Member::new(name, value)).collect();
     // Members such as `error`, `ok` and `status` state the outcome directly.
     let stated = StatedOutcome::of(&members, context);
 
     // Something around the object, such as `"isError": true`, has already reported a failure.
     if context.is_inside_error {
-        return read_failed_object(&stated, level, context);
+        return read_failed_object(&stated, object_depth, context);
     }
 
-    // The object states a failure itself. That may be stored data if the object is nested, or if another member
-    // disagrees, as in `{"status": "queued", "error": "timed out"}`.
-    let is_about_this_call = level == 0 && !stated.has_success_or_progress;
+    // The object states a failure itself. The failure is this call's if the object is the outermost one, and no other
+    // member disagrees, as `status` does in `{"status": "queued", "error": "timed out"}`.
+    let is_about_this_call = object_depth == 0 && !stated.has_success_or_progress;
     if stated.worst.kind.is_error() {
-        return read_failed_object(&stated, level, context.inside_error()).into_guess_unless(is_about_this_call);
+        return read_failed_object(&stated, object_depth, context.inside_error()).into_guess_unless(is_about_this_call);
     }
 
     // An id or `"ok": true` confirms the call. The other members then only describe its result.
-    if has_own_id(object) || members.iter().any(Member::is_true_success_flag) {
+    if has_top_level_id(object) || members.iter().any(Member::is_true_success_flag) {
         return stated.worst.max(Rule::Confirmed.into());
     }
 
     // The outcome is still open, so look in messages and further down. A timeout there is only a guess, unless the
     // object also has an error code.
-    let readings = members.iter().map(|member| read_message_or_nested(member, level, context));
+    let readings = members.iter().map(|member| read_message_or_nested(member, object_depth, context));
     let worst = readings.fold(stated.worst, Reading::max);
     match error_code_beside_message(&members) {
         Some(by_code) => worst.max(by_code.into()).into_guess_unless(is_about_this_call),
@@ -109,25 +110,25 @@ fn read_object(object: &Map<String, Value>, level: usize, context: Context<'_>) 
 }
 
 /// Looks for the cause of a failure in the other members, as in `{"ok": false, "description": "timed out"}`.
-fn read_failed_object(stated: &StatedOutcome<'_>, level: usize, context: Context<'_>) -> Reading {
+fn read_failed_object(stated: &StatedOutcome<'_>, object_depth: usize, context: Context<'_>) -> Reading {
     let causes = stated.members_without_failure.iter().map(|member| {
         if member.is_numeric_code() {
             http::read_status_in_json(member.value).unwrap_or(Rule::NoError).into()
         } else if member.is(List::ErrorDetail) {
             read_error_value(member.value, context)
         } else {
-            read_message_or_nested(member, level, context)
+            read_message_or_nested(member, object_depth, context)
         }
     });
     causes.fold(stated.worst, Reading::max)
 }
 
-fn read_message_or_nested(member: &Member<'_>, level: usize, context: Context<'_>) -> Reading {
+fn read_message_or_nested(member: &Member<'_>, object_depth: usize, context: Context<'_>) -> Reading {
     match member.value {
         Value::String(text) if member.is(List::MessageMember) || member.is(List::StatusMember) => {
             content::read_string_in_json(text, context)
         }
-        value => read_at_level(value, level + 1, context),
+        value => read_at_depth(value, object_depth + 1, context),
     }
 }
 
@@ -138,8 +139,7 @@ fn error_code_beside_message(members: &[Member<'_>]) -> Option<Rule> {
     if has_message { http::read_status_in_json(code.value) } else { None }
 }
 
-/// Unlike `object_id`, this does not look into nested objects.
-fn has_own_id(members: &Map<String, Value>) -> bool {
+fn has_top_level_id(members: &Map<String, Value>) -> bool {
     members.iter().any(|(name, value)| is_object_id_field(name) && !value.is_null())
 }
 

@@ -32,9 +32,9 @@ pub(super) fn server_error(error: &str, arguments: &Arguments<'_>) -> Option<Rul
 /// Reads "502 Bad Gateway", "shop.test | 524: A timeout occurred" or "Service Unavailable", but not "Top 500 songs".
 fn read_headline(headline: &str) -> Option<Rule> {
     // In a title, `|` and `-` separate clauses, as a colon does. That shows whether a number starts a clause.
-    let clauses = Matches::new(&headline.replace(['|', '-'], ":"));
+    let split_at_dashes = Matches::new(&headline.replace(['|', '-'], ":"));
     let number =
-        clauses.words.iter().filter_map(|word| phrases::error_status(&word.text)).find(|number| *number >= 500);
+        split_at_dashes.words.iter().filter_map(|word| phrases::error_status(&word.text)).find(|number| *number >= 500);
     // Phrases are matched in the original, where a hyphen may be part of a word: "Gateway Time-out".
     let failure = explicit_failure::find(&Matches::new(headline));
 
@@ -43,7 +43,7 @@ fn read_headline(headline: &str) -> Option<Rule> {
         return Some(Rule::ServerError(number.unwrap_or(status)));
     }
     // Otherwise the number needs words such as "timed out", or must stand where a status would: "503 Back soon".
-    let is_status = failure.is_some_and(Rule::is_ambiguous) || clauses.has(List::StatusNumber);
+    let is_status = failure.is_some_and(Rule::is_ambiguous) || split_at_dashes.has(List::StatusNumber);
     if is_status { number.map(Rule::ServerError) } else { None }
 }
 

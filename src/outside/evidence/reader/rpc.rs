@@ -117,16 +117,16 @@ pub(super) fn is_input_error(message: &str, tool: Option<&str>) -> bool {
         return is_called_tool(name, tool) && matches!(state, "not found" | "disabled");
     }
 
-    // The Python SDK's. Pydantic names the model that failed, and the model of the input of `pay` is `payArguments`.
+    // The Python SDK's. Pydantic names the class that failed, and the class of the input of `pay` is `payArguments`.
     if let Some((name, error)) = split_at_tool_name(line, "Error executing tool ", ": ") {
-        return is_called_tool(name, tool) && pydantic_model(error).is_some_and(|model| model.ends_with("Arguments"));
+        return is_called_tool(name, tool) && pydantic_class(error).is_some_and(|class| class.ends_with("Arguments"));
     }
 
     line.strip_prefix("Unknown tool: ").is_some_and(|name| is_called_tool(name, tool))
         || line.starts_with("Input validation error: ")
         || line.starts_with("Invalid tools/call request")
         // Pydantic names a check of a function's arguments `call[NAME]`.
-        || pydantic_model(line).is_some_and(|model| model.starts_with("call["))
+        || pydantic_class(line).is_some_and(|class| class.starts_with("call["))
 }
 
 /// Splits a line of the form `{prefix}{name}{separator}{details}` into the name and the details.
@@ -141,11 +141,11 @@ fn is_called_tool(name: &str, called_tool: Option<&str>) -> bool {
 
 /// Whether the Python SDK wrote this line about the result of a tool that has run.
 pub(super) fn is_output_error(line: &str) -> bool {
-    line.rsplit(": ").next().and_then(pydantic_model).is_some_and(|model| model.ends_with("Output"))
+    line.rsplit(": ").next().and_then(pydantic_class).is_some_and(|class| class.ends_with("Output"))
 }
 
-/// The model in a line such as `2 validation errors for payArguments`.
-fn pydantic_model(line: &str) -> Option<&str> {
+/// The class in a line such as `2 validation errors for payArguments`.
+fn pydantic_class(line: &str) -> Option<&str> {
     let (count, rest) = line.split_once(" validation error")?;
     count.parse::<u32>().ok()?;
     rest.trim_start_matches('s').strip_prefix(" for ")

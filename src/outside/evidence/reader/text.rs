@@ -29,18 +29,18 @@ const MARKUP: [char; 7] = ['#', '/', '*', '-', '+', '|', '>'];
 
 pub(super) fn read(text: &str, context: Context<'_>) -> Reading {
     if !page::is_html(text) {
-        return read_message(text, context);
+        return read_plain_text(text, context);
     }
     // An HTML page is read by its title. If that reports an error, the title or the heading may add a 5xx status.
     let title = page::headlines(text).into_iter().next().unwrap_or_default();
-    let by_title = read_message(&title, context);
+    let by_title = read_plain_text(&title, context);
     match page::server_error(text, context.arguments) {
         Some(rule) if reports_error(&title, context) => by_title.max(rule.into()),
         _ => by_title,
     }
 }
 
-fn read_message(text: &str, context: Context<'_>) -> Reading {
+fn read_plain_text(text: &str, context: Context<'_>) -> Reading {
     // Something around the text, such as `"isError": true`, has flagged it. It only remains to say which error it is.
     if context.is_inside_error {
         return error::read(text, context).into();
@@ -52,7 +52,7 @@ fn read_message(text: &str, context: Context<'_>) -> Reading {
         // A data row, such as the table heading `id,status,error`, may open like an error by chance.
         return if is_data_row(&lines.first) { reading.into_guess_if_ambiguous() } else { reading };
     }
-    Reading::from(read_unmarked(text, &lines, context)).into_guess_if_ambiguous()
+    Reading::from(read_apparent_success(text, &lines, context)).into_guess_if_ambiguous()
 }
 
 /// The first and the last line, without the parts that could be mistaken for a failure: names such as `timeout.py`, and
@@ -86,8 +86,8 @@ fn starts_with_timestamp(line: &str) -> bool {
     line.bytes().take(4).all(|byte| byte.is_ascii_digit())
 }
 
-/// Reads a text that nothing marks as an error.
-fn read_unmarked(text: &str, lines: &Lines, context: Context<'_>) -> Rule {
+/// Reads a text that is not flagged as an error, and does not open like one.
+fn read_apparent_success(text: &str, lines: &Lines, context: Context<'_>) -> Rule {
     let (first_sentence, after_first_sentence) = lines.first.split_once(". ").unwrap_or((&lines.first, ""));
     let last_line = if ends_with_data(text) { "" } else { &lines.last };
     if let Some(failure) = worst_stated_failure(first_sentence, after_first_sentence, last_line) {
@@ -96,9 +96,10 @@ fn read_unmarked(text: &str, lines: &Lines, context: Context<'_>) -> Rule {
         return if failure.is_ambiguous() { failure } else { error::read(text, context) };
     }
 
-    let says_running =
+    // A tool may open with "Still running", or give the state of its process on a line beside that process's output.
+    let opens_with_running_status =
         is_short(first_sentence) && Matches::new(first_sentence).has(List::Running) && !is_checklist(lines);
-    if says_running || has_running_process(text, context) {
+    if opens_with_running_status || has_running_process(text, context) {
         return Rule::StillRunning;
     }
     if opening(&lines.first) == Opening::Confirmation { Rule::Confirmed } else { Rule::NoError }

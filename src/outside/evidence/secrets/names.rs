@@ -7,7 +7,7 @@ use super::shapes;
 use crate::evidence::{fields, words};
 
 /// These may end a longer word, as in `PGPASSWORD`.
-const SECRET_ENDINGS: [&str; 13] = [
+const SECRET_WORD_ENDINGS: [&str; 13] = [
     "password",
     "passwd",
     "passphrase",
@@ -23,7 +23,7 @@ const SECRET_ENDINGS: [&str; 13] = [
     "sshpass",
 ];
 /// These count only as whole words, so `pin` does not match `spin`.
-const SECRET_WORDS: &str = "pass pwd pw passcode passcodes auth credential credentials creds bearer jwt jwts signature sig pin otp \
+const SECRET_WHOLE_WORDS: &str = "pass pwd pw passcode passcodes auth credential credentials creds bearer jwt jwts signature sig pin otp \
     otps totp pat cvc cvv mnemonic hmac";
 /// Two words that name a secret together.
 const SECRET_PAIRS: [(&str, &str); 9] = [
@@ -41,7 +41,7 @@ const SECRET_PAIRS: [(&str, &str); 9] = [
 const CREDENTIAL_KINDS: &str = "api access private secret signing encryption master license subscription account app \
     application client service role functions admin consumer refresh session ssh deploy";
 /// The words before `key` that make it the name of a record or a request.
-const PUBLIC_KEY_KINDS: &str = "idempotence idempotent dedup dedupe deduplication retry request unique operation partition \
+const NON_SECRET_KEY_KINDS: &str = "idempotence idempotent dedup dedupe deduplication retry request unique operation partition \
     sort primary foreign row cache object issue project public publishable";
 /// The words before `code` that make it a one-time password.
 const CODE_KINDS: &str = "recovery backup verification security access device mfa reset login invite";
@@ -94,7 +94,7 @@ pub(super) fn secrecy(name: &str) -> Secrecy {
     // These hold no secret, whatever their other words are: `sort_key`, "Please enter your password" and `token_type`.
     let ends_with_key = singular(last) == "key";
     let is_non_secret_key = ends_with_key
-        && adjacent_pairs(&words).next_back().is_some_and(|(kind, _)| words::list_contains(PUBLIC_KEY_KINDS, kind));
+        && adjacent_pairs(&words).next_back().is_some_and(|(kind, _)| words::list_contains(NON_SECRET_KEY_KINDS, kind));
     let is_sentence = name.contains(' ') && words.len() > 3;
     if is_non_secret_key || is_sentence || words::list_contains(DESCRIPTIONS, last) {
         return Secrecy::None;
@@ -102,15 +102,15 @@ pub(super) fn secrecy(name: &str) -> Secrecy {
 
     // A key is a secret in a variable (`STRIPE_KEY`), a header or an option (`--stripe-key`).
     // In a field such as `stripe_key`, the value decides.
-    let is_configured_key = name.ends_with("KEY") || (last == "key" && name.contains('-'));
-    let has_secret_name = is_configured_key
+    let is_key_variable_or_option = name.ends_with("KEY") || (last == "key" && name.contains('-'));
+    let has_secret_name = is_key_variable_or_option
         || last == "session"
         || words.iter().any(|word| is_secret_word(word))
         || adjacent_pairs(&words).any(|(kind, noun)| is_credential_pair(kind, noun));
-    let is_qualified_key = ends_with_key && words.len() > 1;
+    let is_key_with_prefix = ends_with_key && words.len() > 1;
     let by_words = if has_secret_name {
         Secrecy::Always
-    } else if is_qualified_key || words::list_contains("keys tokens assertion", last) || is_upload_session(&words) {
+    } else if is_key_with_prefix || words::list_contains("keys tokens assertion", last) || is_upload_session(&words) {
         Secrecy::IfGenerated
     } else {
         return Secrecy::None;
@@ -152,8 +152,8 @@ fn is_secret_word(word: &str) -> bool {
     // A sign-up form may have `password1` and `password2`.
     let stem = word.trim_end_matches(|letter: char| letter.is_ascii_digit());
     // The plural `tokens` is usually a language model's count, as in `max_tokens`.
-    words::list_contains(SECRET_WORDS, word)
-        || (stem != "tokens" && SECRET_ENDINGS.iter().any(|ending| singular(stem).ends_with(ending)))
+    words::list_contains(SECRET_WHOLE_WORDS, word)
+        || (stem != "tokens" && SECRET_WORD_ENDINGS.iter().any(|ending| singular(stem).ends_with(ending)))
 }
 
 /// Removes the `s` of `keys`, but not that of `pass`.

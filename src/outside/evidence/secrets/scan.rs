@@ -50,7 +50,7 @@ pub(super) fn secrets(text: &str) -> Vec<&str> {
 
 /// The tokens in a text that their prefix alone gives away, as slices of it in order.
 pub(super) fn well_known_tokens(text: &str) -> Vec<&str> {
-    text.split(|letter| !is_word_letter(letter)).filter(|word| has_token_prefix(word)).collect()
+    text.split(|letter| !is_word_letter(letter)).filter(|word| is_well_known_token(word)).collect()
 }
 
 /// The secret in a value: what follows a scheme such as `Bearer`. `None` for a variable or a placeholder.
@@ -110,7 +110,7 @@ impl<'a> Scanner<'a> {
     fn secret_at(&self, word: &'a str) -> Option<&'a str> {
         let (before, from_word) = self.text.split_at(offset(self.text, word));
         let after = &from_word[word.len()..];
-        if (self.is_in_access_path && is_path_token(word)) || has_token_prefix(word) {
+        if (self.is_in_access_path && is_path_token(word)) || is_well_known_token(word) {
             Some(word.trim_end_matches('.'))
         } else if word == "-----BEGIN" {
             private_key(after)
@@ -210,11 +210,11 @@ fn until_token_limit(text: &str) -> &str {
 
 /// Whether the current word may begin `user:password@host`. In `Idempotency-Key: refund:ann@shop.test` it does not.
 fn may_be_user_name(before: &str, after: &str) -> bool {
-    after.starts_with(':') && !before.ends_with([':', '/']) && !follows_key_name(before)
+    after.starts_with(':') && !before.ends_with([':', '/']) && !ends_with_idempotency_key_name(before)
 }
 
-/// Whether a text ends with the name of an idempotency key, as in `Idempotency-Key: ` and `"clientToken":"`.
-fn follows_key_name(before: &str) -> bool {
+/// As in `Idempotency-Key: ` and `"clientToken":"`.
+fn ends_with_idempotency_key_name(before: &str) -> bool {
     before.rsplit(|letter| !is_word_letter(letter)).find(|word| !word.is_empty()).is_some_and(fields::is_key)
 }
 
@@ -235,9 +235,10 @@ fn is_scheme(word: &str) -> bool {
 }
 
 /// Whether a word has a well-known prefix and a generated remainder. `secret_manager_name` has only the prefix.
-fn has_token_prefix(word: &str) -> bool {
-    let is_mixed = |rest: &str| rest.contains(|letter: char| letter.is_ascii_digit() || letter.is_ascii_uppercase());
-    let is_random = |rest: &str| is_mixed(rest) && !shapes::is_made_of_words(rest);
+fn is_well_known_token(word: &str) -> bool {
+    let has_digit_or_capital =
+        |rest: &str| rest.contains(|letter: char| letter.is_ascii_digit() || letter.is_ascii_uppercase());
+    let is_random = |rest: &str| has_digit_or_capital(rest) && !shapes::is_made_of_words(rest);
     word.len() >= TOKEN_BYTES_MIN
         && TOKEN_PREFIXES.split(' ').any(|prefix| word.strip_prefix(prefix).is_some_and(is_random))
 }

@@ -43,7 +43,7 @@ pub(super) fn next_step<M>(
     now: Timestamp,
 ) -> Result<Step> {
     if let Some(binding) = request.binding
-        && let Some(step) = check_awaited_call(journal, binding, now)?
+        && let Some(step) = step_from_awaited_call(journal, binding, now)?
     {
         return Ok(step);
     }
@@ -60,7 +60,7 @@ pub(super) fn next_step<M>(
 
 /// The step for a request that already waits for a call. Returns `None` if that call is over but cannot answer the
 /// request, which then needs a new decision.
-fn check_awaited_call(journal: &dyn Table, binding: Binding, now: Timestamp) -> Result<Option<Step>> {
+fn step_from_awaited_call(journal: &dyn Table, binding: Binding, now: Timestamp) -> Result<Option<Step>> {
     let Some(record) = journal.find(&Target::Call(binding.send_id.call))? else {
         return Ok(Some(Step::Reply(Answer::Expired, ClientLearns::NothingToRecord)));
     };

@@ -79,13 +79,7 @@ impl<M: Clone> Coordinator<M> {
                 // Only a request's first cancellation counts.
                 Some(EndedRequest::Cancelled { .. }) => {}
                 Some(EndedRequest::Answered { receipt, replied_at }) => {
-                    // Some clients cancel every request, even after reading its reply. So the reason must suggest that
-                    // the client has no result, like Python's "caller cancelled" (`NoResult`) or "timed out".
-                    let lacks_result =
-                        reason == CancellationReason::NoResult || may_be_timeout(reason, receipt.deadline, now);
-                    // After `BRIEF_RETENTION` (10 s), the journal may have deleted a seen call.
-                    let is_soon_after_reply = now < replied_at + BRIEF_RETENTION;
-                    if lacks_result && is_soon_after_reply {
+                    if was_reply_dropped(reason, &receipt, replied_at, now) {
                         self.note_reply_lost(store, &receipt);
                     }
                 }
@@ -173,7 +167,7 @@ impl<M: Clone> Coordinator<M> {
             }
             pending.deadline = DISCONNECTED_DEADLINE;
             // `ClientGaveUp` includes the effect of `DeadlinePassed`, so `note_passed_deadlines` can skip this request.
-            pending.is_past_deadline = true;
+            pending.is_deadline_handled = true;
             updates.extend(pending.binding.map(|binding| binding.give_up(self.settings.overdue_at(now))));
         }
         self.commit_or_queue(store, Durability::SurvivesPowerLoss, updates);
@@ -182,13 +176,24 @@ impl<M: Clone> Coordinator<M> {
     /// Records, once for each request that has reached its deadline, that the client may have given up.
     pub(super) fn note_passed_deadlines(&mut self, store: &mut impl Store, now: Timestamp) {
         let mut updates = Vec::new();
-        for pending in self.pending.iter_mut().filter(|pending| !pending.is_past_deadline && pending.deadline <= now) {
-            pending.is_past_deadline = true;
+        for pending in self.pending.iter_mut().filter(|pending| !pending.is_deadline_handled && pending.deadline <= now)
+        {
+            pending.is_deadline_handled = true;
             updates
                 .extend(pending.binding.map(|binding| Update::of_call(binding.send_id.call, Change::DeadlinePassed)));
         }
         self.commit_or_queue(store, Durability::SurvivesPowerLoss, updates);
     }
+}
+
+/// Whether a cancellation after the reply means that the result must be marked as not seen.
+fn was_reply_dropped(reason: CancellationReason, receipt: &Receipt, replied_at: Timestamp, now: Timestamp) -> bool {
+    // Some clients cancel every request, even after reading its reply. So the reason must suggest that the client has
+    // no result, like Python's "caller cancelled" (`NoResult`) or "timed out".
+    let lacks_result = reason == CancellationReason::NoResult || may_be_timeout(reason, receipt.deadline, now);
+    // After `BRIEF_RETENTION` (10 s), the journal may have deleted a seen call.
+    let is_soon_after_reply = now < replied_at + BRIEF_RETENTION;
+    lacks_result && is_soon_after_reply
 }
 
 /// Some clients word a timeout like a stop by a person, so any cancellation after the deadline may be a timeout.

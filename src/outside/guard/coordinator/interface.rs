@@ -10,9 +10,10 @@
 //! A *warning* is an error reply that tells the client that its request was not sent, because it may repeat an earlier
 //! call. A [`WithholdReason`] names that call, and its `withheld_until` says what would let the request through:
 //!
-//! - `Warned`: the client has read the warning.
+//! - `Warned`: the client has read the warning. `WarnedAgain`: it has read a second one, as the first came too late.
 //! - `CallEnds`: the earlier call has ended.
 //! - `Resolved`: a person has said whether the earlier call took effect.
+//! - `Forever`: nothing, because the operation may run only once, and has run.
 
 use crate::guard::decision::{EarlierCall, Policy, Relation, WithheldUntil, WithholdReason};
 use crate::guard::record::{CallId, Change, Client, NEVER, Outcome, SECOND, State, Timestamp};

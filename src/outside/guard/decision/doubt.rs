@@ -87,8 +87,8 @@ impl Case<'_> {
         // "Error executing tool send" may hide a timeout, so a repeat is suspect however late it comes. Calls with
         // other arguments are suspect only until the warning period is over.
         if earlier.state.may_hide_timeout() {
-            let is_warning_period_over = record.warn_until.is_some_and(|until| until <= self.call.arrived_at);
-            return relation.is_repeat() || !is_warning_period_over;
+            let has_no_time_limit = record.warn_until.is_none();
+            return relation.is_repeat() || has_no_time_limit || self.is_in_warning_period(record);
         }
 
         match record.seen_at {
@@ -101,7 +101,7 @@ impl Case<'_> {
 
     /// Whether a repeat needs a warning, even if the earlier call's outcome is not in doubt.
     fn repeat_needs_warning(&self, earlier: &Record) -> bool {
-        if self.had_seen_result(earlier) {
+        if self.saw_result_before_new_call(earlier) {
             self.is_in_warning_period(earlier)
         } else {
             // The result was still on its way, so the repeat may be a retry. But a client with other environment

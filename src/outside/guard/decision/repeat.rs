@@ -2,9 +2,10 @@
 //!
 //! | The earlier call | The repeat |
 //! |---|---|
+//! | has an unknown outcome, or runs with nobody waiting | is *resent* under the first key, with `--trust-keys` only |
+//! | has an unknown outcome, or is overdue | is *refused* until a person has checked |
 //! | is still running | *joins* it, and waits for its end |
 //! | has a result that the client has not seen | gets a *replay* of that result |
-//! | has an unknown outcome | is refused until a person has checked |
 //!
 //! A *foreign* call was made with other environment variables, and so perhaps for another account. It can cause a
 //! refusal here, or a warning later, but is never joined, replayed or resent.
@@ -57,7 +58,7 @@ impl Case<'_> {
 
         // A client that has read a result, such as "email sent", and asks again wants a second write, unless
         // `--identity` forbids one.
-        let means_new_write = self.had_seen_result(record) && !self.call.may_run_only_once();
+        let means_new_write = self.saw_result_before_new_call(record) && !self.call.may_run_only_once();
         if !earlier.state.has_result() || means_new_write {
             return None;
         }

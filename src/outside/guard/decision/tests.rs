@@ -85,8 +85,8 @@ fn too_old(state: State) -> EarlierCall {
     with(unseen(state), |record| record.replay_until = Some(NOW))
 }
 
-/// An unseen call that another write has followed, and may have undone.
-fn outdated(state: State) -> EarlierCall {
+/// An unseen call whose result is *outdated*, because the later write may have undone it.
+fn followed_by_write(state: State) -> EarlierCall {
     with(unseen(state), |record| record.replay_until = None)
 }
 
@@ -197,7 +197,7 @@ fn a_repeat_waits_for_an_outdated_call_but_is_denied_its_result() {
         other_call: Wait,
         repeat_elsewhere: warn_elsewhere(),
     };
-    expected.assert_after(&outdated(State::Running));
+    expected.assert_after(&followed_by_write(State::Running));
 }
 
 #[test]
@@ -225,10 +225,10 @@ fn a_result_that_cannot_be_replayed_causes_a_warning() {
         other_call: warn_other(),
         repeat_elsewhere: warn_elsewhere(),
     };
-    expected.assert_after(&outdated(State::Succeeded));
+    expected.assert_after(&followed_by_write(State::Succeeded));
     expected.assert_after(&too_old(State::Succeeded));
-    expected.assert_after(&outdated(State::Failed));
-    expected.assert_after(&outdated(State::Applied));
+    expected.assert_after(&followed_by_write(State::Failed));
+    expected.assert_after(&followed_by_write(State::Applied));
 
     let expired_task = with(unseen(State::BackgroundTask), |it| it.task_expires_at = Some(NOW));
     expected.assert_after(&expired_task);
@@ -247,7 +247,7 @@ fn a_repeat_of_an_outdated_task_is_withheld_until_the_task_ends() {
         other_call: warn_other(),
         repeat_elsewhere: warn_elsewhere(),
     };
-    expected.assert_after(&outdated(State::BackgroundTask));
+    expected.assert_after(&followed_by_write(State::BackgroundTask));
 }
 
 #[test]
@@ -286,7 +286,7 @@ fn a_repeat_of_an_unknown_call_is_refused_or_resent() {
         repeat_elsewhere: warn_elsewhere(),
     };
     expected.assert_after(&unseen(State::Unknown));
-    expected.assert_after(&with(outdated(State::Unknown), |it| it.key = Some("2".into())));
+    expected.assert_after(&with(followed_by_write(State::Unknown), |it| it.key = Some("2".into())));
 }
 
 #[test]
@@ -297,7 +297,7 @@ fn the_resend_of_an_outdated_or_old_call_is_denied_its_result() {
         other_call: warn_other(),
         repeat_elsewhere: warn_elsewhere(),
     };
-    expected.assert_after(&outdated(State::Unknown));
+    expected.assert_after(&followed_by_write(State::Unknown));
     expected.assert_after(&too_old(State::Unknown));
 }
 

@@ -154,6 +154,7 @@ impl<'a> Rewriter<'a> {
         }
     }
 
+    /// Refers to a child (rule 2), but copies in place a schema that applies to the same value, as under `allOf`.
     fn copy_subschema(&mut self, kind: KeywordKind, schema: &'a Value, depth: usize) -> Option<Value> {
         match kind {
             KeywordKind::ChildSchemas | KeywordKind::NamedChildSchemas => self.child_reference(schema),

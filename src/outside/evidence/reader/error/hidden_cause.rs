@@ -28,7 +28,8 @@ fn is_generic_error(text: &str) -> bool {
     matches.ranges(List::GenericError).any(|phrase| phrase == whole_text)
 }
 
-/// Whether a proxy passes on only the body of an HTTP error, as in `Error POSTing to endpoint: try again`.
+/// Whether a proxy passes on only the body of an HTTP error, as in `Error POSTing to endpoint: try again`. The
+/// missing status may have been a 504, so the error cannot count as a plain failure.
 pub(super) fn omits_http_status(text: &str) -> bool {
     let first_line = lines::without_long_middle(text.lines().next().unwrap_or_default());
     if !Matches::new(&first_line).has(List::HttpBodyPrefix) {
@@ -38,5 +39,6 @@ pub(super) fn omits_http_status(text: &str) -> bool {
     // Only a 4xx matters, because a 5xx would leave the outcome unknown anyway.
     let headlines = page::headlines(text);
     let mut statuses = headlines.iter().flat_map(|headline| headline.split(' ')).filter_map(phrases::error_status);
-    !statuses.any(|status| status < 500)
+    let shows_4xx = statuses.any(|status| status < 500);
+    !shows_4xx
 }

@@ -50,7 +50,7 @@ impl<'a> StatedOutcome<'a> {
         let mut has_success_or_progress = members.iter().any(Member::is_true_success_flag);
         let mut members_without_failure = Vec::new();
         for member in members {
-            match read_member(member, context) {
+            match read_stated_outcome(member, context) {
                 Some(failure) if failure.kind.is_error() => worst = worst.max(failure),
                 Some(success_or_progress) => {
                     worst = worst.max(success_or_progress);
@@ -65,7 +65,7 @@ impl<'a> StatedOutcome<'a> {
 }
 
 /// The outcome that a member such as `"ok": false` or `"status": "queued"` states. `None` if it states none.
-fn read_member(member: &Member<'_>, context: Context<'_>) -> Option<Reading> {
+fn read_stated_outcome(member: &Member<'_>, context: Context<'_>) -> Option<Reading> {
     let value = member.value;
     if member.is(List::ErrorMember) && !means_no_error(value) {
         Some(read_error_value(value, context))
@@ -112,19 +112,19 @@ pub(super) fn read_error_value(value: &Value, context: Context<'_>) -> Reading {
             .descend(|inner| items.iter().map(|item| read_error_value(item, inner)).max().unwrap_or(unexplained_error)),
         Value::Object(object) => context.descend(|inner| {
             let members = object.iter().map(|(name, value)| Member::new(name, value));
-            members.filter_map(|member| read_member_of_error(&member, inner)).max().unwrap_or(unexplained_error)
+            members.filter_map(|member| read_error_detail(&member, inner)).max().unwrap_or(unexplained_error)
         }),
         _ => unexplained_error,
     }
 }
 
-/// `None` for a number that says nothing about the outcome, as in `{"error": {"line": 502}}`.
-fn read_member_of_error(member: &Member<'_>, context: Context<'_>) -> Option<Reading> {
+/// Reads a member inside an error. `None` for a number that states no outcome, as in `{"error": {"line": 502}}`.
+fn read_error_detail(member: &Member<'_>, context: Context<'_>) -> Option<Reading> {
     match member.value {
         // In `"timed_out": true`, the name is the message.
         Value::Bool(true) => Some(content::read_text(member.name, context)),
         Value::Number(_) if member.is_numeric_code() => http::read_status_in_json(member.value).map(Reading::from),
-        Value::Number(_) => read_member(member, context),
+        Value::Number(_) => read_stated_outcome(member, context),
         Value::String(_) if member.is(List::StatusMember) => {
             // `{"error": {"status": "queued"}}` is still an error, so such a status is read as its message.
             let failure = read_status_word(member.value, context).filter(|reading| reading.kind.is_error());

@@ -11,7 +11,7 @@
 //!
 //! 1. [`Observer::make_request`]: a client makes request 0.
 //! 2. [`Observer::execute`]: the server runs the tool, which is *write* 0.
-//! 3. [`Observer::cancel`]: the client times out, so write 0 is among its `unknown_outcomes`.
+//! 3. [`Observer::cancel_on_timeout`]: the client gives up, so write 0 is among its `unknown_outcomes`.
 //! 4. The client makes request 1. If the guard answers with a warning, [`Observer::reply`] adds write 0 to the client's
 //!    `warnings`. If the guard lets the tool run instead, `execute` reports a silent repeat.
 //!
@@ -132,7 +132,7 @@ pub(super) struct Observer {
     pub(super) writes: Vec<Write>,
     stopped_by_person: Writes,
     /// The writes that got [`Response::ReadsLikeTimeout`].
-    results_mentioning_timeout: Writes,
+    reading_like_timeout: Writes,
     /// The writes that the server has not responded to.
     running: Writes,
     /// The writes whose result must no longer answer a new request, because another write was sent or has ended since,
@@ -151,7 +151,7 @@ impl Observer {
             requests: vec![],
             writes: vec![],
             stopped_by_person: NO_WRITES,
-            results_mentioning_timeout: NO_WRITES,
+            reading_like_timeout: NO_WRITES,
             running: NO_WRITES,
             stale: NO_WRITES,
             possibly_fixed: NO_WRITES,
@@ -233,8 +233,7 @@ impl Observer {
         request.status = status;
     }
 
-    /// The client times out, and tells the guard.
-    pub(super) fn cancel(&mut self, request: usize) {
+    pub(super) fn cancel_on_timeout(&mut self, request: usize) {
         self.has_had_trouble = true;
         self.give_up(request, Status::Done);
     }
@@ -248,8 +247,7 @@ impl Observer {
         self.requests[request].status = Status::Done;
     }
 
-    /// Every waiting client times out, without telling the guard.
-    pub(super) fn time_out(&mut self) {
+    pub(super) fn time_out_all_silently(&mut self) {
         self.close_answered();
         self.give_up_if(Status::TimedOut, |_| true);
     }
@@ -284,7 +282,7 @@ impl Observer {
         write.is_rejected = response == Response::Rejection && write.sends == 1;
         self.has_had_trouble |= response == Response::AmbiguousError;
         if response == Response::ReadsLikeTimeout {
-            self.results_mentioning_timeout |= only(index);
+            self.reading_like_timeout |= only(index);
         }
         if response == Response::Success {
             self.possibly_fixed |= write.earlier_errors;

@@ -100,7 +100,7 @@ impl World {
         match event {
             Event::Request { guard, arguments } => self.make_request(guard, arguments)?,
             Event::CancelOnTimeout { request } => {
-                self.observer.cancel(request);
+                self.observer.cancel_on_timeout(request);
                 self.cancel(request, CancellationReason::Timeout);
             }
             Event::PersonStops { request } => {
@@ -114,7 +114,7 @@ impl World {
             }
             Event::SilentTimeout => {
                 self.now += CLIENT_TIMEOUT;
-                self.observer.time_out();
+                self.observer.time_out_all_silently();
                 self.guards.iter_mut().for_each(|guard| guard.note_passed_deadlines(&mut self.journal, self.now));
             }
             Event::Respond { flight, response } => {
@@ -263,19 +263,22 @@ impl World {
                     }
                     self.guards[guard].note_reply_written(&mut self.journal, receipt, self.now);
                     self.check_repeat_gets_through(request, &answer)?;
-
-                    // If an unknown outcome blocks the request, the person is asked about it.
-                    if self.question.is_none()
-                        && let Some(obstacle) = answer.call_to_ask_about()
-                    {
-                        let subject =
-                            SendId { call: obstacle.earlier.record.id, send: obstacle.earlier.record.latest_send };
-                        let write = self.observer.writes.iter().rposition(|write| write.call == subject.call).unwrap();
-                        self.question = Some(Question { request, subject, write });
-                    }
+                    self.ask_person_if_needed(request, &answer);
                 }
             }
         }
         Ok(())
+    }
+
+    /// Opens a form if an unknown outcome blocks the request. Only one form is open at a time.
+    fn ask_person_if_needed(&mut self, request: usize, answer: &Answer) {
+        if self.question.is_none()
+            && let Some(obstacle) = answer.call_to_ask_about()
+        {
+            let record = &obstacle.earlier.record;
+            let subject = SendId { call: record.id, send: record.latest_send };
+            let write = self.observer.writes.iter().rposition(|write| write.call == subject.call).unwrap();
+            self.question = Some(Question { request, subject, write });
+        }
     }
 }

@@ -43,13 +43,13 @@ impl Observer {
         }
 
         // Rule 2.
-        if repeated & !self.may_be_repeated(guard, known) != NO_WRITES {
+        if !is_subset(repeated, self.open_to_identical_repeat(guard, known)) {
             return Err("an operation was repeated although the client did not know its outcome");
         }
 
         // Rule 3.
         let possibly_retried = at_risk & known.unknown_outcomes & (same_directory | same_arguments);
-        if possibly_retried & !self.may_be_retried(guard, known) != NO_WRITES {
+        if !is_subset(possibly_retried, self.open_to_possible_retry(guard, known)) {
             return Err("a possible retry was sent without a warning");
         }
         Ok(())
@@ -69,9 +69,9 @@ impl Observer {
     }
 
     /// The writes that rule 2 allows a repeat to run again.
-    fn may_be_repeated(&self, guard: usize, known: Knowledge) -> Writes {
+    fn open_to_identical_repeat(&self, guard: usize, known: Knowledge) -> Writes {
         // A result such as "Request timed out" is no clear success, even if the server does not flag it as an error.
-        let no_clear_success = known.errors | self.stopped_by_person | self.results_mentioning_timeout;
+        let no_clear_success = known.errors | self.stopped_by_person | self.reading_like_timeout;
         // A success is of no use if it is stale, as when a later write may have undone it, or is for another database.
         let no_usable_success = no_clear_success | self.stale | self.writes_in_other_environment(guard);
         let warned = no_usable_success & known.repeat_warnings;
@@ -82,7 +82,7 @@ impl Observer {
     }
 
     /// The writes that rule 3 allows a possible retry to follow.
-    fn may_be_retried(&self, guard: usize, known: Knowledge) -> Writes {
+    fn open_to_possible_retry(&self, guard: usize, known: Knowledge) -> Writes {
         // In the write's own directory, any warning about it will do. From another directory, only the same arguments
         // count as a retry, so the warning must have answered those.
         let warned = (known.warnings & self.writes_in_directory(guard)) | known.repeat_warnings;
@@ -100,4 +100,8 @@ impl Observer {
     fn resolved_by_person(&self) -> Writes {
         self.writes_where(|write| write.resolution.is_some())
     }
+}
+
+const fn is_subset(part: Writes, whole: Writes) -> bool {
+    part & whole == part
 }

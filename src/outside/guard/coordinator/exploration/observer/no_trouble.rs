@@ -15,7 +15,7 @@ impl Observer {
     pub(in super::super) fn must_forward_at_once(&self, guard: usize, arguments: usize) -> bool {
         // A person's Stop, or a result whose text merely mentions a timeout, justifies a warning. Neither counts as
         // trouble, because neither justifies asking a person.
-        let has_doubtful_write = self.stopped_by_person != NO_WRITES || self.results_mentioning_timeout != NO_WRITES;
+        let has_doubtful_write = self.stopped_by_person != NO_WRITES || self.reading_like_timeout != NO_WRITES;
         if self.has_had_trouble || has_doubtful_write || self.promised.policy.is_strict {
             return false;
         }
