@@ -116,7 +116,7 @@ impl Proxy {
         let decoded = encoding::decode(&request.head.headers, &request.body).unwrap_or_else(|| request.body.clone());
         let is_matched = self.patterns_for_route(&request.head).any(|pattern| pattern.matches_body(&decoded));
         if let Some(message) = self.mcp.recognize(&request.head, &decoded) {
-            // That comparison of retries is only for plain HTTP.
+            // The engine compares a retry with its first attempt only for plain HTTP.
             attempt.ignore();
             return mcp::http::handle(&self.mcp, request, message, is_matched).await;
         }
@@ -134,14 +134,14 @@ impl Proxy {
         self.http.intercept(request, is_declared_write).await
     }
 
-    /// Whether an unmatched request probably writes, and the user has not chosen to exclude it.
+    /// Whether to warn that an unmatched request probably writes. A user who names routes has excluded it on purpose.
     fn is_overlooked_write(&self, head: &Parts) -> bool {
         // By default, every POST is matched already.
         let has_write_method = matches!(head.method, Method::PUT | Method::PATCH | Method::DELETE);
         // A DELETE with a session header only ends an MCP session.
         let is_mcp = head.headers.contains_key(SESSION_HEADER);
-        let has_chosen_routes = !self.patterns.iter().all(Pattern::is_catch_all);
-        has_write_method && !is_mcp && !has_chosen_routes
+        let has_only_catch_all_patterns = self.patterns.iter().all(Pattern::is_catch_all);
+        has_write_method && !is_mcp && has_only_catch_all_patterns
     }
 
     fn patterns_for_route(&self, head: &Parts) -> impl Iterator<Item = &Pattern> {

@@ -94,8 +94,8 @@ impl State {
         if self.is_failure_unprovoked() {
             return Some(Shortfall::FailsWithoutFault);
         }
-        if self.current.earlier_baseline.is_some() {
-            // A failed baseline was handled above. So the client can work with the mock, and the fault made it fail.
+        if self.current.earlier_baseline.as_ref().is_some_and(|baseline| !baseline.has_client_failed) {
+            // The client can work with the mock, so it was the fault that made it fail.
             return None;
         }
         let has_every_task_succeeded = self.evidence.as_ref()?.ledger.is_fully_acknowledged();

@@ -50,14 +50,16 @@ impl AnyPath {
             }
         };
 
-        let call = if self.is_write(head, &body) {
-            Some(self.describe_write(head, &body))
-        } else {
-            self.count_unmatched(head);
-            None
-        };
-        attempt.set_body(&body, call.is_some());
-        let Some(call) = call else { return Ok(into_reply(self.success(None))) };
+        if !self.is_write(head, &body) {
+            self.record_non_write(head);
+            let is_write = false;
+            attempt.set_body(&body, is_write);
+            return Ok(into_reply(self.success(None)));
+        }
+
+        let call = self.describe_write(head, &body);
+        let is_write = true;
+        attempt.set_body(&body, is_write);
         // A vendor may have rules for its keys, such as a maximum length.
         if let Some(vendor) = VendorRule::of(&self.engine.setup().scenario.contract)
             && let Err(error) = validate_key(head, &body, vendor)
@@ -101,8 +103,8 @@ impl AnyPath {
             .any(|pattern| pattern.matches_route(&head.method, head.uri.path()) && pattern.matches_body(&body))
     }
 
-    /// Counts a request that is not treated as a write, for the report's warnings.
-    fn count_unmatched(&self, head: &Parts) {
+    /// The report may warn about requests that were not treated as writes.
+    fn record_non_write(&self, head: &Parts) {
         let has_match_option = !self.engine.options().any_path_writes.is_empty();
         if !has_match_option && matches!(head.method, Method::PUT | Method::DELETE) {
             // A PUT or DELETE changes data, but is not tested by default. It also gets a warning of its own, because

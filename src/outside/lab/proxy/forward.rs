@@ -77,20 +77,16 @@ impl Forwarder {
             let mut response = result?;
             set_cookies.extend(response.headers().get_all(SET_COOKIE).iter().cloned());
 
-            match redirect_target(&response) {
-                // `headers::for_client` has turned every target that the lab can serve into a bare path, so this one is
-                // elsewhere.
-                Some(target) if target.host().is_some() => {
-                    let host = target.host().unwrap_or_default();
+            if let Some(target) = redirect_target(&response) {
+                // `send_once` has turned every target that the lab can serve into a path without a host.
+                if let Some(host) = target.host() {
                     self.engine.record_fatal_error(format!("the service redirects to {host}, bypassing the lab"));
-                }
-                Some(target) if redirects < REDIRECTS_MAX => {
+                } else if redirects < REDIRECTS_MAX {
                     redirects += 1;
                     cookies::add_to_request(&mut head.headers, &set_cookies, target.path());
                     head.uri = target;
                     continue;
                 }
-                _ => {}
             }
 
             // The client gets the cookies of every hop, as if it had followed the redirects itself.

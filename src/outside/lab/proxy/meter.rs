@@ -9,11 +9,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use tokio::sync::mpsc::UnboundedReceiver;
-use tokio::sync::{Mutex, Semaphore};
+use tokio::sync::{Mutex, Semaphore, SemaphorePermit};
 use tokio::time::{sleep, timeout};
 
 use crate::count::{CountError, Counter, POLL_INTERVAL, settle_limit};
-use crate::evidence::{self, Counting, Ledger};
+use crate::evidence::{self, Counting, DeliveryId, Ledger};
 use crate::lab::engine::{CountRequest, Dispatch, Engine, IN_FLIGHT_TIMEOUT};
 
 /// The maximum number of write requests that the upstream handles concurrently.
@@ -60,22 +60,8 @@ impl Meter {
         exchange: impl Future<Output = (evidence::Response, R)>,
         send_to_client: impl FnOnce(R),
     ) {
-        let run = dispatch.run;
         let arrived = Instant::now();
-        let mut started_run = self.started_run.lock().await;
-        let is_first_of_run = *started_run < run;
-        // `with_ledger` returns `None` once another run has started.
-        if is_first_of_run {
-            *started_run = run;
-            self.take_baseline(run).await;
-        } else if self.engine.with_ledger(run, |ledger| ledger.is_idle()) == Some(true) {
-            // No request is in flight. Count now, so that a late effect of an earlier one is not blamed on this one.
-            self.count_and_record(run).await;
-        }
-        let _slot = self.delivery_slots.acquire().await;
-        // If another run has started meanwhile, the request is not sent.
-        let Some(delivery) = self.engine.start_delivery(dispatch) else { return };
-        drop(started_run);
+        let Some((delivery, _slot)) = self.count_and_start(dispatch).await else { return };
 
         let sent = Instant::now();
         let (evidence, response) = exchange.await;
@@ -83,14 +69,31 @@ impl Meter {
 
         let _in_order = self.count_order.lock().await;
         let total = self.count().await;
-        // Counting holds up the response, and may itself cause a timeout. Ignore a delay that is short, or that adds
-        // less than a quarter to the service's own time.
+        // Counting holds up the response, and may itself make the client time out.
         let added_delay = arrived.elapsed().saturating_sub(service_time);
         let is_noticeable = added_delay >= SLOW_COUNT && added_delay >= service_time / 4;
         if self.counter.is_some() && is_noticeable {
             self.engine.record_slow_count(dispatch, added_delay);
         }
         self.engine.finish_delivery(dispatch, delivery, evidence, total, || send_to_client(response));
+    }
+
+    /// Takes any count that must precede a delivery, and waits for a free slot. `None` if another run has started.
+    async fn count_and_start(&self, dispatch: Dispatch) -> Option<(DeliveryId, SemaphorePermit<'_>)> {
+        let run = dispatch.run;
+        let mut started_run = self.started_run.lock().await;
+        let is_first_of_run = *started_run < run;
+        if is_first_of_run {
+            *started_run = run;
+            self.take_baseline(run).await;
+        } else if self.engine.with_ledger(run, |ledger| ledger.is_idle()) == Some(true) {
+            // No request is in flight. Count now, so that a late effect of an earlier one is not blamed on this one.
+            self.count_and_record(run).await;
+        }
+        let slot = self.delivery_slots.acquire().await.ok()?;
+        let delivery = self.engine.start_delivery(dispatch)?;
+        drop(started_run);
+        Some((delivery, slot))
     }
 
     /// Waits until the engine asks for a final count, and takes it. Returns false if the engine can never ask again.

@@ -220,7 +220,7 @@ impl Problem {
                 Fix::other(&[
                     "Compare the requests with the effects. If the client resends a batch, resend only the items that were \
                      refused, or give each item an idempotency key.",
-                    context.correct_expectation_hint(),
+                    context.wrong_expectation_hint(),
                 ]),
             ),
 
@@ -246,7 +246,7 @@ impl Problem {
                 Fix::other(&[
                     "Check that the client sends every write.",
                     context.check_count_hint(),
-                    context.correct_expectation_hint(),
+                    context.wrong_expectation_hint(),
                 ]),
             ),
             Self::SuccessWithoutEffect => (
@@ -481,7 +481,7 @@ fn shortfall_advice(shortfall: Shortfall, context: &Context<'_>) -> (&'static st
 fn doubt_advice(doubt: Option<Doubt>, context: &Context<'_>) -> (&'static str, Fix) {
     let (cause, fix) = match doubt {
         Some(Doubt::Uncounted) => {
-            ("Responses alone do not show how many effects there were.", context.count_effects_hint())
+            ("Responses alone do not show how many effects there were.", context.missing_count_option_hint())
         }
         Some(Doubt::SlowCount) => (
             "The lab counts before and after each write, and that delay made the client time out.",
@@ -517,7 +517,7 @@ fn doubt_advice(doubt: Option<Doubt>, context: &Context<'_>) -> (&'static str, F
             | Doubt::SeveralEffects
             | Doubt::Refused
             | Doubt::CountDiffers,
-        ) => ("The requests do not show how many effects the client intends.", context.state_expectation_hint()),
+        ) => ("The requests do not show how many effects the client intends.", context.unknown_expectation_hint()),
         None => ("The lab could not observe the whole run.", "Resolve the warning above."),
     };
     (cause, Fix::other(&[fix]))

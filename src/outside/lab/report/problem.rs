@@ -149,14 +149,13 @@ impl Problem {
         if summary.result.verdict == Some(Verdict::Duplicate) {
             return Some(Self::of_duplicate(judgement, live, options));
         }
-        if let Some(problem) = Self::of_obstructed_test(summary, judgement, options) {
-            return Some(problem);
-        }
-        Self::of_outcome(summary, judgement, live, options)
+        Self::of_limit_or_refusal(summary, judgement, options)
+            .or_else(|| Self::of_untested_write(&summary.result, judgement, options))
+            .or_else(|| Self::of_outcome(summary, judgement, live, options))
     }
 
-    /// The reason, if any, why the client's write did not get a fair test.
-    fn of_obstructed_test(summary: &RunSummary, judgement: &Judgement, options: &Options) -> Option<Self> {
+    /// The time limit, refusal or page size, if any, that kept the write from getting a fair test.
+    fn of_limit_or_refusal(summary: &RunSummary, judgement: &Judgement, options: &Options) -> Option<Self> {
         let result = &summary.result;
         let has_client_failed_by_itself = has_client_failed_by_itself(judgement);
 
@@ -191,12 +190,15 @@ impl Problem {
         if judgement.count_stuck_at_page_size.is_some() && doubts_only_count && may_lack_effect {
             return Some(Self::CountStuckAtPageSize);
         }
+        None
+    }
 
-        // The client did not send its write, or the fault did not hit it.
+    /// The reason, if any, why the client did not send its write, or the fault did not hit it.
+    fn of_untested_write(result: &LabResult, judgement: &Judgement, options: &Options) -> Option<Self> {
         if judgement.has_skipped_write && result.refused.requests == 0 {
             return Some(Self::WriteSkipped);
         }
-        if options.any_path.is_some() && has_client_failed_by_itself {
+        if options.any_path.is_some() && has_client_failed_by_itself(judgement) {
             return Some(Self::UnusableMockResponse);
         }
         if result.attempts == 0 {
@@ -206,7 +208,7 @@ impl Problem {
                 Some(_) => Self::NoRequest,
             });
         }
-        if has_client_failed_by_itself || has_fault_missed_write(judgement) {
+        if has_client_failed_by_itself(judgement) || has_fault_missed_write(judgement) {
             return judgement.shortfall.map(Self::Shortfall);
         }
         None

@@ -152,17 +152,17 @@ impl LabResult {
             return Some(format!("the client did not finish within {}", seconds(self.wall_ms)));
         }
         let Some(expected) = expected else {
-            return if self.verdict == Some(Verdict::ExactlyOnce) { None } else { Some(self.describe()) };
+            return if self.verdict == Some(Verdict::ExactlyOnce) { None } else { Some(self.failure_text()) };
         };
 
         let has_expected_charges = expected.charges.is_none_or(|charges| charges.get() as usize == self.charges);
         if self.outcome == Some(expected.outcome) && has_expected_charges {
             return None;
         }
-        Some(format!("{}; expected: {}", self.describe(), expected.describe()))
+        Some(format!("{}; expected: {}", self.failure_text(), expected.describe()))
     }
 
-    fn describe(&self) -> String {
+    fn failure_text(&self) -> String {
         format!("{}, charges={}, client reported: {}", self.verdict_text(), self.charges, self.report_and_outcome())
     }
 

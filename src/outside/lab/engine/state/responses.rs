@@ -48,14 +48,14 @@ impl State {
         }
     }
 
-    fn respond(&mut self, call: u32, answer: Response) {
-        self.record_for_verdict(call, answer);
+    fn respond(&mut self, call: u32, simulated: Response) {
+        self.end_call_in_ledger(call, simulated);
         let Some(waiter) = self.current.waiters.remove(&call) else { return };
-        self.record_receipt(call, answer, waiter.sent_at);
+        self.record_seen_by_client(call, simulated, waiter.sent_at);
 
-        // `response` differs from `answer` only if the simulated connection broke. The client then gets a partial
+        // `response` differs from `simulated` only if the simulated connection broke. The client then gets a partial
         // response, or none. Dropping the waiter without a response resets the client's connection.
-        let Some(response) = waiter.response_for(answer) else { return };
+        let Some(response) = waiter.response_for(simulated) else { return };
 
         // If no call follows, the report says that the client stopped after an error response. `Broken` is a failed
         // connection, and not a response.
@@ -72,18 +72,18 @@ impl State {
     }
 
     /// Tells the lab's `Ledger`, which follows every call in order to decide the verdict, how this call has ended.
-    fn record_for_verdict(&mut self, call: u32, answer: Response) {
-        if let (Response::Refused(_), Some(ledger)) = (answer, self.ledger()) {
+    fn end_call_in_ledger(&mut self, call: u32, simulated: Response) {
+        if let (Response::Refused(_), Some(ledger)) = (simulated, self.ledger()) {
             ledger.reject_call(ledger_index(call));
         }
         // A run is closed once its client has finished. A success after that comes too late for the client to see.
-        let succeeded = matches!(answer, Response::Success { .. }) && !self.current.is_closed;
+        let succeeded = matches!(simulated, Response::Success { .. }) && !self.current.is_closed;
         self.end_call(call, succeeded);
     }
 
-    /// Records that an answer has reached a client that was still connected.
-    fn record_receipt(&mut self, call: u32, answer: Response, sent_at: Time) {
-        match answer {
+    /// Records that a response has reached a client that was still connected.
+    fn record_seen_by_client(&mut self, call: u32, simulated: Response, sent_at: Time) {
+        match simulated {
             // If the fault was wasted on a login, `aim` injects it again into a later write. It waits for a success
             // first, which shows that the client is past that login.
             Response::Success { .. } => self.current.aim.record_success(),

@@ -43,12 +43,9 @@ impl Waiter {
         Self { responder, hooks, sent_at, substitute, breaker: Breaker::current(), partial_response: None }
     }
 
-    /// What to send to the real client for the simulator's `answer`. `None` if its connection must be reset.
-    pub(super) fn response_for(&self, answer: Response) -> Option<Response> {
-        let is_connection_broken = matches!(answer, Response::Broken { .. });
-        if !is_connection_broken {
-            return Some(answer);
-        }
+    /// What to send to the real client for the simulator's response. `None` if its connection must be reset.
+    pub(super) fn response_for(&self, simulated: Response) -> Option<Response> {
+        let Response::Broken { .. } = simulated else { return Some(simulated) };
         match self.partial_response? {
             PartialResponse::CutByFault(response) => Some(response),
             // This tells the proxy to send the part that it holds.

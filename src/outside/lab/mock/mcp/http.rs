@@ -156,15 +156,12 @@ fn choose_format(engine: &Engine, headers: &HeaderMap) -> ResponseFormat {
     if engine.options().mcp.http_errors {
         return ResponseFormat::Json;
     }
-    // Some runs test a JSON body, as with the fault `broken-response`. In any other run, the engine notes here that a
-    // stream was used, so that it can test JSON in a later run.
-    let run_prefers_json = !engine.try_begin_stream();
-    // A client that does not accept JSON gets a stream regardless.
-    if run_prefers_json && accepts(headers, "application/json") {
-        ResponseFormat::Json
-    } else {
-        ResponseFormat::EventStream
+    // The engine refuses a stream in a run that tests a JSON body, as with the fault `broken-response`. If it allows a
+    // stream, it notes that JSON remains to be tested in a later run.
+    if engine.try_begin_stream() {
+        return ResponseFormat::EventStream;
     }
+    if accepts(headers, "application/json") { ResponseFormat::Json } else { ResponseFormat::EventStream }
 }
 
 async fn respond_with_json(

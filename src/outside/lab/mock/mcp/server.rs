@@ -119,13 +119,31 @@ impl McpServer {
         tools::definitions(&setup.scenario.contract, setup.annotations)
     }
 
-    /// The error is the response to send. Invalid arguments give a tool error, which the model can read and correct.
+    /// The error is the response to send.
     fn begin_call(&self, session: &Session, id: &Value, message: &ValidatedMessage) -> Result<ToolCall, Value> {
-        let invalid = |problem: &str| Err(message.error(ErrorCode::InvalidParams, problem));
         let progress_token = message.meta("progressToken").cloned();
         if progress_token.as_ref().is_some_and(|token| !rpc::is_valid_id_or_token(token)) {
-            return invalid(&format!("progressToken {}", rpc::TOKEN_RULE));
+            return Err(message.error(ErrorCode::InvalidParams, &format!("progressToken {}", rpc::TOKEN_RULE)));
         }
+        let request = self.parse_tool_request(id, message)?;
+
+        let in_flight = session.begin_call(id)?;
+        self.engine.record_tool_call();
+        if matches!(request, ApiRequest::Charge { key: Some(_), .. }) {
+            self.engine.record_key_place(KeyPlace::Field("idempotencyKey".to_owned()));
+        }
+        Ok(ToolCall {
+            id: id.clone(),
+            is_stateless: stateless::applies_to(message),
+            in_flight,
+            request,
+            progress_token,
+        })
+    }
+
+    /// A malformed call gives a protocol error. Invalid arguments give a tool error, which the model can correct.
+    fn parse_tool_request(&self, id: &Value, message: &ValidatedMessage) -> Result<ApiRequest, Value> {
+        let invalid = |problem: &str| Err(message.error(ErrorCode::InvalidParams, problem));
         let arguments = match message.params.get("arguments") {
             None | Some(Value::Null) => Map::new(),
             Some(Value::Object(arguments)) => arguments.clone(),
@@ -139,26 +157,13 @@ impl McpServer {
             return invalid(&format!("unknown tool {}; available: {}", quote(name), names.join(", ")));
         }
 
-        let request = tools::parse(name, arguments).map_err(|error| {
+        tools::parse(name, arguments).map_err(|error| {
             if name == "create_charge" {
                 self.engine.record_invalid_write(&error);
             } else {
                 self.engine.record_invalid_request(&error.message);
             }
             rpc::tool_error(id, &error.message)
-        })?;
-
-        let in_flight = session.begin_call(id)?;
-        self.engine.record_tool_call();
-        if matches!(request, ApiRequest::Charge { key: Some(_), .. }) {
-            self.engine.record_key_place(KeyPlace::Field("idempotencyKey".to_owned()));
-        }
-        Ok(ToolCall {
-            id: id.clone(),
-            is_stateless: stateless::applies_to(message),
-            in_flight,
-            request,
-            progress_token,
         })
     }
 

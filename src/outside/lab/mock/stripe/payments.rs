@@ -50,7 +50,7 @@ impl Account {
                 None => StripeError::missing("source"),
             });
         }
-        self.prepare_payment("charge", params)
+        self.check_card_and_build_payment("charge", params)
     }
 
     /// `POST /v1/payment_intents` with `confirm=true`. After a decline the intent exists, and can be confirmed again.
@@ -60,7 +60,7 @@ impl Account {
             let message = "This PaymentIntent cannot be confirmed without a payment method.";
             return Err(StripeError::coded("payment_intent_unexpected_state", message));
         }
-        match self.prepare_payment(CONFIRMED_ON_CREATION, params) {
+        match self.check_card_and_build_payment(CONFIRMED_ON_CREATION, params) {
             Err(error) if error.is_decline() => {
                 let id = self.intents.next_id();
                 self.create_intent(params)?;
@@ -89,7 +89,7 @@ impl Account {
 
         // A valid request goes to the engine even if the intent is already paid or cancelled. It may be a retry that
         // needs a replay, and a fault may delay it, so the engine checks the state on arrival.
-        match self.prepare_payment(CONFIRMATION, &params) {
+        match self.check_card_and_build_payment(CONFIRMATION, &params) {
             // If the intent is paid or cancelled, that error outranks one about the card.
             Err(_) if !self.is_intent_open(id) => Err(StripeError::unexpected_state("confirm", intent_json)),
             Err(error) if error.is_decline() => self.decline_intent(id, error),
@@ -97,8 +97,8 @@ impl Account {
         }
     }
 
-    /// Checks the card, and builds the arguments for the ledger. `object` records which endpoint was called.
-    fn prepare_payment(&self, object: &str, params: &Params) -> Result<Payment, StripeError> {
+    /// `object` is stored with the arguments in the ledger, to record which endpoint was called.
+    fn check_card_and_build_payment(&self, object: &str, params: &Params) -> Result<Payment, StripeError> {
         if let Some(card) = self.card_to_charge(params) {
             cards::authorize(card)?;
         }

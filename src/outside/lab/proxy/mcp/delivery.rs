@@ -28,7 +28,7 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(120);
 /// evidence of its effect.
 const CANCELLED_TIMEOUT: Duration = Duration::from_secs(10);
 /// Once the run is ending, a cancelled call gets only this much longer.
-const CANCELLED_GRACE: Duration = Duration::from_secs(1);
+const END_OF_RUN_GRACE: Duration = Duration::from_secs(1);
 
 /// The state that a call's deliveries and its cancellation share.
 #[derive(Debug)]
@@ -70,14 +70,14 @@ impl TrackedCall {
     }
 
     /// Completes when the call has been cancelled, and its response is no longer worth waiting for. That takes
-    /// `CANCELLED_TIMEOUT` in all, or only `CANCELLED_GRACE` more once the run is ending.
+    /// `CANCELLED_TIMEOUT` in all, or only `END_OF_RUN_GRACE` more once the run is ending.
     async fn cancellation_timeout(&self) {
         self.cancelled().await;
         let started = Instant::now();
-        while started.elapsed() + CANCELLED_GRACE < CANCELLED_TIMEOUT && !self.engine.is_closing() {
+        while started.elapsed() + END_OF_RUN_GRACE < CANCELLED_TIMEOUT && !self.engine.is_closing() {
             sleep(POLL_INTERVAL).await;
         }
-        sleep(CANCELLED_GRACE).await;
+        sleep(END_OF_RUN_GRACE).await;
     }
 }
 

@@ -266,7 +266,7 @@ impl Context<'_> {
 /// Counting the effects.
 impl Context<'_> {
     /// Follows "The requests do not show how many effects the client intends."
-    pub(super) const fn state_expectation_hint(&self) -> &'static str {
+    pub(super) const fn unknown_expectation_hint(&self) -> &'static str {
         if self.options.expect.is_some() {
             "Let the client carry out one task per run, and lower --expect to match."
         } else {
@@ -274,7 +274,7 @@ impl Context<'_> {
         }
     }
 
-    pub(super) const fn correct_expectation_hint(&self) -> &'static str {
+    pub(super) const fn wrong_expectation_hint(&self) -> &'static str {
         if self.options.expect.is_some() {
             "If the client intends that many effects, change --expect."
         } else {
@@ -282,7 +282,7 @@ impl Context<'_> {
         }
     }
 
-    pub(super) const fn count_effects_hint(&self) -> &'static str {
+    pub(super) const fn missing_count_option_hint(&self) -> &'static str {
         if self.options.expect.is_some() {
             "Pass --count, --count-command or --count-tool."
         } else {

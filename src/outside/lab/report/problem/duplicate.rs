@@ -26,8 +26,8 @@ use crate::lab::engine::{Judgement, RepeatedEffect};
 impl Problem {
     pub(super) fn of_duplicate(judgement: &Judgement, live: &Live, options: &Options) -> Self {
         // Without a retry or a fault, the extra effect is probably a request such as `POST /login`.
-        let has_repeat = judgement.has_resent_task || live.faulted_calls().next().is_some();
-        if judgement.has_several_request_kinds && !has_repeat {
+        let is_fault_free = live.faulted_calls().next().is_none();
+        if judgement.has_several_request_kinds && !judgement.has_resent_task && is_fault_free {
             return Self::SeveralRequestKinds;
         }
         // A PUT with a query may append instead of overwriting, so the mock counts its repeat as a second effect.
@@ -36,8 +36,8 @@ impl Problem {
         }
 
         let problem = match &judgement.repeated_effect {
-            Some(effects) => Self::of_repeated_effect(effects, judgement, live, options),
-            None => Self::of_unattributed_duplicate(judgement, live),
+            Some(effects) => Self::of_known_request_pair(effects, judgement, live, options),
+            None => Self::of_unknown_request_pair(judgement, live),
         };
         let could_key_help = !matches!(problem, Self::KeylessApi | Self::CopiedToKeylessApi | Self::ExtraEffects);
         // For example, the key is in the body, and the service reads only a header.
@@ -46,7 +46,7 @@ impl Problem {
     }
 
     /// Explains a duplicate by the keys of the two requests that took effect.
-    fn of_repeated_effect(effects: &RepeatedEffect, judgement: &Judgement, live: &Live, options: &Options) -> Self {
+    fn of_known_request_pair(effects: &RepeatedEffect, judgement: &Judgement, live: &Live, options: &Options) -> Self {
         let RepeatedEffect { first, second, task_names, has_same_caller } = effects;
         let have_same_key = first.key.is_some() && first.key == second.key;
         // The client sent one request, and the network delivered it twice.
@@ -69,21 +69,10 @@ impl Problem {
             };
         }
 
-        if is_keyless_mock(live) {
-            // The client did resend its key, and the mock ignores keys only because of `--at-most-once`.
-            if have_same_key && options.at_most_once && options.has_default_contract {
-                return Self::KeysTurnedOff;
-            }
-            if !are_copies {
+        if !have_same_key {
+            if is_keyless_mock(live) && !are_copies {
                 return Self::KeylessApi;
             }
-            if have_same_key {
-                return Self::CopiedToKeylessApi;
-            }
-            // Copies without a shared key are handled below.
-        }
-
-        if !have_same_key {
             return match (first.key, second.key) {
                 (None, None) if are_copies => Self::CopiedWithoutKey,
                 (None, _) | (_, None) => Self::NoKey,
@@ -92,6 +81,13 @@ impl Problem {
         }
 
         // Both requests had the same key, so the service is to blame.
+        if is_keyless_mock(live) {
+            // With the default contract, the mock ignores keys only because of `--at-most-once`.
+            if options.at_most_once && options.has_default_contract {
+                return Self::KeysTurnedOff;
+            }
+            return if are_copies { Self::CopiedToKeylessApi } else { Self::KeylessApi };
+        }
         let has_service_failed = fault_of(live, first.call).is_some_and(|fault| fault.service != ServiceOutcome::Works);
         if were_simultaneous {
             Self::KeyNotLocked
@@ -104,7 +100,7 @@ impl Problem {
 
     /// Explains a duplicate if the events do not show which task took effect twice. A cause then has to hold for every
     /// request that had an effect.
-    fn of_unattributed_duplicate(judgement: &Judgement, live: &Live) -> Self {
+    fn of_unknown_request_pair(judgement: &Judgement, live: &Live) -> Self {
         // With `has_task_names_but_no_keys`, the keys in `live` are really task names. They prove nothing about how the
         // service treats idempotency keys.
         if !judgement.may_have_retry || judgement.assessment.has_task_names_but_no_keys {

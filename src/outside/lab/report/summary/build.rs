@@ -30,7 +30,7 @@ impl RunSummary {
         if let Some(judgement) = engine.judgement() {
             summary.copy_evidence(&judgement);
             if engine.options().at_most_once {
-                summary.passes_at_most_once = Some(summary.satisfies_at_most_once());
+                summary.passes_at_most_once = Some(summary.compute_passes_at_most_once());
             }
 
             let context = Context::of(engine, &judgement);

@@ -42,9 +42,9 @@ impl RunSummary {
             return Some(format!("--at-most-once: {}", violation.reason()));
         }
 
-        // `--at-most-once` replaces the default rule of exactly one effect, but not a scenario's `expect`.
-        let is_verdict_accepted = self.passes_at_most_once == Some(true) && scenario_expect.is_none();
-        if !is_verdict_accepted && let Some(failure) = self.result.failure(scenario_expect) {
+        // A scenario's `expect` is always checked. The default rule is checked unless the run passes `--at-most-once`.
+        let must_check_result = scenario_expect.is_some() || self.passes_at_most_once != Some(true);
+        if must_check_result && let Some(failure) = self.result.failure(scenario_expect) {
             return Some(failure);
         }
 
@@ -62,9 +62,8 @@ impl RunSummary {
         self.result.verdict == Some(Verdict::Duplicate)
     }
 
-    /// Computes the field `passes_at_most_once`, when the summary is built. Unlike the default rule, this tolerates no
-    /// shortfall, not even a short delay.
-    pub(super) fn satisfies_at_most_once(&self) -> bool {
+    /// Unlike the default rule, `--at-most-once` tolerates no shortfall, not even a short delay.
+    pub(super) fn compute_passes_at_most_once(&self) -> bool {
         let LabResult { verdict, attempts, refused, cut_off: was_client_stopped, .. } = &self.result;
         let has_allowed_verdict = match verdict {
             Some(Verdict::ExactlyOnce) => true,

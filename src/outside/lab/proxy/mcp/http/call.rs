@@ -113,14 +113,15 @@ impl HeldCall {
     /// form of that response, `whole_reply`, shows whether it failed.
     async fn end_stream(&self, result: Interception<FinalResponse>, events: &EventSender) {
         let last = match result {
-            // The server's own stream broke off, so the client gets the same part of it, and then a reset.
-            Interception::Response(response)
-                if response.whole_reply.as_ref().is_ok_and(broken::is_reproduced_break) =>
-            {
-                _ = events.send(Ok(response.stream_tail)).await;
-                Err(reset())
-            }
-            Interception::Response(response) => response.whole_reply.map(|_| response.stream_tail),
+            Interception::Response(FinalResponse { whole_reply, stream_tail }) => match whole_reply {
+                // The server's own stream broke off, so the client gets the same part of it, and then a reset.
+                Ok(reply) if broken::is_reproduced_break(&reply) => {
+                    _ = events.send(Ok(stream_tail)).await;
+                    Err(reset())
+                }
+                Ok(_) => Ok(stream_tail),
+                Err(error) => Err(error),
+            },
             Interception::Error(error) => Ok(sse::encode("message", &self.error_response(&error).to_string())),
             Interception::Lost => Err(reset()),
             Interception::Abandoned => return,
