@@ -139,7 +139,7 @@ pub fn run(program: &mut impl Program) -> Result<u8, Error> {
     run_with(program, ThemeChoice::Fixed, &Extensions::none())
 }
 
-/// Like [`run`], with a choice of what a light terminal does to the theme.
+/// Like [`run`], with a choice of what a light terminal does to the theme, and the program's [`Extensions`].
 pub(crate) fn run_with<P: Program>(
     program: &mut P,
     theme_choice: ThemeChoice,

@@ -8,8 +8,8 @@
 //! ```
 //!
 //! `▸` points at the line that is executing, or that the speaker has marked. `+` and `-` appear if the listing is a
-//! diff. A *flaw* is a short note beside a line that has duplicated or lost an effect. A line with `▸` or a flaw is
-//! *notable*. If the area has too few rows, the least important lines are left out before the listing scrolls.
+//! diff. A *flaw* is a short note beside a line that has duplicated or lost an effect. If the area has too few rows,
+//! the least important lines are left out before the listing scrolls. A line with `▸` or a flaw is kept.
 
 use std::cmp::Reverse;
 
@@ -137,7 +137,7 @@ pub(crate) fn break_wide_line(line: &CodeLine, columns: usize) -> Vec<CodeLine> 
 }
 
 /// The lines that fit in `rows`. Unimportant lines are removed one at a time. If too many lines remain, the listing
-/// scrolls to its first notable line.
+/// scrolls to its first line with `▸` or a flaw.
 fn visible_lines(all: &[CodeLine], rows: u16) -> Vec<&CodeLine> {
     let mut lines: Vec<&CodeLine> = all.iter().collect();
     while lines.len() > rows.into()
@@ -147,15 +147,15 @@ fn visible_lines(all: &[CodeLine], rows: u16) -> Vec<&CodeLine> {
     {
         lines.remove(index);
     }
-    let first_notable = lines.iter().position(|line| is_notable(line)).unwrap_or(0);
-    lines[list::visible_range(first_notable, lines.len(), rows)].to_vec()
+    let scroll_target = lines.iter().position(|line| must_keep(line)).unwrap_or(0);
+    lines[list::visible_range(scroll_target, lines.len(), rows)].to_vec()
 }
 
-/// The unchanged line of a diff that is farthest from any change, and not notable. At equal distances, an ordinary
-/// line is chosen before one that opens a block or returns, and then a later line before an earlier one.
+/// The unchanged line of a diff that is farthest from any change. At equal distances, an ordinary line is chosen
+/// before one that opens a block or returns, and then a later line before an earlier one.
 fn farthest_from_a_change(lines: &[&CodeLine]) -> Option<usize> {
     let changes: Vec<usize> = (0..lines.len()).filter(|index| lines[*index].change != Change::Same).collect();
-    let context = lines.iter().enumerate().filter(|(_, line)| line.change == Change::Same && !is_notable(line));
+    let context = lines.iter().enumerate().filter(|(_, line)| line.change == Change::Same && !must_keep(line));
     let ranked = context.filter_map(|(index, line)| {
         // A listing that is not a diff has no changes, so no line is chosen.
         let distance = changes.iter().map(|change| change.abs_diff(index)).min()?;
@@ -167,17 +167,17 @@ fn farthest_from_a_change(lines: &[&CodeLine]) -> Option<usize> {
 
 /// The last blank or comment line, if the listing would fit without such lines.
 fn last_blank_or_comment(lines: &[&CodeLine], rows: u16) -> Option<usize> {
-    let is_filler = |line: &&CodeLine| !is_notable(line) && without_comment(line).is_empty();
+    let is_filler = |line: &&CodeLine| !must_keep(line) && without_comment(line).is_empty();
     let code_rows = lines.iter().filter(|line| !is_filler(line)).count();
     if code_rows <= rows.into() { lines.iter().rposition(is_filler) } else { None }
 }
 
 /// The last line that the listing itself marks as a detail that may be hidden.
 fn last_detail(lines: &[&CodeLine]) -> Option<usize> {
-    lines.iter().rposition(|line| line.is_detail && !is_notable(line))
+    lines.iter().rposition(|line| line.is_detail && !must_keep(line))
 }
 
-const fn is_notable(line: &CodeLine) -> bool {
+const fn must_keep(line: &CodeLine) -> bool {
     line.is_current || line.is_marked || line.flaw.is_some()
 }
 

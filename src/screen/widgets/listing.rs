@@ -62,7 +62,7 @@ impl<'a> Listing<'a> {
     }
 
     pub(crate) fn draw(&self, frame: &mut Frame<'_>, area: Rect) {
-        if self.unboxed_rows() > area.height
+        if self.rows_without_box_or_blanks() > area.height
             && let Some(verb_row) = self.verb_row()
         {
             let shortened = Self { explanations: vec![vec![verb_row]], ..*self };
@@ -72,7 +72,7 @@ impl<'a> Listing<'a> {
     }
 
     /// The rows of the title, the code without its blank lines, and the steps.
-    fn unboxed_rows(&self) -> u16 {
+    fn rows_without_box_or_blanks(&self) -> u16 {
         let code_rows = self.code.lines.iter().filter(|line| !line.text.trim().is_empty()).count();
         capped_u16(TITLE_ROWS + code_rows + self.explanation_rows())
     }

@@ -69,7 +69,7 @@ impl Stage<'_> {
     fn summary_with_key(&self, row_index: usize, charge: &Charge, columns: u16) -> Option<Label> {
         let key = charge.key?;
         // The second line is needed to say `ignored`.
-        if self.service_ignores_keys() {
+        if self.is_known_to_ignore_keys() {
             return None;
         }
 
@@ -110,7 +110,7 @@ impl Stage<'_> {
         let values = self.committed_values(charge);
         let Some(amount) = values.amount() else {
             let name_fits =
-                self.first_call_values(charge).fits_identifying_values(columns_beside(&id, summary_columns)?);
+                self.first_call_values(charge).fits_with_shortest_name(columns_beside(&id, summary_columns)?);
             if !name_fits {
                 return None;
             }
@@ -159,13 +159,13 @@ impl Stage<'_> {
         let mut earlier_effects = trace.ledger()[..charge.id.index()].iter().rev().take(SEARCHED_EFFECTS_MAX);
         let is_key_reused = earlier_effects.any(|earlier| earlier.key == Some(key));
         let is_duplicate = charge.nth > 1;
-        let is_known_to_honour_keys = trace.knows_contract() && !self.service_ignores_keys();
+        let is_known_to_honour_keys = trace.knows_contract() && trace.scenario().contract.stores_keys();
         let is_caused_by_new_key = is_duplicate && !is_key_reused && is_known_to_honour_keys;
 
         let prefix: &[&str] = if is_caused_by_new_key { &["with new", "with"] } else { &["with"] };
         let label = self.empty_label().with_optional(Rank::Medium, StyleRole::Text, prefix.iter().copied());
         let label = self.with_stored_key(label, row_index, key);
-        Some(if self.service_ignores_keys() {
+        Some(if self.is_known_to_ignore_keys() {
             label.with_optional(Rank::Low, StyleRole::Text, ["ignored"])
         } else if is_key_reused {
             label.with_optional(Rank::Low, StyleRole::Text, ["again"])
@@ -174,8 +174,7 @@ impl Stage<'_> {
         })
     }
 
-    /// False if the contract is unknown, as in a log.
-    fn service_ignores_keys(&self) -> bool {
+    fn is_known_to_ignore_keys(&self) -> bool {
         self.scene.trace.knows_contract() && !self.scene.trace.scenario().contract.stores_keys()
     }
 
@@ -203,6 +202,7 @@ impl Stage<'_> {
         format!("{id} {values}").trim_end().to_owned()
     }
 
+    /// The values that decide how much fits, for every effect of this operation.
     fn first_call_values(&self, charge: &Charge) -> Values {
         let trace = self.scene.trace;
         let (_tool, args) = trace.tool_call_of(charge.agent);

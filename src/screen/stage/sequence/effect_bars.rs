@@ -32,11 +32,11 @@ impl Stage<'_> {
     /// Draws each effect's bar from its entry down to the present, also if that entry has scrolled out of view.
     pub(super) fn draw_effect_bars(&self, frame: &mut Frame<'_>, area: Rect) {
         let appearance = self.scene.appearance;
-        let latest_row = self.last_reached_row();
-        let last_row = if self.has_second_line(latest_row) { latest_row + 1 } else { latest_row };
+        let reached_row = self.last_reached_row();
+        let bottom_of_bars = if self.has_second_line(reached_row) { reached_row + 1 } else { reached_row };
 
         let mut bars = self.bars_from_above_view(area.width.into());
-        for (index, row) in self.rows_in_view().take_while(|(index, _)| *index <= last_row) {
+        for (index, row) in self.rows_in_view().take_while(|(index, _)| *index <= bottom_of_bars) {
             if let Some(effect) = self.shown_effect(row) {
                 bars.add(effect);
             }
@@ -73,7 +73,7 @@ impl Stage<'_> {
         self.scene.trace.ledger().get(row.effect()?.index())
     }
 
-    /// The number of effects up to and including a row.
+    /// The number of effects up to and including a row. The row's text starts to the right of their bars.
     pub(super) fn effects_until(&self, index: usize) -> usize {
         let before_diagram = self.diagram.totals_before_start.map_or(0, |totals| totals.effects);
         before_diagram + self.diagram.rows.iter().take(index + 1).filter_map(|row| self.shown_effect(row)).count()

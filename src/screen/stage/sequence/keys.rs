@@ -30,8 +30,8 @@ use crate::theme::StyleRole;
 
 /// The width of an In flight column in which even a long name, such as a lost request's, fits beside a key.
 const LONG_NAME_BESIDE_KEY_FROM: u16 = 30;
-/// The narrowest In flight column whose arrows usually show keys. It holds `req 1 no key` beside one lane.
-const KEYS_FROM: u16 = 19;
+/// The width of an In flight column that holds `req 1 no key` beside one lane.
+const SHORT_NAME_BESIDE_KEY_FROM: u16 = 19;
 
 /// A row in which a request with a key crosses, leaves or lands.
 #[derive(Clone, Copy)]
@@ -64,8 +64,9 @@ impl Stage<'_> {
         if self.compared_key(message).is_some() {
             return true;
         }
-        // The trace was recorded from a real client, whose keys are too long for an arrow.
-        if trace.observed().is_some() {
+        // A real client's keys are too long for an arrow.
+        let is_real_client = trace.observed().is_some();
+        if is_real_client {
             return false;
         }
 
@@ -73,10 +74,11 @@ impl Stage<'_> {
         let is_resend = !is_network_copy(message) && names::is_repeat(trace, message.id);
         let has_long_name = message.arrives_at().is_none() || is_resend || trace.agents().len() > 1;
         let is_crowded = has_long_name || self.diagram.lanes.len() > 1;
-        let needed_columns = if is_crowded { LONG_NAME_BESIDE_KEY_FROM } else { KEYS_FROM };
+        let needed_columns = if is_crowded { LONG_NAME_BESIDE_KEY_FROM } else { SHORT_NAME_BESIDE_KEY_FROM };
         self.columns.in_flight.width >= needed_columns
     }
 
+    /// [`Self::arrow_shows_key`] for the message in `row`.
     pub(super) fn has_key_on_arrow(&self, row: &Row) -> bool {
         self.diagram.message_in(row).is_some_and(|id| self.arrow_shows_key(self.scene.trace.message(id)))
     }
@@ -121,7 +123,7 @@ impl Stage<'_> {
         let columns = self.columns.in_flight.width;
         let style = self.chip_style(key);
         // A page that compares keys shows them even in a column that has no room for the name as well.
-        if self.compares_keys() && columns < KEYS_FROM {
+        if self.compares_keys() && columns < SHORT_NAME_BESIDE_KEY_FROM {
             return label.with_styled(Rank::Required, style, self.chip_forms(key));
         }
 

@@ -172,8 +172,8 @@ impl Stage<'_> {
         // In the row of the present, the axis shows the running clock in place of the row's time. Once that clock has
         // passed the entry, the entry needs its own time.
         let axis_shows_clock = index == self.present_row && !self.scene.is_finished();
-        let differs_from_axis = at != row.at || (axis_shows_clock && at < self.scene.snapshot.at);
-        if !differs_from_axis {
+        let has_clock_passed_entry = axis_shows_clock && at < self.scene.snapshot.at;
+        if at == row.at && !has_clock_passed_entry {
             return None;
         }
 

@@ -44,7 +44,7 @@ const DIFFERS_SIGN_WIDTH_MIN: u16 = 33;
 const ORIGINAL_ROLE: StyleRole = StyleRole::Other;
 const REWORDED_ROLE: StyleRole = StyleRole::Title;
 
-/// Whether an agent's model can write other arguments than those of its task.
+/// Whether an agent's model can depart from the original arguments of its operation.
 pub(super) fn changes_arguments(trace: &Trace, agent: AgentId) -> bool {
     arguments::changed_values(trace, agent).next().is_some()
 }
@@ -87,7 +87,7 @@ impl Stage<'_> {
             return self.differs_sign_if(is_reworded).with(role, self.scripted_forms(agent, call, text));
         }
         if self.compares_keys() {
-            return self.with_words(self.empty_label(), role, self.wording_forms(agent, call));
+            return self.with_words(self.empty_label(), role, self.bare_wording_forms(agent, call));
         }
 
         let mut label = self.differs_sign_if(is_reworded);
@@ -117,7 +117,7 @@ impl Stage<'_> {
     fn scripted_forms(&self, agent: AgentId, call: ModelCall, text: &Text) -> Vec<String> {
         let appearance = self.scene.appearance;
         let Some(tool) = tool_of(text) else {
-            return ArgumentText::parse(text).forms(appearance, self.other_scripted_value(agent, text));
+            return ArgumentText::parse(text).forms(appearance, self.contrasting_value(agent, text));
         };
 
         let ellipsis = appearance.glyph(Glyph::Ellipsis);
@@ -172,19 +172,19 @@ impl Stage<'_> {
     /// The longest form of a call's words that fits in the Agent column beside `used_columns`, or else the shortest.
     fn words_that_fit(&self, agent: AgentId, call: ModelCall, used_columns: usize) -> Option<String> {
         let room = usize::from(self.columns.agent_text().width).saturating_sub(used_columns);
-        let forms = self.wording_forms(agent, call);
+        let forms = self.bare_wording_forms(agent, call);
         first_fitting(&forms, room).or(forms.last()).cloned()
     }
 
     /// The forms of a call's words without the argument's name, such as `"March invoice"`. A bare `2` would mean
     /// nothing, so a value that is neither text nor money keeps the name.
-    pub(super) fn wording_forms(&self, agent: AgentId, call: ModelCall) -> Vec<String> {
+    pub(super) fn bare_wording_forms(&self, agent: AgentId, call: ModelCall) -> Vec<String> {
         let appearance = self.scene.appearance;
         if let Some(text) = self.scripted_text(agent, call) {
             return forms_showing_difference(
                 appearance,
                 ArgumentText::parse(text).value,
-                self.other_scripted_value(agent, text),
+                self.contrasting_value(agent, text),
             );
         }
 
@@ -264,8 +264,8 @@ impl Stage<'_> {
         self.script(agent).get(call.attempt as usize - 1)
     }
 
-    /// The value in the first scripted text that differs from `text`.
-    fn other_scripted_value(&self, agent: AgentId, text: &Text) -> Option<&str> {
+    /// The value in the first scripted text that differs from `text`. Shortening must keep the two apart.
+    fn contrasting_value(&self, agent: AgentId, text: &Text) -> Option<&str> {
         let other = self.script(agent).iter().find(|other| *other != text)?;
         Some(ArgumentText::parse(other).value)
     }

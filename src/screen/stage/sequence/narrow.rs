@@ -184,8 +184,7 @@ fn draw_count(frame: &mut Frame<'_>, row: Rect, scene: &Scene<'_>) {
     }
 
     let kind = match scene.outcome() {
-        // A duplicate is wrong as soon as it exists, whatever the agent reports later. This kind only selects the
-        // style.
+        // A duplicate is wrong even before the agent reports. Both kinds of duplicate are drawn alike.
         None if snapshot.is_duplicate() => Some(OutcomeKind::QuietDuplicate),
         outcome => outcome,
     };

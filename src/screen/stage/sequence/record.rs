@@ -94,7 +94,7 @@ impl Stage<'_> {
     pub(super) fn saved_arguments_label(&self, agent: AgentId, args: ArgsId) -> Label {
         let trace = self.scene.trace;
         let saved = trace.args(args);
-        let wording_forms = self.wording_forms(agent, ModelCall { attempt: 1, args });
+        let wording_forms = self.bare_wording_forms(agent, ModelCall { attempt: 1, args });
 
         // If the ledger shows the wording too, it must not be listed twice.
         let mut arguments = Argument::all(trace.task_of(agent).effect(), saved);

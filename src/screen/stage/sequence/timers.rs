@@ -82,8 +82,8 @@ impl Stage<'_> {
         );
     }
 
-    /// Countdowns, statuses and deadlines appear only while this holds.
-    fn is_clock_running(&self) -> bool {
+    /// Whether to leave out all countdowns, statuses and deadlines.
+    fn hides_timers(&self) -> bool {
         let scene = self.scene;
         // A lesson page can stop between two events with the same time. One wait has then ended, and the next
         // has not started.
@@ -91,7 +91,7 @@ impl Stage<'_> {
         // A preview, as in the editor, already shows the events after the clock, and so how each wait ends.
         let shows_future = scene.revealed_until() != scene.snapshot.at;
         // A key is withheld while the audience guesses which key a departing request carries.
-        !scene.is_finished() && !is_mid_instant && !shows_future && !self.withholds_a_key()
+        scene.is_finished() || is_mid_instant || shows_future || self.withholds_a_key()
     }
 
     /// `None` if the agent is not waiting for the response to an attempt, or its deadline is unknown.
@@ -104,7 +104,7 @@ impl Stage<'_> {
     /// The row in view in which an agent's pending attempt was sent.
     fn row_of_countdown(&self, agent: AgentId) -> Option<usize> {
         let attempt = self.pending_attempt(agent)?;
-        if !self.is_clock_running() {
+        if self.hides_timers() {
             return None;
         }
 
@@ -164,7 +164,7 @@ impl Stage<'_> {
 
     /// During a wait, draws the agents' statuses, and the deadlines below them.
     pub(super) fn draw_timers(&self, frame: &mut Frame<'_>) {
-        if !self.is_clock_in_wait() || !self.is_clock_running() {
+        if !self.is_clock_in_wait() || self.hides_timers() {
             return;
         }
 
@@ -182,7 +182,7 @@ impl Stage<'_> {
             }
         }
 
-        if self.shows_deadlines() {
+        if !self.deadlines_would_reveal_end() {
             self.draw_deadlines(frame, row_below_statuses);
         }
     }
@@ -198,12 +198,12 @@ impl Stage<'_> {
 
     /// A long run scrolls to keep two blank rows below the clock, but it never scrolls past its own last row. So those
     /// blank rows run out as the end nears. A deadline is drawn in them, and its position would tell the audience
-    /// whether the run is about to end. A scrolled stage therefore shows no deadlines.
+    /// whether the run is about to end.
     ///
     /// A game has no ending to give away, because the player has yet to decide it.
-    fn shows_deadlines(&self) -> bool {
-        let is_at_top = self.first_row_in_view == 0;
-        is_at_top || self.scene.is_game
+    fn deadlines_would_reveal_end(&self) -> bool {
+        let is_scrolled = self.first_row_in_view > 0;
+        is_scrolled && !self.scene.is_game
     }
 
     /// What an agent is waiting for, with a time that changes as the clock moves.

@@ -113,7 +113,7 @@ fn count_texts(scene: &Scene<'_>) -> [String; 3] {
 }
 
 /// The count with its amount, if it has one, and then without: `2 charges, $98.00`, `2 charges, $98`, `2 charges`.
-fn amount_texts(scene: &Scene<'_>) -> Vec<String> {
+fn count_and_amount_texts(scene: &Scene<'_>) -> Vec<String> {
     let mut texts = Vec::new();
     if let Some(amount) = total_amount(scene) {
         let with_cents = format!("{}, {amount}", scene.effect_count_text());
@@ -131,7 +131,7 @@ fn settled_texts(scene: &Scene<'_>) -> Vec<String> {
     if pre_existing > 0 {
         texts.push(format!("{}, {pre_existing} pre-existing", scene.effect_count_text()));
     }
-    texts.extend(amount_texts(scene));
+    texts.extend(count_and_amount_texts(scene));
     texts
 }
 
@@ -152,7 +152,7 @@ fn problem_texts(scene: &Scene<'_>, verdict: Verdict, placement: Placement) -> V
     let counts = scene.snapshot.charged_each();
     let has_several_operations = counts.len() > 1;
     if placement == Placement::BesideComparison && !has_several_operations {
-        return amount_texts(scene);
+        return count_and_amount_texts(scene);
     }
 
     let problem = verdict.word();
@@ -167,7 +167,7 @@ fn problem_texts(scene: &Scene<'_>, verdict: Verdict, placement: Placement) -> V
         texts.push(format!("{short_count}, {names} {problem}"));
         texts.push(format!("{names} {problem}"));
     }
-    texts.extend(amount_texts(scene).iter().map(|text| format!("{text}, {problem}")));
+    texts.extend(count_and_amount_texts(scene).iter().map(|text| format!("{text}, {problem}")));
     // Only the last text has the cross: after an amount, it would read as a multiplication sign.
     texts.push(format!("{} {problem}", scene.appearance.glyph(Glyph::Failed)));
     texts

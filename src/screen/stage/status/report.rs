@@ -7,6 +7,8 @@
 //! | Two operations differ | `Reported: invoice-7 completed, invoice-8 nothing yet` |
 //! | A person has decided | `Reported: unknown; the person chose "failed"` |
 //!
+//! A report of "failed" that the ledger contradicts is flagged as a false failure instead.
+//!
 //! Each list of texts holds alternatives, of which the bar shows the first that fits.
 
 use retryscope_core::internal::steps::{self, StepKind};
@@ -74,15 +76,15 @@ fn report_texts(
 ) -> Vec<String> {
     let missing = missing_report_text(scene);
     let reports_differ = reports.iter().any(|report| *report != reports[0]);
-    let mut texts = if reports_differ && let Some(named) = named_reports(scene, missing) {
-        named
+    let mut texts = if reports_differ && let Some(with_ids) = texts_with_operation_ids(scene, missing) {
+        with_ids
     } else {
-        let full = join_values(reports.iter().map(|report| match report {
+        let long_reports = join_values(reports.iter().map(|report| match report {
             None => missing.to_owned(),
             Some(Report::UnknownEscalate) => "unknown, asks a person".to_owned(),
             Some(report) => report.to_string(),
         }));
-        vec![format!("Reported: {full}"), format!("Reported: {short_reports}")]
+        vec![format!("Reported: {long_reports}"), format!("Reported: {short_reports}")]
     };
     texts.push(short_reports.to_owned());
 
@@ -100,7 +102,7 @@ fn report_texts(
 
 /// The reports of several operations, each with its ID. The shorter forms leave out those that are still missing.
 /// `None` if IDs cannot name the agents, as when two workers share one operation.
-fn named_reports(scene: &Scene<'_>, missing: &str) -> Option<Vec<String>> {
+fn texts_with_operation_ids(scene: &Scene<'_>, missing: &str) -> Option<Vec<String>> {
     let mut all = Vec::new();
     let mut made = Vec::new();
     for agent in scene.agents_so_far() {

@@ -122,7 +122,7 @@ impl Spacing {
         let first_usable = SCALES_MS.partition_point(|&scale_ms| {
             let scaled = Self { scale_ms: Some(scale_ms), ..*self };
             let has_needless_fractions = scale_ms < SECOND && longest > FRACTIONAL_WAIT_MAX;
-            has_needless_fractions || scaled.wait_rows(longest) > rows_max || !fits(scaled)
+            has_needless_fractions || scaled.clamped_row_count(longest) > rows_max || !fits(scaled)
         });
         if let Some(&scale_ms) = SCALES_MS.get(first_usable) {
             self.scale_ms = Some(scale_ms);
@@ -132,9 +132,9 @@ impl Spacing {
     /// The rows of a wait. The middle row shows the duration.
     pub(in crate::stage::sequence) fn rows_for_wait(self, from: Time, until: Time) -> impl Iterator<Item = Row> {
         let duration = until.since(from);
-        let count = self.wait_rows(duration) as u64;
+        let count = self.clamped_row_count(duration) as u64;
         // A wait is not to scale if it is too short for one row, or so long that its rows were capped.
-        let is_to_scale = self.rows_to_scale(duration) == count;
+        let is_to_scale = self.row_count_to_scale(duration) == count;
         let scale_ms = if is_to_scale { self.scale_ms } else { None };
 
         (0..count).map(move |index| {
@@ -153,15 +153,15 @@ impl Spacing {
     }
 
     /// At least one row, and never fewer for a longer wait.
-    fn wait_rows(self, duration: SimDuration) -> usize {
-        let rows = usize::try_from(self.rows_to_scale(duration)).unwrap_or(usize::MAX);
+    fn clamped_row_count(self, duration: SimDuration) -> usize {
+        let rows = usize::try_from(self.row_count_to_scale(duration)).unwrap_or(usize::MAX);
         rows.clamp(1, self.wait_rows_max.unwrap_or(usize::MAX))
     }
 
     /// The number of multiples of the scale that are sure to lie inside a wait of this length, without its two ends.
     /// A 30 s wait from 00:02 contains three multiples of 10 s, but from 00:00 only two.
     /// Taking the lower count gives equal waits equal heights. It is 0 if there is no scale.
-    fn rows_to_scale(self, duration: SimDuration) -> u64 {
+    fn row_count_to_scale(self, duration: SimDuration) -> u64 {
         self.scale_ms.map_or(0, |scale_ms| duration.as_ms().div_ceil(scale_ms).saturating_sub(1))
     }
 }

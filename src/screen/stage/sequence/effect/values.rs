@@ -54,13 +54,13 @@ impl Values {
     /// its original, even if a retry has made one of them longer. If the first call has room only for `acme $49.00`,
     /// the duplicate omits its description too, however short that is.
     pub(super) fn fitted_like(mut self, mut first_call: Self, columns: u16) -> String {
-        // The whole name says more than a shortened name and one more value.
+        // Do not shorten the name just to make room for one more value.
         if first_call.fits_with_whole_name(columns) && self.fits_with_whole_name(columns) {
             first_call.keep_name_whole();
             self.keep_name_whole();
         }
 
-        if !first_call.fits_identifying_values(columns) {
+        if !first_call.fits_with_shortest_name(columns) {
             self.reduce_to_cut_name_and_amount(columns);
         } else if self.list.len() == first_call.list.len() {
             // Values are matched by position, so `first_call` can decide only if both lists are equally long.
@@ -71,7 +71,7 @@ impl Values {
     }
 
     /// Whether the name and the amount both fit in their shortest forms. A value that the effect lacks always fits.
-    pub(super) fn fits_identifying_values(&self, columns: u16) -> bool {
+    pub(super) fn fits_with_shortest_name(&self, columns: u16) -> bool {
         let is_shown = self.label().shown_in(columns);
         [self.amount_index(), self.name_index()].into_iter().flatten().all(|index| is_shown[index])
     }
@@ -79,7 +79,7 @@ impl Values {
     pub(super) fn fits_with_whole_name(&self, columns: u16) -> bool {
         let mut values = self.clone();
         values.keep_name_whole();
-        values.fits_identifying_values(columns)
+        values.fits_with_shortest_name(columns)
     }
 
     pub(super) fn amount(&self) -> Option<&Value> {
@@ -111,7 +111,7 @@ impl Values {
         }
     }
 
-    /// Drops every other value, and cuts the name to the columns that the amount leaves: `acm… $49`.
+    /// The last resort, if no form of the name fits: cuts it to the columns that the amount leaves, as in `acm… $49`.
     fn reduce_to_cut_name_and_amount(&mut self, columns: u16) {
         let shortest_amount = self.amount().and_then(|amount| amount.forms.last());
         let amount_columns = shortest_amount.map_or(0, |text| width(text) + " ".len());

@@ -65,32 +65,27 @@ impl Stage<'_> {
         }
     }
 
-    /// Whether the page has several keys to compare, and its whole picture is in view.
+    /// Decides whether keys may get cards: the page must have several to compare, and fit in view with the cards.
     pub(in crate::stage::sequence) fn has_room_for_large_keys(&self) -> bool {
-        let is_wide = self.columns.in_flight.width >= LARGE_KEY_IN_FLIGHT_WIDTH;
+        let is_narrow = self.columns.in_flight.width < LARGE_KEY_IN_FLIGHT_WIDTH;
         let is_scrolled = self.first_row_in_view > 0;
-        is_wide && !is_scrolled && self.rows_with_cards().is_some_and(|rows| rows <= self.in_view().len())
-    }
-
-    /// The height of the picture with its cards, up to the end of the lesson page or else of the run. `None` if the
-    /// picture gets no cards.
-    fn rows_with_cards(&self) -> Option<usize> {
-        let end = self.scene.page_end.unwrap_or(self.scene.until);
-        let rows: Vec<KeyRow<'_>> = self.key_rows().filter(|row| row.message.sent_at <= end).collect();
-        let has_keys_to_compare = rows.len() >= 2;
         // A slow message runs down a vertical line, its *lane*, in the column that the cards would cover.
         let would_hide_lane = !self.diagram.lanes.is_empty();
-        if !has_keys_to_compare || would_hide_lane {
-            return None;
+        if is_narrow || is_scrolled || would_hide_lane {
+            return false;
         }
+
+        let end = self.scene.page_end.unwrap_or(self.scene.until);
+        let rows: Vec<KeyRow<'_>> = self.key_rows().filter(|row| row.message.sent_at <= end).collect();
+        let [_first, .., last] = rows[..] else { return false };
         let network_duplicates_a_request = rows.iter().any(|row| is_network_copy(row.message));
         if network_duplicates_a_request {
-            return None;
+            return false;
         }
 
         // The last card may end below the last event.
-        let below_last_card = rows.last()?.index + CARD_MARGIN + 1;
-        Some(self.diagram.rows_until(end).max(below_last_card))
+        let below_last_card = last.index + CARD_MARGIN + 1;
+        self.diagram.rows_until(end).max(below_last_card) <= self.in_view().len()
     }
 
     /// A card is centred on the arrow in row `index`, and covers `CARD_MARGIN` rows above and below it.

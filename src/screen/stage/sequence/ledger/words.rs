@@ -84,7 +84,7 @@ impl Stage<'_> {
             EventKind::Failed { request, replayed: true } => {
                 self.with_fault(self.label_with_key(request), Glyph::Trouble, &["returns the old error", "old error"])
             }
-            EventKind::Failed { request, .. } => {
+            EventKind::Failed { request, replayed: false } => {
                 let stores_errors =
                     trace.knows_contract() && contract.stores_keys() && contract.stores == StoredOutcomes::Everything;
                 let label = self.with_fault(label, Glyph::Trouble, &[SERVER_ERROR.long, SERVER_ERROR.short]);
@@ -171,10 +171,9 @@ impl Stage<'_> {
         let is_unobserved = trace.is_unseen(id) || (message.arrives_at().is_some() && !trace.knows_ledger());
         let is_shown_request =
             row.at <= self.scene.revealed_until() && matches!(message.payload, Payload::Request { .. });
-        if !is_unobserved || !is_shown_request {
-            return None;
-        }
-        Some(self.empty_label().with(StyleRole::Unknown, self.with_glyph(Glyph::Unsure, ["not in the log", "unknown"])))
+        (is_unobserved && is_shown_request).then(|| {
+            self.empty_label().with(StyleRole::Unknown, self.with_glyph(Glyph::Unsure, ["not in the log", "unknown"]))
+        })
     }
 
     /// Starts a label with the key of a request, if it has one.

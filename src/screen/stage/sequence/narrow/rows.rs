@@ -92,7 +92,7 @@ impl Stage<'_> {
         }
     }
 
-    /// Draws a row's arrow and words. Returns `false` if there is nothing to draw.
+    /// Draws a row's arrow and words. Returns `false` if it has none, which leaves room for the word `copy`.
     fn draw_narrow_event(&self, frame: &mut Frame<'_>, areas: &RowAreas, row: &Row) -> bool {
         let message = self.diagram.message_in(row).map(|id| self.scene.trace.message(id));
         let lane = match row.arrow {

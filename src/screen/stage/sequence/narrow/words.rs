@@ -104,12 +104,12 @@ impl Stage<'_> {
         let is_new = *trace.args(sent.args) != trace.task_of(agent).args;
         let (role, verb, age) =
             if is_new { (StyleRole::Title, "sends", "new") } else { (StyleRole::Other, "resends", "old") };
-        // `wording_forms` may pick its quote by attempt number. So to quote the old arguments, ask for attempt 1.
+        // A lesson page may supply a text for each attempt, and the old words are then the text of attempt 1.
         let call = if is_new { sent } else { ModelCall { attempt: 1, ..sent } };
 
         let mut forms = Vec::new();
         if self.changes_only_free_text(agent, call)
-            && let Some(quote) = self.wording_forms(agent, call).first()
+            && let Some(quote) = self.bare_wording_forms(agent, call).first()
         {
             forms.extend([format!("{verb} {quote}"), format!("{verb} {age} words"), format!("{age} words")]);
         }

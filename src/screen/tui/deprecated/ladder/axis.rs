@@ -21,7 +21,7 @@ use retryscope_core::trace::{IdlePeriods, Trace};
 use super::folds::{self, Fold, MESSAGE_COLUMNS};
 use super::intervals::Intervals;
 pub use super::intervals::WHOLE_MIN;
-use super::scale::{Scale, UNITS_PER_COLUMN, label_distance, mul_div};
+use super::scale::{Scale, UNITS_PER_COLUMN, label_columns, mul_div};
 
 /// Maps times to horizontal positions. A dot is half a column.
 ///
@@ -82,7 +82,7 @@ impl Axis {
     /// The distance of an instant from the start of the run.
     fn offset(&self, at: Time) -> u64 {
         let at = at.min(self.end);
-        let full_scale = |at: Time| self.scale.width(at.since(Time::ZERO));
+        let full_scale = |at: Time| self.scale.units_of(at.since(Time::ZERO));
         let mut saved = 0;
         for fold in self.folds.iter().take_while(|fold| fold.gap.from < at) {
             if at < fold.gap.until {
@@ -108,14 +108,14 @@ impl Axis {
         let offset = dot.min(DOTS_PER_COLUMN * u64::from(self.columns)) * UNITS_PER_DOT;
         let mut saved = 0;
         for fold in &self.folds {
-            let start = self.scale.width(fold.gap.from.since(Time::ZERO)) - saved;
+            let start = self.scale.units_of(fold.gap.from.since(Time::ZERO)) - saved;
             let Some(inside) = offset.checked_sub(start) else { break };
             if inside < fold.width {
                 return fold.gap.from + SimDuration::ms(mul_div(fold.gap.duration().as_ms(), inside, fold.width));
             }
             saved += fold.saved;
         }
-        (Time::ZERO + self.scale.duration(offset + saved)).min(self.end)
+        (Time::ZERO + self.scale.duration_of(offset + saved)).min(self.end)
     }
 
     /// Picks which of `len` items in time order to draw, so that the cost depends on the width and not on the run.
@@ -158,7 +158,7 @@ impl Axis {
             let multiples = from.as_ms().div_ceil(step)..=until.as_ms() / step;
             for at in multiples.take(usize::from(self.columns)).map(|multiple| Time::from_ms(multiple * step)) {
                 let column = self.column(at);
-                let min_distance = label_distance(self.label_step, until);
+                let min_distance = label_columns(self.label_step, until);
                 if marks.last().is_none_or(|(previous, _)| u64::from(column - previous) >= min_distance) {
                     marks.push((column, at));
                 }

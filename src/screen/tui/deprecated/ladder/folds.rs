@@ -38,7 +38,7 @@ pub(super) struct Fold {
 impl Fold {
     /// Compresses a gap to `width`. `None` if the gap is already narrower than that at full scale.
     fn new(gap: Interval, width: u64, scale: Scale) -> Option<Self> {
-        let saved = scale.width(gap.duration()).checked_sub(width)?;
+        let saved = scale.units_of(gap.duration()).checked_sub(width)?;
         Some(Self { gap, width, saved })
     }
 
@@ -65,7 +65,7 @@ pub(super) fn fit(intervals: &Intervals, columns: u64) -> Option<(Scale, Vec<Fol
 
     // Folding is worthwhile only at a scale at which the unfolded run is over 1.5 times as wide as the axis.
     shrinking_scales(intervals.typical_gap)
-        .take_while(|scale| scale.width(intervals.whole_run().duration()) > axis_width * 3 / 2)
+        .take_while(|scale| scale.units_of(intervals.whole_run().duration()) > axis_width * 3 / 2)
         .find_map(|scale| Some((scale, folds_at_scale(intervals, &min_widths, scale, axis_width)?)))
 }
 
@@ -102,7 +102,7 @@ fn shrinking_scales(typical_gap: SimDuration) -> impl Iterator<Item = Scale> {
 
 fn folded_width(interval: Interval, scale: Scale, folds: &[Fold]) -> u64 {
     let saved: u64 = folds.iter().filter(|fold| interval.contains(fold.gap)).map(|fold| fold.saved).sum();
-    scale.width(interval.duration()).saturating_sub(saved)
+    scale.units_of(interval.duration()).saturating_sub(saved)
 }
 
 /// Widens the folds of each interval that is narrower than a shorter one. Returns whether there was any.

@@ -16,8 +16,8 @@ mod placement;
 use placement::place_marks;
 use retryscope_core::model::{AgentId, Time};
 use retryscope_core::trace::event::{agent_event, attempt_event, ledger_event, service_event, wire_event};
-use retryscope_core::trace::world::{AttemptEnd, LookupEnd};
-use retryscope_core::trace::{Action, ActionSubject, Belief, EventKind, Report, Response, Snapshot, Trace};
+use retryscope_core::trace::world::{Attempt, AttemptEnd, Lookup, LookupEnd};
+use retryscope_core::trace::{Action, ActionSubject, Belief, Event, EventKind, Report, Response, Snapshot, Trace};
 
 use super::axis::Axis;
 use crate::theme::{Glyph, StyleRole};
@@ -81,28 +81,15 @@ impl Lane {
             self.stretches.push(Stretch { from, until: Some(until.min(self.until)), glyph, role });
         }
     }
-}
 
-/// An agent's attempts, backoffs, lookups, crashes and report.
-pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
-    let snapshot = Snapshot::at(trace, until);
-    let mut lane = Lane { until, ..Lane::default() };
-    let mut marks = Vec::new();
-    let role = if agent.index() == 0 { StyleRole::Request } else { StyleRole::Other };
-    let actions = trace.agent_actions(agent, until);
-    let shown: Vec<Action> = axis
-        .thinned(actions.len(), DOTS_PER_COLUMN, |at| trace.agent_actions(agent, at).len())
-        .into_iter()
-        .map(|n| actions[n])
-        .collect();
-
-    for event in shown.iter().filter_map(|action| action.event(trace)) {
-        let mut mark = |glyph, role| marks.push(Mark::symbol(event.at, glyph, role));
+    /// Adds an agent's event that is neither an attempt nor a lookup, such as a backoff or a crash.
+    fn add_agent_event(&mut self, event: &Event) {
+        let mut mark = |glyph, role| self.marks.push(Mark::symbol(event.at, glyph, role));
         match event.what {
-            EventKind::Paused { until: pause_end } => lane.add_stretch(event.at, pause_end, Glyph::Dot, StyleRole::Dim),
+            EventKind::Paused { until: pause_end } => self.add_stretch(event.at, pause_end, Glyph::Dot, StyleRole::Dim),
             EventKind::HarnessCrashed { until: resumes_at } => {
                 mark(Glyph::Crashed, StyleRole::Bad);
-                lane.add_stretch(event.at, resumes_at, Glyph::Down, StyleRole::Lost);
+                self.add_stretch(event.at, resumes_at, Glyph::Down, StyleRole::Lost);
             }
             EventKind::HarnessResumed { .. } => mark(Glyph::Resumed, StyleRole::Title),
             EventKind::Resending { .. } => mark(Glyph::More, StyleRole::Late),
@@ -114,14 +101,12 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
         }
     }
 
-    for subject in shown.iter().map(|action| action.done) {
-        let ActionSubject::Attempt(index) = subject else { continue };
-        let attempt = snapshot.attempt(index);
-        let end = attempt.ended.map(|(at, _)| at).or(attempt.times_out_at).unwrap_or(until);
-        lane.add_stretch(attempt.started_at, end, Glyph::Holding, role);
-        marks.push(Mark::word(attempt.started_at, attempt.number.to_string(), StyleRole::Title));
-        let Some((at, ending)) = attempt.ended else { continue };
-        marks.extend(match ending {
+    fn add_attempt(&mut self, attempt: &Attempt, role: StyleRole) {
+        let end = attempt.ended.map(|(at, _)| at).or(attempt.times_out_at).unwrap_or(self.until);
+        self.add_stretch(attempt.started_at, end, Glyph::Holding, role);
+        self.marks.push(Mark::word(attempt.started_at, attempt.number.to_string(), StyleRole::Title));
+        let Some((at, ending)) = attempt.ended else { return };
+        self.marks.extend(match ending {
             AttemptEnd::TimedOut => Some(Mark::symbol(at, Glyph::TimedOut, StyleRole::Unknown)),
             AttemptEnd::Answered(Response::Refused(_)) => Some(Mark::symbol(at, Glyph::Trouble, StyleRole::Bad)),
             AttemptEnd::Answered(Response::Error { .. } | Response::Broken { .. }) => {
@@ -131,17 +116,42 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
         });
     }
 
-    for subject in shown.iter().map(|action| action.done) {
-        let ActionSubject::Lookup(index) = subject else { continue };
-        let lookup = snapshot.lookup(index);
-        let end = lookup.ended.map_or(until, |(at, _)| at);
-        lane.add_stretch(lookup.asked_at, end, Glyph::Holding, StyleRole::Lookup);
-        marks.push(Mark::symbol(lookup.asked_at, Glyph::Lookup, StyleRole::Lookup));
-        marks.extend(match lookup.ended {
+    fn add_lookup(&mut self, lookup: &Lookup) {
+        let end = lookup.ended.map_or(self.until, |(at, _)| at);
+        self.add_stretch(lookup.asked_at, end, Glyph::Holding, StyleRole::Lookup);
+        self.marks.push(Mark::symbol(lookup.asked_at, Glyph::Lookup, StyleRole::Lookup));
+        self.marks.extend(match lookup.ended {
             Some((at, LookupEnd::TimedOut)) => Some(Mark::symbol(at, Glyph::TimedOut, StyleRole::Unknown)),
             Some((at, LookupEnd::Failed)) => Some(Mark::symbol(at, Glyph::Trouble, StyleRole::Lost)),
             _ => None,
         });
+    }
+}
+
+/// An agent's attempts, backoffs, lookups, crashes and report.
+pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
+    let snapshot = Snapshot::at(trace, until);
+    let mut lane = Lane { until, ..Lane::default() };
+    let role = if agent.index() == 0 { StyleRole::Request } else { StyleRole::Other };
+    let actions = trace.agent_actions(agent, until);
+    let shown: Vec<Action> = axis
+        .thinned(actions.len(), DOTS_PER_COLUMN, |at| trace.agent_actions(agent, at).len())
+        .into_iter()
+        .map(|n| actions[n])
+        .collect();
+
+    for event in shown.iter().filter_map(|action| action.event(trace)) {
+        lane.add_agent_event(event);
+    }
+    for action in &shown {
+        if let ActionSubject::Attempt(index) = action.done {
+            lane.add_attempt(&snapshot.attempt(index), role);
+        }
+    }
+    for action in &shown {
+        if let ActionSubject::Lookup(index) = action.done {
+            lane.add_lookup(&snapshot.lookup(index));
+        }
     }
 
     if let Some((at, report)) = snapshot.report_of(agent) {
@@ -151,9 +161,9 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
             Report::Failed | Report::FailedBecause(_) => " failed",
             Report::UnknownEscalate => " unknown",
         };
-        marks.push(Mark { word: status.to_owned(), ..Mark::symbol(at, glyph, role) });
+        lane.marks.push(Mark { word: status.to_owned(), ..Mark::symbol(at, glyph, role) });
     }
-    lane.marks = place_marks(axis, marks);
+    lane.marks = place_marks(axis, lane.marks);
     lane
 }
 

@@ -1,6 +1,6 @@
 //! The scale of a horizontal time axis, such as 8 columns for every 10 s.
 //!
-//! A *width* is measured in thousandths of a column, so at that scale 5 s have a width of 4,000. A *round step* is a
+//! A *unit* is a thousandth of a column, so at that scale 5 s are 4,000 units wide. A *round step* is a
 //! duration such as 1 s or 10 s, whose multiples make good labels.
 
 use retryscope_core::model::{SimDuration, Time};
@@ -23,25 +23,26 @@ impl Scale {
     pub(super) fn fitting(whole: SimDuration, columns: u64) -> Self {
         let columns_of = |step: SimDuration| (columns * step.as_ms()).checked_div(whole.as_ms()).unwrap_or(columns);
         let mut scales = round_steps(whole).map(|step| Self { step, columns: columns_of(step) });
-        let fitting = scales.find(|scale| scale.columns >= label_distance(scale.step, Time::ZERO + whole));
+        let fitting = scales.find(|scale| scale.columns >= label_columns(scale.step, Time::ZERO + whole));
         // If two labels do not fit, use the full width for one step.
         fitting.unwrap_or(Self { step: whole, columns })
     }
 
-    /// The shortest round step whose labels fit at this scale, on an axis that ends at `end`.
+    /// The time between labels, for a scale whose own `step` may not be round: the shortest round step whose labels fit
+    /// on an axis that ends at `end`.
     pub(super) fn label_step(self, end: Time) -> SimDuration {
         let whole = end.since(Time::ZERO);
         round_steps(whole)
-            .find(|step| self.width(*step) >= label_distance(*step, end) * UNITS_PER_COLUMN)
+            .find(|step| self.units_of(*step) >= label_columns(*step, end) * UNITS_PER_COLUMN)
             .unwrap_or(whole)
     }
 
-    pub(super) fn width(self, duration: SimDuration) -> u64 {
+    pub(super) fn units_of(self, duration: SimDuration) -> u64 {
         mul_div(self.columns * UNITS_PER_COLUMN, duration.as_ms(), self.step.as_ms())
     }
 
-    pub(super) fn duration(self, width: u64) -> SimDuration {
-        SimDuration::ms(mul_div(self.step.as_ms(), width, self.columns * UNITS_PER_COLUMN))
+    pub(super) fn duration_of(self, units: u64) -> SimDuration {
+        SimDuration::ms(mul_div(self.step.as_ms(), units, self.columns * UNITS_PER_COLUMN))
     }
 }
 
@@ -57,8 +58,8 @@ fn round_steps(whole: SimDuration) -> impl Iterator<Item = SimDuration> {
     ROUND.into_iter().filter(move |step| *step >= shortest_ms).map(SimDuration::ms)
 }
 
-/// The minimum distance between labels, in columns: a tick, a time and a gap.
-pub(super) const fn label_distance(step: SimDuration, until: Time) -> u64 {
+/// The room that each label needs: a tick, a time and a gap.
+pub(super) const fn label_columns(step: SimDuration, until: Time) -> u64 {
     const HOUR_MS: u64 = 3_600_000;
     const BASE_COLUMNS: u64 = 8;
     let hour_columns = if until.as_ms() >= HOUR_MS { 2 } else { 0 };

@@ -74,7 +74,6 @@ impl Stage<'_> {
     ) {
         let name_columns = shaft.end.saturating_sub(shaft.start + 2);
         let name = self.scene.trace.message_label(message.id);
-        // The name is drawn in full, or not at all.
         let name = self.label_with_agent_name(message.agent).with(role, [name]).longest_line();
         if name.width() <= name_columns.into() {
             let x = shaft.start + (name_columns - capped_u16(name.width())) / 2;
