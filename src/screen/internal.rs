@@ -91,8 +91,8 @@ pub fn phones_with_addresses(ballot: impl Ballot + 'static, find: impl Fn() -> V
     Phones { address_choice: Some(choice), ..Phones::new(ballot, url, reach) }
 }
 
-/// A flag that is set whenever the talk that `phones` follow is on its summary, which offers the handout.
-/// The caller may clear it.
+/// A flag that tells the server to offer the lesson as a file, the *handout*. It is set once the talk has reached its
+/// last summary or its last page. The caller may clear it.
 pub fn summary_signal(phones: &Phones) -> Arc<AtomicBool> {
     Arc::clone(&phones.is_handout_offered)
 }

@@ -82,22 +82,17 @@ impl<'a> History<'a> {
 
     /// Why the task was sent again, and why the service did not recognise the repeat.
     pub(crate) fn explain_duplicate(self, duplicate: &Charge) -> Explanation {
-        let Some(original) = self.original_of(duplicate) else {
+        let Some(repeated) = self.earlier_effect_from_closest_sender(duplicate) else {
             return Explanation::without_causes(format!(
                 "{} repeats an earlier entry.",
                 self.trace.effect_id(duplicate.id)
             ));
         };
 
-        // The explanation answers two questions, each by comparing the duplicate with an earlier effect. That effect
-        // is always `original`, unless the task has three or more effects.
+        let Repeat { reason, mut causes } = self.explain_repeat(repeated, duplicate);
 
-        // "Why was it sent again?" prefers an effect of the same request or agent.
-        let senders_earlier_effect = self.earlier_effect_from_closest_sender(duplicate).unwrap_or(original);
-        let Repeat { reason, mut causes } = self.explain_repeat(senders_earlier_effect, duplicate);
-
-        // "Why did the service not notice?" prefers an effect with the same key, whoever sent it.
-        let overlooked = if have_same_key(original, duplicate) { original } else { senders_earlier_effect };
+        // The service could have recognised an earlier effect with the same key, whoever sent it.
+        let overlooked = self.earlier_effect_with_same_key(duplicate).unwrap_or(repeated);
         let key_cause = self.why_unrecognised(overlooked, duplicate);
 
         let detail = key_cause.sentence.clone();
@@ -108,12 +103,12 @@ impl<'a> History<'a> {
 
     /// The effect that a duplicate repeats: the latest of its task with the same key, or else the latest of its task.
     pub(crate) fn original_of(self, duplicate: &Charge) -> Option<&'a Charge> {
-        if let Some(key) = duplicate.key
-            && let Some(with_same_key) = self.earlier_effects_of_task(duplicate).rfind(|other| other.key == Some(key))
-        {
-            return Some(with_same_key);
-        }
-        self.earlier_effects_of_task(duplicate).next_back()
+        self.earlier_effect_with_same_key(duplicate).or_else(|| self.earlier_effects_of_task(duplicate).next_back())
+    }
+
+    fn earlier_effect_with_same_key(self, duplicate: &Charge) -> Option<&'a Charge> {
+        let key = duplicate.key?;
+        self.earlier_effects_of_task(duplicate).rfind(|other| other.key == Some(key))
     }
 
     fn earlier_effect_from_closest_sender(self, duplicate: &Charge) -> Option<&'a Charge> {

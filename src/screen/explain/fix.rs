@@ -37,9 +37,8 @@ pub(crate) fn find(history: History<'_>, duplicate: Option<&Charge>) -> Option<F
     }
     let simulated = fix::find(history.trace.spec())?;
 
-    // This run is fixed without the remaining changes to the service, but other faults need them.
-    // They go in the second line, because
-    // a small window leaves out the third.
+    // The service may need more changes to withstand other faults. That warning goes in the second line, because a
+    // small window leaves out the third.
     let mut further = simulated.further;
     if !simulated.remaining_service_changes.is_empty() {
         further.push("A risk remains.".to_owned());

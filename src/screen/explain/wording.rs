@@ -76,7 +76,7 @@ pub(crate) fn summary_fault_descriptions(fault: &Fault) -> Option<[&'static str;
     Fault::presets().iter().zip(WORDS).find(|(preset, _)| preset.plan == fault.plan).map(|(_, words)| words)
 }
 
-/// A strategy's title as the head of a column. If the user's strategy repeats an earlier column's title, it gets the
+/// A strategy's title above its column in the summary. If the user's strategy repeats an earlier title, it gets the
 /// prefix `own`, as in `own pinned key`.
 pub(crate) fn column_title(strategies: &[Strategy], column: usize) -> String {
     let strategy = &strategies[column];
@@ -127,7 +127,8 @@ pub(crate) fn short_strategy_name(title: &str) -> String {
     }
 }
 
-/// Each strategy's title and short name. If an earlier strategy has either name, both get a prefix: `own pinned key`.
+/// Each strategy's title and short name, for the run screen's selector. If an earlier strategy has either name, both
+/// get a prefix: `own pinned key`.
 pub(crate) fn strategy_names(strategies: &[Strategy]) -> Vec<[String; 2]> {
     let mut pairs: Vec<[String; 2]> = Vec::new();
     for title in strategies.iter().map(names::of_strategy) {

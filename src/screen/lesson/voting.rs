@@ -197,7 +197,7 @@ impl Phones {
 
     /// Tells the server whether it may offer the lesson as a file yet, and tells the lesson whether that file is ready.
     fn sync_handout(&self, lesson: &mut LessonState) {
-        lesson.has_reached_ending |= lesson.is_on_ending();
+        lesson.has_reached_ending |= lesson.is_on_handout_page();
         self.is_handout_offered.store(lesson.has_reached_ending, Ordering::Relaxed);
         lesson.handout = self.handout_export.as_ref().and_then(|export| match export.get() {
             None => Some(HandoutStatus::Preparing),

@@ -94,7 +94,7 @@ pub(crate) enum Part {
     Quiz(WorkshopQuiz),
 }
 
-/// The results of a first quiz that an earlier run of the program has saved.
+/// The results of a first quiz that an earlier session has saved.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EarlierQuiz {
     pub file_name: String,

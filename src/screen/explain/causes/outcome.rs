@@ -84,19 +84,21 @@ impl<'a> History<'a> {
             (self.outcome_sentence(agent, kind), last_cause)
         };
 
-        // `reason_for_report` would say "without a successful response". Leave it out if the agent may have
-        // seen a success: from a shortcut or, for a recorded client, from one of its other operations.
-        let has_other_operations = self.trace.has_more_tasks();
-        let may_have_seen_success = kind == OutcomeKind::FalseSuccess && (has_shortcut || has_other_operations);
-        if !may_have_seen_success {
+        // The reason for a false success is "without a successful response". That is certain only if no success can
+        // have come from a shortcut, or from another operation of a recorded client.
+        let saw_no_success = !has_shortcut && !self.trace.has_more_tasks();
+        if kind != OutcomeKind::FalseSuccess || saw_no_success {
             causes.extend(self.reason_for_report(agent, kind));
         }
         Explanation { headline, detail, causes: latest_causes(causes) }
     }
 
-    /// What went wrong with the agent's first request, its last request and its last lookup.
+    /// What went wrong with the agent's first request, its last request and its last lookup. If the agent wrongly
+    /// reports a failure, the request that took effect replaces the first.
     fn troubles(self, agent: AgentId, kind: OutcomeKind) -> Vec<Cause> {
-        let mut requests = Vec::from_iter(self.first_request(agent, kind));
+        let unnoticed_success =
+            if kind == OutcomeKind::FalseFailure { self.request_that_took_effect(agent) } else { None };
+        let mut requests = Vec::from_iter(unnoticed_success.or_else(|| self.first_request(agent)));
         requests.extend(self.last_request(agent));
         requests.dedup_by_key(|request| request.id);
 
@@ -108,15 +110,12 @@ impl<'a> History<'a> {
         self.trace.agents().filter(|agent| self.shortcut(*agent, OutcomeKind::Right).is_some()).last()
     }
 
-    /// The agent's first request or, if it wrongly reports a failure, the one that took effect.
-    fn first_request(self, agent: AgentId, kind: OutcomeKind) -> Option<&'a Message> {
-        if kind == OutcomeKind::FalseFailure {
-            let mut own_effects = self.snapshot.ledger.iter().filter(|charge| charge.agent == agent);
-            if let Some(request) = own_effects.find_map(|charge| charge.request) {
-                return Some(self.request_as_sent(request));
-            }
-        }
+    fn request_that_took_effect(self, agent: AgentId) -> Option<&'a Message> {
+        let mut own_effects = self.snapshot.ledger.iter().filter(|charge| charge.agent == agent);
+        own_effects.find_map(|charge| charge.request).map(|request| self.request_as_sent(request))
+    }
 
+    fn first_request(self, agent: AgentId) -> Option<&'a Message> {
         let first_attempt = self.snapshot.attempts().find(|attempt| attempt.agent == agent)?;
         self.requests_since(agent, first_attempt.started_at).next()
     }

@@ -158,6 +158,8 @@ impl<'a> History<'a> {
     /// 2. A restart that lost the agent's progress.
     /// 3. A lookup that failed, or did not find the effect.
     /// 4. An obstacle, such as a lost response.
+    ///
+    /// Without any of them, the repeat was needless.
     fn explain_interval(self, first: &RepeatedRequest<'a>, interval: &Interval<'a>) -> Repeat {
         let Interval { previous, request: retry, initiator, .. } = *interval;
         let agent_id = first.request.agent;
@@ -193,17 +195,7 @@ impl<'a> History<'a> {
         let is_sdk_retry = initiator == Initiator::Sdk;
         let sender = if is_sdk_retry { "the SDK" } else { &agent };
         if let Some(obstacle) = obstacle {
-            let retry_clause = if first.key_expired_early {
-                "the harness trusted the service to remember the key, and resent".to_owned()
-            } else {
-                format!("{agent} could not know whether {first_name} had taken effect, and retried")
-            };
-            // The agent decides to retry when its wait ends. An SDK retries unseen, so that cause points at the retry.
-            // An obstacle is found only for a wait that has ended, so the second arm is always the SDK's.
-            causes.push(match self.end_of_wait(previous) {
-                Some(end) if !is_sdk_retry => Cause::of_agent(end, &retry_clause),
-                _ => Cause::of_sender(retry, &format!("the SDK sent the request again, without telling {agent}")),
-            });
+            causes.extend(self.decision_after_obstacle(first, interval));
             let trigger = Trigger::Obstacle { problem: obstacle.problem, is_sdk_retry };
             return Repeat::new(agent_id, trigger, format!("{}, so {sender} retried", obstacle.clause), causes);
         }
@@ -214,6 +206,23 @@ impl<'a> History<'a> {
         let clause = format!("{sender} repeated {} {when}", self.trace.message_label(previous.id));
         causes.push(Cause::of_sender(retry, &clause));
         Repeat::new(agent_id, Trigger::NeedlessRepeat { has_succeeded }, clause, causes)
+    }
+
+    /// The decision to retry. An agent makes it when its wait ends. An SDK decides unseen, so its retry is marked.
+    fn decision_after_obstacle(self, first: &RepeatedRequest<'a>, interval: &Interval<'a>) -> Option<Cause> {
+        let agent = agent_name(self.trace, first.request.agent);
+        if interval.initiator == Initiator::Sdk {
+            let clause = format!("the SDK sent the request again, without telling {agent}");
+            return Some(Cause::of_sender(interval.request, &clause));
+        }
+
+        let clause = if first.key_expired_early {
+            "the harness trusted the service to remember the key, and resent".to_owned()
+        } else {
+            let first_name = self.trace.message_label(first.request.id);
+            format!("{agent} could not know whether {first_name} had taken effect, and retried")
+        };
+        Some(Cause::of_agent(self.end_of_wait(interval.previous)?, &clause))
     }
 
     /// Why an agent that had restarted sent its request again.

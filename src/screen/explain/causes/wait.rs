@@ -138,11 +138,20 @@ impl<'a> History<'a> {
 
     /// Why no response to a request had arrived when `who` timed out.
     fn obstacle_at_timeout(self, request: &'a Message, timeout: &Event, who: String) -> Obstacle {
+        let obstacle = self.furthest_obstacle(request, timeout).unwrap_or_else(|| {
+            let clause = format!("{} got no response", message_name(self.trace, request));
+            Obstacle::new(timeout.at, StageAnchor::Agent(*timeout), Problem::Unexplained, clause)
+        });
+        Obstacle { who_timed_out: Some(who), ..obstacle }
+    }
+
+    /// Follows a request to the service and back, as far as it got by the timeout. `None` if no cause is visible there.
+    fn furthest_obstacle(self, request: &'a Message, timeout: &Event) -> Option<Obstacle> {
         let deadline = timeout.at;
         let name = message_name(self.trace, request);
         let waited = deadline.since(request.sent_at).human();
 
-        // Follow the request to the service and back. Each step that it took in time replaces the earlier obstacle.
+        // Each step that the request took in time replaces the earlier obstacle.
         let arrived_in_time = request.arrives_at().is_some_and(|at| at <= deadline);
         let mut obstacle = if arrived_in_time { None } else { self.obstacle_in_network(request, &waited) };
         for event in self.events_after(request).take_while(|event| event.at <= deadline) {
@@ -167,15 +176,7 @@ impl<'a> History<'a> {
             };
         }
 
-        let obstacle = obstacle.unwrap_or_else(|| {
-            Obstacle::new(
-                deadline,
-                StageAnchor::Agent(*timeout),
-                Problem::Unexplained,
-                format!("{name} got no response"),
-            )
-        });
-        Obstacle { who_timed_out: Some(who), ..obstacle }
+        obstacle
     }
 
     /// The obstacle of a request that the service had not finished at the timeout. It also names a late arrival.

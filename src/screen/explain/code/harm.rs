@@ -54,28 +54,33 @@ pub(super) fn of_harness(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<
         return None;
     }
 
-    if strategy.key == KeyPolicy::None {
+    flaw_in_keys(History { trace, snapshot }, strategy.key, original, duplicate)
+}
+
+/// The line of the harness that left two effects without a common key.
+fn flaw_in_keys(
+    history: History<'_>,
+    policy: KeyPolicy,
+    original: &Charge,
+    duplicate: &Charge,
+) -> Option<Flaw<harness::LineId>> {
+    if policy == KeyPolicy::None {
         return Some(Flaw { id: harness::LineId::Call, note: "no key" });
     }
-    if original.key.is_none() || duplicate.key.is_none() {
-        return match strategy.key {
-            KeyPolicy::AfterFirst => Some(Flaw { id: harness::key_line_id(trace.spec()), note: "none at first" }),
-            // The code makes a key for every attempt, so something else dropped it, such as an SDK's own retry.
-            _ => None,
-        };
-    }
-
-    // The two effects have different keys.
-    let history = History { trace, snapshot };
-    let note = match strategy.key {
+    let spec = history.trace.spec();
+    let lacks_a_key = original.key.is_none() || duplicate.key.is_none();
+    let note = match policy {
+        KeyPolicy::AfterFirst if lacks_a_key => "none at first",
+        // The code has a key for every attempt, so something else dropped it, such as an SDK's own retry.
+        _ if lacks_a_key => return None,
         KeyPolicy::PerAttempt => "new every time",
         KeyPolicy::PerRun if history.has_lost_key_in_crash(original, duplicate) => "lost in a crash",
         KeyPolicy::PerRun => "new in each run",
         // `KeyPolicy` has no variant for a hashed key, which therefore appears as `PerIntent`.
-        KeyPolicy::PerIntent if trace.spec().key().is_hashed() => "new if reworded",
+        KeyPolicy::PerIntent if spec.key().is_hashed() => "new if reworded",
         KeyPolicy::PerIntent | KeyPolicy::AfterFirst | KeyPolicy::None => return None,
     };
-    Some(Flaw { id: harness::key_line_id(trace.spec()), note })
+    Some(Flaw { id: harness::key_line_id(spec), note })
 }
 
 /// The line of the service that repeated an effect under one key, or saved a key without its effect.

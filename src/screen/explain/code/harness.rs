@@ -123,7 +123,7 @@ pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<LineId>> {
     }
     match run.key().pin() {
         Some(pin) => lines.extend(record::lines(run, pin)),
-        None => lines.extend(exits(strategy)),
+        None => lines.extend(exits_without_record(strategy)),
     }
 
     lines.sort_by_key(|(id, _)| *id);
@@ -138,8 +138,8 @@ fn indented_statement(run: &RunSpec, id: LineId, text: String) -> Statement<Line
     Statement { id, text, flaw: None, is_detail }
 }
 
-/// The lines that end the task without a success, in a harness without a record.
-fn exits(strategy: &Strategy) -> Vec<(LineId, String)> {
+/// The lines that end the task without a success.
+fn exits_without_record(strategy: &Strategy) -> Vec<(LineId, String)> {
     let mut lines = Vec::new();
     for (id, reaction) in [(LineId::Fail, Reaction::Fail), (LineId::Escalate, Reaction::Escalate)] {
         let results = results_leading_to(strategy, &[reaction]);

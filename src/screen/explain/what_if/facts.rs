@@ -23,7 +23,8 @@ pub(super) struct Facts<'a> {
 }
 
 impl<'a> Facts<'a> {
-    /// The source of the key on every request. `None` if an SDK retries without it.
+    /// `None` if an SDK retries without the key. A sentence such as "the retry has the same key" is then false, so
+    /// the run counts as having no per-attempt, hashed or pinned key.
     pub(super) fn key_source_of_all_requests(self) -> Option<&'a KeySource> {
         let sdk_drops_key = self.trace.scenario().strategy.transport.as_ref().is_some_and(|sdk| !sdk.repeats_key);
         if sdk_drops_key { None } else { Some(self.trace.spec().key()) }
@@ -144,8 +145,8 @@ impl<'a> Facts<'a> {
         self.trace.tally().by_task == other.trace.tally().by_task && self.trace.kinds() == other.trace.kinds()
     }
 
-    /// The requests that the agent sent, without the network's copies.
-    pub(super) fn requests(self) -> impl Iterator<Item = &'a Message> {
+    /// The network's copies are left out.
+    pub(super) fn requests_of_first_agent(self) -> impl Iterator<Item = &'a Message> {
         self.trace.messages().filter(|message| {
             message.agent == AgentId::default() && matches!(message.payload, Payload::Request { copy_of: None, .. })
         })
@@ -158,7 +159,7 @@ impl<'a> Facts<'a> {
     }
 
     pub(super) fn has_retry(self) -> bool {
-        self.requests().nth(1).is_some()
+        self.requests_of_first_agent().nth(1).is_some()
     }
 
     /// The numbers (from 1) of the agent's attempts that took effect, in the order of the ledger.
@@ -183,7 +184,7 @@ impl<'a> Facts<'a> {
             .filter(|message| matches!(message.payload, Payload::Request { .. }) && message.arrives_at().is_some())
     }
 
-    /// Whether two effects come from one request and its copy.
+    /// Whether the operation has a duplicate, and a copy has taken effect.
     pub(super) fn is_duplicated_by_copy(self) -> bool {
         let mut requests = self.trace.ledger().iter().filter_map(|effect| effect.request);
         self.has_duplicate()
@@ -195,7 +196,7 @@ impl<'a> Facts<'a> {
         self.trace.ledger().iter().filter(|effect| effect.agent == AgentId::default()).any(|effect| {
             let Some(arrival) = effect.request.and_then(|id| self.trace.message(id).arrives_at()) else { return false };
             let working_time = arrival..effect.at;
-            self.requests().any(|retry| working_time.contains(&retry.sent_at))
+            self.requests_of_first_agent().any(|retry| working_time.contains(&retry.sent_at))
         })
     }
 
@@ -203,13 +204,13 @@ impl<'a> Facts<'a> {
     pub(super) fn initiator_of_second_request(self) -> Option<Initiator> {
         let snapshot = Snapshot::at(self.trace, self.trace.end());
         let history = History { trace: self.trace, snapshot: &snapshot };
-        let first_request = self.requests().next()?;
+        let first_request = self.requests_of_first_agent().next()?;
         history.intervals_after(first_request).next().map(|interval| interval.initiator)
     }
 
     /// Whether this initiator caused any of the agent's requests after its first.
     pub(super) fn has_request_by(self, initiator: Initiator) -> bool {
-        let Some(first) = self.requests().next() else { return false };
+        let Some(first) = self.requests_of_first_agent().next() else { return false };
         let snapshot = Snapshot::at(self.trace, self.trace.end());
         let history = History { trace: self.trace, snapshot: &snapshot };
         history.intervals_after(first).any(|interval| interval.initiator == initiator)

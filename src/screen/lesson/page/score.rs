@@ -58,7 +58,7 @@ pub(super) fn add_quiz_results(text: &mut TextBlock, input: &PageInput<'_>, colu
         None => {}
     }
 
-    // Hidden answers have no pages yet, so this looks like the last page although they follow.
+    // While a quiz is being taken, the results are its last page. Turning that page adds the answer pages.
     let answers_follow = lesson.is_taking_quiz() || !lesson.is_at_end();
     if lesson.workshop_quiz == Some(WorkshopQuiz::Before) {
         add_footnote(StyleRole::Text, "The lesson follows on the next page.");
@@ -73,10 +73,10 @@ fn add_topics(text: &mut TextBlock, appearance: Appearance, lesson: &LessonState
 
     let topic_columns =
         lesson.questions_with_polls().map(|(beat, ..)| width(&beat.title)).max().unwrap_or(0).min(columns / 2);
-    let scores = lesson.quiz_scores();
+    let question_scores = lesson.quiz_scores();
     let votes_max = lesson.participants();
     let mut rows = Vec::new();
-    for ((beat, question, poll), score) in lesson.questions_with_polls().zip(scores) {
+    for ((beat, question, poll), score) in lesson.questions_with_polls().zip(question_scores) {
         let topic = LineBuilder::new(appearance).truncated_text(StyleRole::Text, &beat.title, topic_columns);
         let topic = topic.pad_to(topic_columns + 2);
         let row = if lesson.room {

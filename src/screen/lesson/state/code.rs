@@ -57,9 +57,9 @@ impl LessonState {
         }
 
         // Only a new policy gets a diff. In the sequence A, B, B, A, both pages of B do, and the return to A does not.
-        let mut earlier_policies =
+        let mut policies_before_switch =
             self.runs_latest_first().map(|run| run.policy()).skip_while(|policy| policy == current);
-        earlier_policies.all(|policy| policy != *current)
+        policies_before_switch.all(|policy| policy != *current)
     }
 
     fn latest_run_with_other_policy(&self, current: &Policy) -> Option<RunSpec> {

@@ -5,8 +5,8 @@
 //!
 //! | Phase | Pages |
 //! |---|---|
-//! | Questions | Question 1, Question 2, Results |
-//! | Review | Results, Answer 1, Answer 2 |
+//! | Taking the quiz | Question 1, Question 2, Results |
+//! | Reviewing it | Results, Answer 1, Answer 2 |
 
 use retryscope_core::lesson::{Lesson, Talk, quizzes};
 
@@ -70,7 +70,6 @@ impl LessonState {
         self.pages[0].kind == PageKind::Results
     }
 
-    /// Whether this is a quiz, in either phase.
     pub(crate) fn is_quiz_in_any_phase(&self) -> bool {
         self.is_taking_quiz() || self.is_reviewing_quiz()
     }
@@ -80,7 +79,7 @@ impl LessonState {
         self.page().kind != PageKind::Question || self.polls.iter().all(|poll| poll.is_closed)
     }
 
-    /// The score of each question of a quiz.
+    /// Like [`Self::answer_counts`], but if one person has finished the quiz alone, a skipped question counts as wrong.
     pub(crate) fn quiz_scores(&self) -> Vec<QuestionScore> {
         question_scores(self.answer_counts(), self.is_quiz_finished())
     }

@@ -21,13 +21,11 @@ impl LessonState {
             return (self.run_of_beat(page.beat), beat.at);
         };
 
-        let staged_run = self.beat_stagings.get(page.beat).and_then(lesson::answer_run);
-        let answer_run = match (staged_run, &question.reveal_run) {
-            (Some(run), _) => run.clone(),
-            (None, Some(scenario)) => RunSpec::from_scenario(scenario.clone()),
-            (None, None) => self.run_of_beat(page.beat),
-        };
-        (answer_run, question.reveal_at)
+        // The answer's own run is read from the staging, or without one, from the question's scenario.
+        let staged_run = self.beat_stagings.get(page.beat).and_then(lesson::answer_run).cloned();
+        let own_run = staged_run.or_else(|| question.reveal_run.clone().map(RunSpec::from_scenario));
+        // An answer without its own run continues the question's.
+        (own_run.unwrap_or_else(|| self.run_of_beat(page.beat)), question.reveal_at)
     }
 
     /// The current page's moment, limited to the end of its run's `trace`.
@@ -48,7 +46,8 @@ impl LessonState {
         spec.cloned().unwrap_or_else(|| RunSpec::from_scenario(self.lesson.beats[beat].scenario.clone()))
     }
 
-    /// The earlier pages that name a fix and show their ledger, in order: the name, the run and its moment.
+    /// The name, run and moment of each remedy that an earlier page has tried, for a header such as `× naive retry  ✓
+    /// pinned key`. A page that hides its ledger is left out, because it has not shown whether the remedy works.
     pub(crate) fn earlier_fixes(&self) -> impl Iterator<Item = (&Text, RunSpec, Time)> {
         self.pages[..self.page_index].iter().filter_map(|page| {
             let staging = self.staging_of(*page);

@@ -48,10 +48,6 @@ pub(in crate::explain::code) fn has_skipped_an_operation(trace: &Trace, snapshot
 fn has_used_cache(trace: &Trace, agent: AgentId, at: Time) -> bool {
     let is_remembered =
         trace.events_at(at).iter().any(|event| event.agent == agent && event.what == EventKind::Remembered);
-    if !is_remembered {
-        return false;
-    }
-    // A remembered success comes from the cache or from a pinned key's record. Only the record logs an `unsent_call`.
-    let came_from_record = unsent_call(trace, agent, at).is_some();
-    !came_from_record
+    // A remembered success comes from the cache or from a pinned key's record. The cache logs no `unsent_call`.
+    is_remembered && unsent_call(trace, agent, at).is_none()
 }

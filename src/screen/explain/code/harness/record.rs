@@ -69,8 +69,8 @@ fn before_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
         lines.push((LineId::KeyTooOld, format!("if {either}: {stop}")));
     }
 
-    // If there have been attempts and the service has refused them all, the record answers "failed". A strategy that
-    // fails on a refusal already has a line for that after `send`. Any other strategy needs one here.
+    // The record answers "failed" if the service has refused every attempt so far. That needs a line here if the
+    // strategy does not fail on a refusal, and therefore has no such line after `send`.
     if !fails_on_refusal(run) {
         lines.push((LineId::RecordFailed, format!("if op was always refused: {}", code_for(Reaction::Fail))));
     }
@@ -92,9 +92,9 @@ fn after_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
     }
 
     // Without that proof, a failure is reported as unknown.
-    let final_results = results_leading_to(strategy, &[Reaction::Fail, Reaction::Escalate]);
-    if !final_results.is_empty() {
-        lines.push((LineId::Escalate, exit_line(&final_results, Reaction::Escalate)));
+    let results_reported_as_unknown = results_leading_to(strategy, &[Reaction::Fail, Reaction::Escalate]);
+    if !results_reported_as_unknown.is_empty() {
+        lines.push((LineId::Escalate, exit_line(&results_reported_as_unknown, Reaction::Escalate)));
     }
 
     if let Some(reaction) = after_failed_lookup(strategy) {

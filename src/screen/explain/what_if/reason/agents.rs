@@ -97,23 +97,14 @@ pub(super) fn second_operation(changed: Facts<'_>) -> Option<String> {
 fn effect_despite_equal_arguments(changed: Facts<'_>, second_agent: AgentId) -> String {
     let noun = changed.noun();
     let id = &changed.trace.task_of(second_agent).id;
-    let harness_sends_it =
-        format!("{id} has its own operation ID, so the harness sends it, although the arguments are equal.");
 
-    // A harness that sends each operation only once would have blocked a retry.
-    if changed.pin().is_some_and(Pin::sends_once) {
-        return harness_sends_it;
-    }
-
-    // Pinning made the difference if the same run with a hashed key loses the effect.
-    if changed.hash_would_suppress_effect_of(second_agent) {
-        if changed.trace.scenario().contract.stores_keys() {
-            return format!(
-                "{id} has its own operation ID, so it gets its own key and its own {noun}, although the arguments are equal."
-            );
-        }
-        // A hash is not expected to matter if the service ignores keys. This is only a fallback that names no key.
-        return harness_sends_it;
+    // The operation ID made the difference if the harness never resends, or if a hashed key would lose the effect.
+    let sends_once = changed.pin().is_some_and(Pin::sends_once);
+    if sends_once || changed.hash_would_suppress_effect_of(second_agent) {
+        let relies_on_key = !sends_once && changed.trace.scenario().contract.stores_keys();
+        let result =
+            if relies_on_key { &format!("it gets its own key and its own {noun}") } else { "the harness sends it" };
+        return format!("{id} has its own operation ID, so {result}, although the arguments are equal.");
     }
 
     if changed.has_duplicate() {

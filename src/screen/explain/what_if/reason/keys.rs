@@ -68,7 +68,7 @@ pub(super) fn key_expiry(before: Facts<'_>, after: Facts<'_>) -> Option<String> 
     if ends_as_before && !after.has_effects_with_same_key() {
         return Some("The retry has a new key, so it makes no difference how long the first key is kept.".to_owned());
     }
-    // The expiry is to blame only if the duplicate is new, and the service acted twice on the same key.
+    // The expiry is not to blame if there was a duplicate already, or if no later effect has the first one's key.
     if before.has_duplicate() || !after.has_effects_with_same_key() {
         return None;
     }
