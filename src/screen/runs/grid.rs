@@ -164,14 +164,15 @@ impl Grid {
         self.chosen = cell;
         self.shows_seen = false;
 
-        let [last_requested, last_actual] = self.clock;
-        let has_clock_moved = at != last_actual;
+        let [last_requested, last_shown] = self.clock;
+        let has_clock_moved = at != last_shown;
         let requested = if has_clock_moved { at } else { last_requested };
+
+        let run = self.current_run();
         // `stop_before` excludes its own time, so the extra millisecond admits a stop at exactly the requested time.
-        let actual =
-            clock::stop_before(&[self.current_run()], requested.min(self.current_run().end()) + SimDuration::ms(1));
-        self.clock = [requested, actual];
-        actual
+        let shown = clock::stop_before(&[run], requested.min(run.end()) + SimDuration::ms(1));
+        self.clock = [requested, shown];
+        shown
     }
 
     /// Makes [`Self::select_cell`] forget any time that was requested earlier.
@@ -179,11 +180,12 @@ impl Grid {
         self.clock = [at; 2];
     }
 
-    /// The cell of `other` with the current strategy and fault. For a missing one, `other`'s selection is used.
+    /// The cell to select in `other`, to stay on the current strategy and fault.
     pub(crate) fn chosen_cell_in(&self, other: &Self) -> Cell {
         self.matching_cell_in(other, self.chosen)
     }
 
+    /// If `other` lacks the cell's strategy or fault, it keeps its own chosen column or row.
     fn matching_cell_in(&self, other: &Self, cell: Cell) -> Cell {
         let strategy = other.column_of(&self.strategies[cell.strategy]);
         let fault = other.faults.iter().position(|fault| *fault == self.faults[cell.fault]);

@@ -60,12 +60,6 @@ pub struct Stop {
     pub event_limit: Option<usize>,
 }
 
-impl Stop {
-    const fn shows_whole_instant(self) -> bool {
-        self.event_limit.is_none()
-    }
-}
-
 /// What the screen shows at one playing time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Position {
@@ -172,7 +166,7 @@ impl Schedule {
         Some(change_at.saturating_sub(played))
     }
 
-    /// The playing times at which a segment or a caption starts, in no particular order.
+    /// The playing times at which a segment or a caption starts, in no particular order. An export puts frames there.
     pub fn boundaries(&self) -> impl Iterator<Item = Duration> {
         self.segments.iter().map(|segment| segment.start).chain(self.captions.iter().map(|caption| caption.start))
     }

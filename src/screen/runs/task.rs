@@ -172,12 +172,13 @@ impl<T> Task<T> {
 
     /// Marks the task for a restart, even if it is stopped or done.
     pub(crate) fn mark_for_restart(&mut self) {
-        self.cancel_if_running(State::Due);
-        // That call leaves a stopped or finished task as it is.
-        self.state = State::Due;
+        let was_running = self.cancel_if_running(State::Due);
+        if !was_running {
+            self.state = State::Due;
+        }
     }
 
-    /// Whether the latest result is complete.
+    /// Whether the latest result covers all units of work, even if the worker has not ended yet.
     pub(crate) const fn is_result_complete(&self) -> bool {
         let (completed, total) = self.progress;
         completed == total

@@ -50,34 +50,31 @@ impl Circumstances {
 
     /// Whether [`Self::add_to`] can be skipped.
     pub(super) fn changes_nothing(&self) -> bool {
-        !self.clears_expectation && self.all().next().is_none()
+        !self.clears_expectation && self.in_force().next().is_none()
     }
 
     pub(super) fn has_rewording(&self) -> bool {
-        self.all().any(|circumstance| matches!(circumstance, Circumstance::Rewording(_)))
+        self.in_force().any(|circumstance| matches!(circumstance, Circumstance::Rewording(_)))
     }
 
-    fn all(&self) -> impl Iterator<Item = &Circumstance> {
+    fn in_force(&self) -> impl Iterator<Item = &Circumstance> {
         self.shared().chain(&self.chosen)
     }
 
+    /// The part of `from_strategy` that is in force.
     fn shared(&self) -> impl Iterator<Item = &Circumstance> {
         self.from_strategy.iter().filter(|setting| self.should_share(setting))
     }
 
     fn should_share(&self, setting: &Circumstance) -> bool {
         let is_overridden = self.chosen.iter().any(|chosen| chosen.kind() == setting.kind());
-        if is_overridden {
-            return false;
-        }
 
         // As a strategy's setting, a rewording affects only retries. As a circumstance, it also affects an agent that
         // starts over, as after a restart. In such a run, sharing it would give the other strategies a harder test than
-        // the user's, so it is not shared.
-        if matches!(setting, Circumstance::Rewording(_)) {
-            return !self.from_strategy.iter().chain(&self.chosen).any(starts_operation_over);
-        }
-        true
+        // the user's.
+        let is_unfair = matches!(setting, Circumstance::Rewording(_))
+            && self.from_strategy.iter().chain(&self.chosen).any(starts_operation_over);
+        !is_overridden && !is_unfair
     }
 }
 
@@ -99,11 +96,11 @@ fn is_same_event(one: &Circumstance, other: &Circumstance) -> bool {
 impl Grid {
     /// The circumstances in force, in the order in which they were added.
     pub(crate) fn circumstances(&self) -> Vec<Circumstance> {
-        self.circumstances.all().cloned().collect()
+        self.circumstances.in_force().cloned().collect()
     }
 
     pub(crate) fn has_circumstances(&self) -> bool {
-        self.circumstances.all().next().is_some()
+        self.circumstances.in_force().next().is_some()
     }
 
     pub(crate) fn has_rewording(&self) -> bool {

@@ -42,11 +42,11 @@ impl Grid {
     fn has_cell_for(&self, scenario: &Scenario) -> bool {
         let Scenario { strategy, fault, .. } = scenario;
         let cell = Scenario { strategy: strategy.clone(), fault: fault.clone(), ..self.base.clone() };
-        let is_rest_equal_to_base = cell == *scenario;
-        is_rest_equal_to_base && self.strategies.contains(strategy) && self.faults.contains(fault)
+        let has_same_shared_settings = cell == *scenario;
+        has_same_shared_settings && self.strategies.contains(strategy) && self.faults.contains(fault)
     }
 
-    /// Whether the user's own scenarios have added a column or a row that is neither a preset nor that of `scenario`.
+    /// Whether the user's own scenarios have added a column or a row that a grid around `scenario` would lack.
     fn has_custom_cells_besides(&self, scenario: &Scenario) -> bool {
         let presets = &self.sets;
         self.own.iter().any(|own| {

@@ -18,16 +18,17 @@ impl Grid {
             // A grid always has a row for the fault of the user's edited scenario, so this keeps the fault selectable.
             builder.own.edited = builder.own.edited.with_fault(fault.clone());
         }
-        builder.build(&self.current_spec_after(change))
+        builder.build(&self.spec_without_circumstances_after(change))
     }
 
-    /// Only the current run after a change. This simulates nothing.
+    /// The current run's whole spec after a change. Unlike [`Self::after`], this builds no grid and simulates nothing.
     pub(crate) fn run_after(&self, change: &RunChange) -> RunSpec {
+        let spec = self.spec_without_circumstances_after(change);
         // The cell says whether the run has a pinned key, which must be set up again for a rewording.
-        self.in_circumstances(&self.current_spec_after(change), self.chosen, &self.circumstances_after(change))
+        self.in_circumstances(&spec, self.chosen, &self.circumstances_after(change))
     }
 
-    fn current_spec_after(&self, change: &RunChange) -> RunSpec {
+    fn spec_without_circumstances_after(&self, change: &RunChange) -> RunSpec {
         let current = self.spec_without_circumstances(self.chosen);
         match change {
             RunChange::Fault(fault) => current.with_fault(fault.clone()),

@@ -60,7 +60,7 @@ pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segme
 
 /// The hold in which the viewer takes in an instant's events, and reads its caption.
 fn hold_at(instant: &Instant, pace: &Pace, span: Span) -> Segment {
-    let length = if is_already_seen(instant, span) { Duration::ZERO } else { instant.hold };
+    let length = if has_unseen_events(instant, span) { instant.hold } else { Duration::ZERO };
     if instant.has_caption {
         Segment::hold(SegmentKind::Caption, instant.at, length.max(pace.caption))
     } else {
@@ -68,12 +68,12 @@ fn hold_at(instant: &Instant, pace: &Pace, span: Span) -> Segment {
     }
 }
 
-/// Whether all of an instant's events were on screen during the stop or the lead-in.
-fn is_already_seen(instant: &Instant, span: Span) -> bool {
+/// Whether an instant has events that were not already on screen during the stop or the lead-in.
+fn has_unseen_events(instant: &Instant, span: Span) -> bool {
     match span.stop {
-        // A page can stop between a timeout and its retry, which have the same time. The retry is then still unseen.
-        Some(stop) if stop.at == instant.at => stop.shows_whole_instant(),
-        _ => instant.at == span.start,
+        // With an event limit, a page stops between two events with the same time, such as a timeout and its retry.
+        Some(stop) if stop.at == instant.at => stop.event_limit.is_some(),
+        _ => instant.at != span.start,
     }
 }
 

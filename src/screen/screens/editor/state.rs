@@ -136,14 +136,14 @@ impl Edit {
 
         // An edited strategy joins the values to step through, so that stepping to a preset and back restores it.
         self.custom_values.remember(&row);
-        row.accepts = self.custom_values.choices_for(&row);
+        row.accepts = self.custom_values.accepted_kinds(&row);
 
         let candidates = steps::candidates(&row, way).into_iter().map(|value| match value {
             Value::Null => self.spec_without(&row.pointer),
             value => self.spec_with(&row.pointer, |target| *target = value),
         });
         let edited = first_valid(candidates);
-        self.apply_result(edited);
+        self.apply_or_refuse(edited);
     }
 
     /// Starts text input with the current value, unless that is an object. Typing replaces it, and Backspace edits it.
@@ -164,7 +164,7 @@ impl Edit {
         if is_valid {
             self.typed = None;
         }
-        self.apply_result(edited);
+        self.apply_or_refuse(edited);
         is_valid
     }
 
@@ -176,7 +176,7 @@ impl Edit {
             return;
         }
         let edited = self.spec_without(&row.pointer);
-        self.apply_result(edited);
+        self.apply_or_refuse(edited);
     }
 
     /// Returns whether there was a change to undo.
@@ -216,7 +216,7 @@ impl Edit {
             })
         });
         let edited = first_valid(candidates);
-        self.apply_result(edited);
+        self.apply_or_refuse(edited);
     }
 
     /// Adds `word` to its *set*, or removes it. A set is a list of words, which has a yes/no row for each possible
@@ -235,7 +235,7 @@ impl Edit {
                 None => list.push(word.into()),
             }
         });
-        self.apply_result(edited);
+        self.apply_or_refuse(edited);
     }
 
     /// The run with the value at `pointer` changed.
@@ -274,19 +274,18 @@ impl Edit {
     pub(crate) fn replace_spec(&mut self, spec: RunSpec) {
         self.typed = None;
         self.refused = None;
-        self.apply(spec);
+        self.push_undo_step(spec);
     }
 
-    /// Applies a valid scenario or records the error.
-    fn apply_result(&mut self, edited: Result<RunSpec, EditError>) {
+    fn apply_or_refuse(&mut self, edited: Result<RunSpec, EditError>) {
         match edited {
-            Ok(spec) => self.apply(spec),
+            Ok(spec) => self.push_undo_step(spec),
             Err(EditError::Invalid(errors)) => self.refused = Some(errors.without_lines().to_string()),
             Err(EditError::NoMoreValues) => self.refused = Some("No more values in this direction.".to_owned()),
         }
     }
 
-    fn apply(&mut self, spec: RunSpec) {
+    fn push_undo_step(&mut self, spec: RunSpec) {
         if spec != *self.spec() {
             self.current += 1;
             self.history.truncate(self.current);
@@ -363,7 +362,7 @@ impl Edit {
 
     /// Replaces the fault plan as one undo step.
     pub fn set_plan(&mut self, plan: FaultPlan) {
-        self.apply(self.spec().with(|parts| parts.base_scenario.fault.plan = plan));
+        self.push_undo_step(self.spec().with(|parts| parts.base_scenario.fault.plan = plan));
     }
 
     /// Replaces the whole scenario as one undo step.

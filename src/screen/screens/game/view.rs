@@ -45,7 +45,7 @@ pub(crate) const HEIGHT_FOR_BLANK_ROWS: u16 = 30;
 /// A taller body would leave the buttons far from the stage.
 const ROWS_MAX: u16 = 48;
 /// The prompt keeps this height even if it is shorter, so that the stage stays in place.
-const PROMPT_ROWS: usize = 2;
+const PROMPT_ROWS_MIN: usize = 2;
 const PROMPT_ROWS_MAX: usize = 4;
 
 pub(crate) struct GameInput<'a> {
@@ -79,8 +79,9 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     let held: Vec<MessageId> = game.held().map(|message| message.id).collect();
     let scene = scene(input, &held);
     let is_animating = view.clock.position.is_some();
-    let is_animating_last_move = game.is_over() && is_animating;
-    if state.is_solved() && !is_animating_last_move {
+    // The final move plays without a prompt or buttons, and the result waits until it has played.
+    let is_animating_final_move = game.is_over() && is_animating;
+    if state.is_solved() && !is_animating_final_move {
         return debrief::win_screen(input).draw(frame, body, view, &scene);
     }
 
@@ -90,12 +91,12 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     let [above_buttons, button_area] = Layout::vertical(rows).spacing(gap).areas(skip_rows(body, gap.into()));
     let below_briefing = briefing::draw(frame, above_buttons, input, gap);
 
-    let prompt = if is_animating_last_move { Vec::new() } else { prompt(input, columns_in(body)) };
-    let rows = [Constraint::Fill(1), Constraint::Length(capped_u16(prompt.len().max(PROMPT_ROWS)))];
+    let prompt = if is_animating_final_move { Vec::new() } else { prompt(input, columns_in(body)) };
+    let rows = [Constraint::Fill(1), Constraint::Length(capped_u16(prompt.len().max(PROMPT_ROWS_MIN)))];
     let [stage, prompt_area] = Layout::vertical(rows).spacing(gap).areas(below_briefing);
 
     preview::draw_current(frame, stage, &scene);
-    if !is_animating_last_move {
+    if !is_animating_final_move {
         buttons.draw(frame, button_area, view);
     }
     // The prompt describes the next stop, so its rows stay blank until the stage has got there.
@@ -106,7 +107,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     // A screen reader hears the prompt too.
     let is_result = input.notice.is_none() && (input.grade.is_some() || state.phase() == Phase::Lost);
     view.announce_lines_to_screen_reader(if is_result { Topic::Result } else { Topic::Prompt }, &prompt);
-    let blank_rows = PROMPT_ROWS.saturating_sub(prompt.len());
+    let blank_rows = PROMPT_ROWS_MIN.saturating_sub(prompt.len());
     write_paragraph(frame, skip_rows(prompt_area, blank_rows), &prompt);
 }
 

@@ -51,7 +51,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cases: &Cases, input: &Vie
     let headline = best_fit(appearance, &[long, short], chrome::headline_columns(body));
     let body = chrome::headline(frame, body, appearance, &headline, ROWS_NEEDED_BELOW_HEADLINE);
 
-    let legend = bottom_legend(appearance, &cases.all, body);
+    let legend = side_by_side_legend(appearance, &cases.all, body);
     let [body, legend_area] =
         Layout::vertical([Constraint::Fill(1), Constraint::Length(capped_u16(legend.len()))]).areas(body);
     write_all(frame, legend_area, &legend);
@@ -68,7 +68,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cases: &Cases, input: &Vie
         });
         // This layout has no row to spare, so the divider between the list and the description carries the legend.
         let divider = Rect { y: list_area.bottom(), height: 1, ..list_area }.intersection(body);
-        write(frame, divider, &short_legend(appearance, &cases.all, columns_in(divider)));
+        write(frame, divider, &one_row_legend(appearance, &cases.all, columns_in(divider)));
     }
 
     if let Some(case) = cases.selected_run() {
@@ -127,11 +127,11 @@ fn outcomes(cases: &[Trace]) -> Vec<OutcomeKind> {
 }
 
 /// The rows that explain the list's symbols. The stacked layout has none.
-fn bottom_legend(appearance: Appearance, cases: &[Trace], area: Rect) -> Vec<Line<'static>> {
+fn side_by_side_legend(appearance: Appearance, cases: &[Trace], area: Rect) -> Vec<Line<'static>> {
     if area.width < chrome::SIDE_BY_SIDE_COLUMNS_MIN {
         Vec::new()
     } else if area.height < FULL_LEGEND_FROM {
-        vec![short_legend(appearance, cases, columns_in(area))]
+        vec![one_row_legend(appearance, cases, columns_in(area))]
     } else {
         let entries = outcomes(cases).into_iter().map(|kind| outcome_label(appearance, kind, wording::outcome(kind)));
         let mut lines = flow(appearance, entries.collect(), columns_in(area));
@@ -142,25 +142,28 @@ fn bottom_legend(appearance: Appearance, cases: &[Trace], area: Rect) -> Vec<Lin
     }
 }
 
-/// The legend in one row, with shorter labels and smaller gaps if it would not fit.
-fn short_legend(appearance: Appearance, cases: &[Trace], columns: usize) -> Line<'static> {
+/// Uses shorter labels and smaller gaps if the full ones would not fit.
+fn one_row_legend(appearance: Appearance, cases: &[Trace], columns: usize) -> Line<'static> {
     let mut kinds = outcomes(cases);
     kinds.sort_by_key(|kind| full_label(*kind));
-    let roomy = legend_row(appearance, &kinds, full_label, "   ");
-    if roomy.width() <= columns { roomy.line() } else { legend_row(appearance, &kinds, compact_label, " ").line() }
+    let roomy = join_legend_entries(appearance, &kinds, full_label, "   ");
+    if roomy.width() <= columns {
+        roomy.line()
+    } else {
+        join_legend_entries(appearance, &kinds, compact_label, " ").line()
+    }
 }
 
 /// Adjacent outcomes with the same label share an entry, which shows all their symbols.
-fn legend_row(
+fn join_legend_entries(
     appearance: Appearance,
     kinds: &[OutcomeKind],
     label: fn(OutcomeKind) -> &'static str,
     gap: &str,
 ) -> LineBuilder {
     let mut line = LineBuilder::new(appearance).text(StyleRole::Text, " ");
-    for group in kinds
-        .chunk_by(|one, other| outcome::words(*one).long_and_short_label == outcome::words(*other).long_and_short_label)
-    {
+    let labels = |kind: &OutcomeKind| outcome::words(*kind).long_and_short_label;
+    for group in kinds.chunk_by(|one, other| labels(one) == labels(other)) {
         for OutcomeStyle { role, glyph } in group.iter().map(|kind| outcome_style(*kind)) {
             line = line.glyph(role, glyph);
         }

@@ -52,22 +52,24 @@ enum Row {
     ChaptersHint,
 }
 
-/// `selected` counts the screens first, and then the chapters.
-pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, selected: usize, input: &MenuInput<'_>) {
+/// One `cursor` moves through both lists. With 12 screens, 11 is the last screen, and 12 is the first chapter.
+pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cursor: usize, input: &MenuInput<'_>) {
     let body = chrome::draw_title_and_footer(frame, area, input.view, "Menu", "");
     let appearance = input.view.appearance;
-    let entry_count = input.contents.entry_count();
+    let screen_count = input.contents.entry_count();
+    let selected_screen = (cursor < screen_count).then_some(cursor);
+    let selected_chapter = cursor.checked_sub(screen_count);
+
     let Some(lesson) = input.contents.lesson else {
-        let rows_needed_below = entry_count;
+        let rows_needed_below = screen_count;
         let body = chrome::headline(frame, body, appearance, input.contents.headline, rows_needed_below);
-        return draw_screens(frame, body, input, selected, &[]);
+        return draw_screens(frame, body, input, selected_screen, &[]);
     };
 
-    let selected_chapter = selected.checked_sub(entry_count);
     let headline =
         if selected_chapter.is_some() { "Jump to a chapter of the lesson." } else { input.contents.headline };
     // One more row is kept for `Row::ChaptersHint`.
-    let rows_needed_below = entry_count + 1;
+    let rows_needed_below = screen_count + 1;
     let body = chrome::headline(frame, body, appearance, headline, rows_needed_below);
 
     let both_lists_fit = body.width >= SCREEN_LIST_COLUMNS + CHAPTER_LIST_COLUMNS;
@@ -75,17 +77,17 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, selected: usize, input: &M
         let [screens_area, right] = split_at_column(body, SCREEN_LIST_COLUMNS);
         // The selected chapter's summary may be wider than the list of chapters: as wide as the list of screens.
         let chapters_area = Rect { width: right.width.min(SCREEN_LIST_COLUMNS), ..right };
-        draw_screens(frame, screens_area, input, selected, &[]);
+        draw_screens(frame, screens_area, input, selected_screen, &[]);
         draw_chapters(frame, chapters_area, appearance, lesson, selected_chapter);
     } else if selected_chapter.is_some() {
         draw_chapters(frame, body, appearance, lesson, selected_chapter);
     } else {
-        draw_screens(frame, body, input, selected, &[Row::Blank, Row::ChaptersHint]);
+        draw_screens(frame, body, input, selected_screen, &[Row::Blank, Row::ChaptersHint]);
     }
 }
 
 /// Draws the entries in their groups, followed by `extra_rows`. Blank rows are dropped unless everything fits.
-fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, selected: usize, extra_rows: &[Row]) {
+fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, selected: Option<usize>, extra_rows: &[Row]) {
     let appearance = input.view.appearance;
     let entries = &input.contents.entries;
     let starts_group = |index: usize| index == 0 || entries[index - 1].group != entries[index].group;
@@ -101,7 +103,8 @@ fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, select
         rows.retain(|row| *row != Row::Blank);
     }
 
-    let selected_row = rows.iter().position(|row| *row == Row::Entry(selected)).unwrap_or(0);
+    let is_selected = |row: &Row| Some(*row) == selected.map(Row::Entry);
+    let selected_row = rows.iter().position(is_selected).unwrap_or(0);
     let area = Rect { width: area.width.min(SCREEN_LIST_COLUMNS), ..area };
     let visible_rows = &rows[list::visible_range(selected_row, rows.len(), area.height)];
     for (row, row_area) in visible_rows.iter().zip(area.rows()) {
@@ -113,13 +116,13 @@ fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, select
             Row::Entry(index) => {
                 input.view.add_click_target(row_area, entries[index].action);
                 let group = if starts_group(index) { entries[index].group } else { "" };
-                (group, entry_row(input, entries[index], index == selected, columns))
+                (group, entry_row(input, entries[index], is_selected(row), columns))
             }
         };
 
         write(frame, indented(group_area), &LineBuilder::new(appearance).text(StyleRole::Dim, group).line());
         write(frame, row_area, &line.line());
-        if *row == Row::Entry(selected) {
+        if is_selected(row) {
             frame.buffer_mut().set_style(indented(row_area), appearance.filled(StyleRole::HIGHLIGHT));
         }
     }

@@ -53,9 +53,8 @@ impl AdviceState {
         let next = &presets[next_index];
 
         // Advice about charges would make no sense for a service that takes no payments, so each preset brings its
-        // usual task. A customised run keeps its task. As a heuristic, a run counts as customised if its task is not
-        // the usual one for the previous contract (`prefilled_contract`), or if it has more than a plain scenario, such
-        // as a circumstance.
+        // usual task. A task is replaced only in a plain run: one with no extras, such as a circumstance, that still
+        // has the usual task of the previous contract.
         let is_plain_run = self.described_run.is_bare_scenario()
             && self.described_run.base_scenario().task == usual_task(&self.prefilled_contract);
 

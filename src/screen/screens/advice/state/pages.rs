@@ -27,10 +27,9 @@ impl AdviceState {
 
     /// Accepts the current answer, and moves to the next question or page.
     pub(crate) fn advance(&mut self) {
+        let is_last_question = self.cursor + 1 >= self.questions.len();
         match self.page {
-            Page::Questions if self.asks_for_retention() || self.cursor + 1 >= self.questions.len() => {
-                self.show_advice();
-            }
+            Page::Questions if is_last_question || self.asks_for_retention() => self.show_advice(),
             Page::Questions => {
                 self.accept_answer();
                 self.cursor += 1;

@@ -11,21 +11,16 @@ use super::Challenges;
 impl Challenges {
     /// Shows the next hint. With two hints, the cycle is hint 1, hint 2, the instructions.
     ///
-    /// If a move has hidden a hint, the instructions are already on screen. So hint 2 follows a hidden hint 1, and
-    /// hint 1 follows a hidden hint 2.
+    /// If a move has dismissed a hint, the instructions are already on screen. The cycle then skips them, and
+    /// hint 1 follows a dismissed hint 2.
     pub fn next_hint(&mut self) {
         let hint_count = self.selected_challenge().hints.len();
         let Some(open) = &mut self.open else { return };
         open.judged = None;
 
-        let previous_hint = match self.dismissed_hint.take() {
-            Some(dismissed) if hint_count > 0 => {
-                // After the last hint, this wraps around to 0, so that hint 1 is next.
-                let resume_after = dismissed % hint_count;
-                open.hints.max(resume_after)
-            }
-            _ => open.hints,
-        };
+        // If the last hint was dismissed, the remainder is 0, and hint 1 is next.
+        let resume_after = self.dismissed_hint.take().and_then(|dismissed| dismissed.checked_rem(hint_count));
+        let previous_hint = open.hints.max(resume_after.unwrap_or(0));
         let cycle_length = hint_count + 1;
         open.hints = (previous_hint + 1) % cycle_length;
     }
@@ -36,8 +31,8 @@ impl Challenges {
         if let Some(open) = &mut self.open {
             open.judged = None;
             let shows_hint = open.hints > 0;
-            if shows_hint && self.dismissed_hint.is_none_or(|dismissed| dismissed < open.hints) {
-                self.dismissed_hint = Some(open.hints);
+            if shows_hint {
+                self.dismissed_hint = self.dismissed_hint.max(Some(open.hints));
             }
             open.hints = 0;
         }

@@ -63,19 +63,20 @@ impl Grading {
         Some(self.submission_search.as_ref()?.monitor.runs())
     }
 
-    /// Whether the par is still to be delivered by [`Self::poll`].
+    /// Whether [`Self::poll`] has yet to collect the par. Until it has, no game is graded as optimal.
     pub(crate) const fn awaits_par(&self) -> bool {
         self.par_search.is_some()
     }
 
-    /// Like [`Self::awaits_par`], but false as soon as the search has ended, even if nobody has taken its result.
+    /// Whether the worker is still computing the par. A seat's other searches wait behind it, so their time limit is
+    /// not enforced meanwhile.
     pub(crate) fn is_searching_for_par(&mut self) -> bool {
         let Some(search) = &mut self.par_search else { return false };
         search.task.poll();
         search.task.is_running()
     }
 
-    /// Whether [`Self::poll`] has yet to collect either search, even one that has ended.
+    /// Whether [`Self::poll`] has yet to collect the par or a submission's grade.
     pub(crate) const fn awaits_result(&self) -> bool {
         self.par_search.is_some() || self.submission_search.is_some()
     }

@@ -121,7 +121,8 @@ fn draw_code(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     code::draw(frame, Rect { height, ..area }, scene.appearance, &listing);
 }
 
-/// Draws the settings and the message below them. Returns the remaining area.
+/// Draws the settings, and below them a [`notice`] or else the meaning of the selected value. Returns the remaining
+/// area.
 fn draw_form(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, open: &OpenChallenge) -> Rect {
     let appearance = input.view.appearance;
     let setting_count = capped_u16(Setting::offered_by(input.challenges.selected_level()).len());
@@ -130,7 +131,7 @@ fn draw_form(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, open
 
     let notice = notice(input, open);
     let is_message_optional = notice.is_none() && !input.view.is_seat();
-    let (role, text) = notice.unwrap_or_else(|| (StyleRole::Text, explanation(input)));
+    let (role, text) = notice.unwrap_or_else(|| (StyleRole::Text, meaning_of_selected_value(input)));
     let mut message: Vec<Line<'_>> =
         styled(appearance, role, wrap_to_rows(appearance, &text, columns_in(area), MESSAGE_ROWS_MAX)).collect();
     let crowds_out_run = setting_count + capped_u16(message.len()) + RUN_ROWS_WITH_EXPLANATION > area.height;
@@ -161,8 +162,7 @@ fn notice(input: &ChallengeInput<'_>, open: &OpenChallenge) -> Option<(StyleRole
         .or_else(|| messages::hint(input.challenges.selected_challenge(), open))
 }
 
-/// The meaning of the selected value.
-fn explanation(input: &ChallengeInput<'_>) -> String {
+fn meaning_of_selected_value(input: &ChallengeInput<'_>) -> String {
     let run = input.edit.spec();
     let value = input.challenges.fix_it_setting().value_in(input.challenges.selected_level(), run);
     run.base_scenario().task.effect().substitute_nouns(value.explanation())
@@ -191,8 +191,8 @@ fn describe_run(input: &ChallengeInput<'_>) -> String {
     // The grader chooses among the level's optional circumstances, such as a restart, as a player would in a game.
     let added_by_grader = level_rules.chosen_in(input.view.spec());
     let mut clauses: Vec<String> = added_by_grader.map(|circumstance| circumstance.describe(&scenario.task)).collect();
-    // An empty list of faults is mentioned only if there is nothing else to say.
-    if clauses.is_empty() || !scenario.fault.plan.is_empty() {
+    let has_faults = !scenario.fault.plan.is_empty();
+    if has_faults || clauses.is_empty() {
         clauses.push(wording::faults(&scenario.fault.plan));
     }
     clauses.join(", and ")

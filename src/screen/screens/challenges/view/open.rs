@@ -42,7 +42,7 @@ pub(crate) struct ChallengeInput<'a> {
 }
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>) {
-    let ChallengeInput { view, challenges, edit } = *input;
+    let ChallengeInput { view, challenges, .. } = *input;
     let Some((challenge, open)) = challenges.opened() else { return };
     if let Some(state) = challenges.game() {
         let input = GameInput {
@@ -59,7 +59,17 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
     if challenges.shows_settings_list() {
         return fix_it::draw(frame, area, input);
     }
+    draw_field_editor(frame, area, input, challenge, open);
+}
 
+fn draw_field_editor(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    input: &ChallengeInput<'_>,
+    challenge: &Challenge,
+    open: &OpenChallenge,
+) {
+    let ChallengeInput { view, challenges, edit } = *input;
     view.announce_to_screen_reader(Topic::Goal, &challenge.ask);
     let title_status = format!("{}{}", change_count(input), titles::playback(view));
     let body = chrome::draw_title_and_footer(frame, area, view, &messages::title(challenges), &title_status);
@@ -75,12 +85,12 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
 
 /// The moves that the player has used, such as `1 of 2 moves`, or in a fix the number of edits. Two spaces follow it.
 fn change_count(input: &ChallengeInput<'_>) -> String {
-    let challenge = input.challenges.selected_level();
-    if challenge.challenge().kind == Kind::Mend {
+    let level = input.challenges.selected_level();
+    if level.challenge().kind == Kind::Mend {
         return editor::edit_count(input.edit);
     }
-    let rules = challenge.rules();
-    format!("{} of {}  ", rules.moves_in(input.edit.spec()), challenge.moves_text(rules.move_limit as usize))
+    let rules = level.rules();
+    format!("{} of {}  ", rules.moves_in(input.edit.spec()), level.moves_text(rules.move_limit as usize))
 }
 
 /// Translates a value of a scenario file into the words that the player knows from the lesson, such as `escalate` into

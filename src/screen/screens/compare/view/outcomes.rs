@@ -58,11 +58,10 @@ pub(super) fn headline(input: &ViewInput<'_>, compare: &Compare) -> String {
     };
 
     // "Only run 4 ends with exactly one charge" would be false if another run charged once, but reported "failed" or
-    // "unknown". So that wording needs every run to be right, or else to have a duplicate or a false "completed".
+    // "unknown". That wording needs all other runs to be unsafe: to have a duplicate, or a false "completed".
     let all_are_judged = outcomes.runs.len() == compare.runs.rows.len();
-    let only_right_runs_have_one_effect =
-        all_are_judged && outcomes.runs.iter().all(|run| run.kind == OutcomeKind::Right || is_unsafe(run.kind));
-    if only_right_runs_have_one_effect {
+    let mut other_runs = outcomes.runs.iter().filter(|run| run.kind != OutcomeKind::Right);
+    if all_are_judged && other_runs.all(|run| is_unsafe(run.kind)) {
         format!("{condition}, {}.", outcomes.which_are_right())
     } else {
         format!("{condition}, {}.", outcomes.which_go_wrong())

@@ -31,16 +31,16 @@ const CANDIDATES_MAX: usize = 12;
 /// The values in one direction, nearest first. The editor takes the first valid one, and `null` removes the field.
 pub(super) fn candidates(row: &Row, way: StepDirection) -> Vec<Value> {
     let current = row.value_or_default().unwrap_or(&Value::Null);
-    let nearest = next_value(row, current, way);
-    std::iter::successors(nearest, |value| next_value(row, value, way)).take(CANDIDATES_MAX).collect()
+    let nearest = next_across_kinds(row, current, way);
+    std::iter::successors(nearest, |value| next_across_kinds(row, value, way)).take(CANDIDATES_MAX).collect()
 }
 
-fn next_value(row: &Row, current: &Value, way: StepDirection) -> Option<Value> {
+fn next_across_kinds(row: &Row, current: &Value, way: StepDirection) -> Option<Value> {
     // Several edited objects can have the same fields, so look for the exact value first.
     let exact = row.accepts.iter().position(|kind| matches!(kind, ValueKind::Composite(custom) if custom == current));
     let current_kind = exact.or_else(|| kind_index(row, current));
     if let Some(index) = current_kind
-        && let Some(next) = next_of_kind(&row.accepts[index], current, way)
+        && let Some(next) = next_within_kind(&row.accepts[index], current, way)
     {
         return Some(next);
     }
@@ -75,8 +75,7 @@ fn is_of_kind(kind: &ValueKind, value: &Value) -> bool {
     }
 }
 
-/// The next value of the same kind.
-fn next_of_kind(kind: &ValueKind, value: &Value, way: StepDirection) -> Option<Value> {
+fn next_within_kind(kind: &ValueKind, value: &Value, way: StepDirection) -> Option<Value> {
     match kind {
         ValueKind::Number(minimum, maximum) => {
             let current = value.as_u64()?;
@@ -140,7 +139,7 @@ impl CustomValues {
     }
 
     /// The kinds that the row accepts, with the remembered values in place of the schema's initial object or list.
-    pub(super) fn choices_for(&self, row: &Row) -> Vec<ValueKind> {
+    pub(super) fn accepted_kinds(&self, row: &Row) -> Vec<ValueKind> {
         let Some(saved) = self.by_json_pointer.get(&row.pointer) else { return row.accepts.clone() };
         let mut accepted = Vec::new();
         for kind in &row.accepts {
