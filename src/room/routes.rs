@@ -127,7 +127,7 @@ fn open_question_json(room: &RoomState, question: &Question, device: DeviceId) -
     })
 }
 
-/// The handout has the answers, so this body offers it as `lesson`, and that of an open question does not.
+/// The field `lesson` offers the handout. It appears only between questions, because the handout has the answers.
 fn between_questions_json(room: &RoomState, device: DeviceId) -> Value {
     let mut body = json!({ "question": null });
     if let Some(Slide { title, text, link, code, marked, .. }) = &room.slide {

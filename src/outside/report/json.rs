@@ -114,7 +114,7 @@ pub(super) struct RunJson<'a> {
     scenario: &'a RunSpec,
     strategy: &'a str,
     fault: &'a str,
-    /// The charges of the first task.
+    /// The charges of the first task or, in an observed run, of all tasks.
     charges: Option<u32>,
     /// The worst verdict of any task.
     verdict: Option<&'static str>,
@@ -180,6 +180,7 @@ impl<'a> RunJson<'a> {
         let agents = trace.agent_results();
         let tasks = trace.task_results();
 
+        // A verdict counts the ledger's charges, and an outcome also needs the agent's report.
         let knows_ledger = trace.knows_ledger();
         let knows_verdict = trace.unknown_verdict_reason().is_none();
         let knows_outcome = trace.incomplete_outcome().is_none();
@@ -279,7 +280,7 @@ fn charge_json(trace: &Trace, charge: &Charge) -> Value {
     let cents = args.amount_cents();
 
     // `args` is written only if it has more than the customer and the amount, which get fields of their own.
-    let extracted_args = [customer.is_some(), cents.is_some()].into_iter().filter(|is_present| *is_present).count();
+    let extracted_args = usize::from(customer.is_some()) + usize::from(cents.is_some());
     let has_further_args = args.map().len() != extracted_args;
     // A charge that existed before the run has no task, and with one agent the task is obvious.
     let names_task = charge.task.is_some() && trace.agents().len() > 1;

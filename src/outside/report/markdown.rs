@@ -7,7 +7,7 @@ use retryscope_core::model::text::capital;
 use retryscope_core::sim::KeyReuse;
 use retryscope_core::trace::{Trace, Verdict};
 
-use super::summary::{answered, footer_lines, notable_outcome, setup_lines};
+use super::summary::{answered, footer_lines, outcome_label, setup_lines};
 use super::{build_string, truncated_name};
 
 /// The same as [`summary::text`](super::summary::text), as one table of runs and one of the key-reuse check, which
@@ -28,7 +28,7 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
             Verdict::ExactlyOnce => Verdict::ExactlyOnce.word().to_owned(),
             wrong => format!("**{}**", wrong.word()),
         };
-        let verdict = match notable_outcome(run) {
+        let verdict = match outcome_label(run) {
             Some(outcome) => format!("{verdict} ({outcome})"),
             None => verdict,
         };

@@ -93,7 +93,7 @@ fn write_events(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result 
                 write(step.at, text)?;
             }
         }
-        write(event.at, narration(run, event))?;
+        write(event.at, event_narration(run, event))?;
     }
     writeln!(out)
 }
@@ -113,10 +113,10 @@ fn step_narration(run: &Trace, step: &HarnessStep) -> Option<String> {
 
 /// One event: its time, actor and narration.
 pub fn line(trace: &Trace, event: &Event) -> String {
-    format!("{} {}", event.at, narration(trace, event))
+    format!("{} {}", event.at, event_narration(trace, event))
 }
 
-fn narration(trace: &Trace, event: &Event) -> String {
+fn event_narration(trace: &Trace, event: &Event) -> String {
     let (actor, sentence) = narration_with_screen_names(trace, event);
     let actor = match actor {
         Actor::Wire => "network",

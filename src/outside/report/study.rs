@@ -1,6 +1,7 @@
 //! The output of `retryscope study`, which compares the simulator's results with the measurements of a paper.
 //!
-//! A [`Part`] is one finding, printed as a table. Each of its [`Line`]s is one experimental condition.
+//! A [`Part`] is one finding, printed as a table. Each of its [`Line`]s is one experimental condition. In the
+//! output, "this model" and the JSON field `model` mean the simulator, and not a language model.
 
 use std::fmt::Write as _;
 
@@ -10,6 +11,10 @@ use serde_json::{Value, json};
 
 use super::build_string;
 use super::json::pretty;
+
+const PROSE_WIDTH: usize = 100;
+const CONDITION_WIDTH: usize = 44;
+const VERDICT_HEADINGS: &str = "exactly once  duplicate  missing";
 
 /// Explains the comparison and its limits.
 const PREFACE: &str = "\
@@ -29,12 +34,13 @@ pub fn text(parts: &[Part]) -> String {
         write!(out, "{PREFACE}")?;
         for part in parts {
             writeln!(out, "\n{}", part.title)?;
-            for line in wrap(part.why, 100) {
+            for line in wrap(part.why, PROSE_WIDTH) {
                 writeln!(out, "  {line}")?;
             }
-            writeln!(out, "  {:<44}{:>32}   the paper", "", "this model, in percent")?;
+            let verdicts_width = VERDICT_HEADINGS.len();
+            writeln!(out, "  {:<CONDITION_WIDTH$}{:>verdicts_width$}   the paper", "", "this model, in percent")?;
             let paper_measures = part.measured;
-            writeln!(out, "  {:<44}{:>12}{:>11}{:>9}   {paper_measures}", "", "exactly once", "duplicate", "missing")?;
+            writeln!(out, "  {:<CONDITION_WIDTH$}{VERDICT_HEADINGS}   {paper_measures}", "")?;
             for line in &part.lines {
                 write_line(out, line)?;
             }
@@ -46,7 +52,8 @@ pub fn text(parts: &[Part]) -> String {
 fn write_line(out: &mut String, line: &Line) -> std::fmt::Result {
     let [exactly_once, duplicate, missing] =
         [line.exactly_once, line.duplicate, line.missing].map(|share| share * 100.0);
-    write!(out, "  {:<44}{exactly_once:>12.1}{duplicate:>11.1}{missing:>9.1}", line.what)?;
+    // Each percentage ends under the last letter of its heading.
+    write!(out, "  {:<CONDITION_WIDTH$}{exactly_once:>12.1}{duplicate:>11.1}{missing:>9.1}", line.what)?;
     if let Some((version_1, repository)) = line.measured {
         write!(out, "   version 1: {version_1}, repository: {repository}")?;
     }
@@ -74,7 +81,7 @@ fn line_json(line: &Line) -> Value {
     let Line { what, exactly_once, duplicate, missing, error: error_bound, closed_form, measured } = line;
     let paper =
         measured.map(|(version_1, repository)| json!({ "version1Percent": version_1, "recountPercent": repository }));
-    let model =
+    let simulated =
         json!({ "exactlyOnce": exactly_once, "duplicate": duplicate, "missing": missing, "error": error_bound });
-    json!({ "condition": what, "model": model, "paper": paper, "landedByThen": closed_form })
+    json!({ "condition": what, "model": simulated, "paper": paper, "landedByThen": closed_form })
 }

@@ -46,7 +46,7 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
             let verdict = run.verdict().word();
             let charges = run.charge_counts_text();
             let report = run.report_text();
-            let outcome = notable_outcome(run).map_or_else(String::new, |kind| format!("  ({kind})"));
+            let outcome = outcome_label(run).map_or_else(String::new, |kind| format!("  ({kind})"));
             writeln!(out, "  {title}{padding} charges={charges}  {verdict:<9}  agent said: {report}{outcome}")?;
         }
         writeln!(out)?;
@@ -74,12 +74,13 @@ pub fn answered(answer: Response) -> String {
     }
 }
 
-/// The run's outcome, unless it is obvious from the verdict and the report.
-pub(super) fn notable_outcome(run: &Trace) -> Option<OutcomeKind> {
-    Some(run.worst()).filter(|kind| is_notable(*kind))
+/// The outcome to print beside a run. With several agents, it is the worst of their outcomes.
+pub(super) fn outcome_label(run: &Trace) -> Option<OutcomeKind> {
+    Some(run.worst()).filter(|kind| needs_outcome_label(*kind))
 }
 
-const fn is_notable(kind: OutcomeKind) -> bool {
+/// A right run and a quiet duplicate are obvious from the verdict and the report.
+const fn needs_outcome_label(kind: OutcomeKind) -> bool {
     !matches!(kind, OutcomeKind::Right | OutcomeKind::QuietDuplicate)
 }
 
@@ -113,7 +114,7 @@ pub(super) fn footer_lines(runs: &[Trace]) -> Vec<String> {
         format!("Duplicates: {duplicate_runs} of {} runs", runs.len()),
         format!("Duplicates the agent reported as completed: {reported_as_completed}"),
     ];
-    for kind in OutcomeKind::ALL.into_iter().rev().filter(|kind| is_notable(*kind)) {
+    for kind in OutcomeKind::ALL.into_iter().rev().filter(|kind| needs_outcome_label(*kind)) {
         let of_kind: Vec<&Trace> = runs.iter().filter(|run| run.worst() == kind).collect();
         if let Some(first) = of_kind.first() {
             let label = first.scenario().task.effect().substitute_nouns(total_label(kind));
@@ -144,10 +145,9 @@ const fn total_label(kind: OutcomeKind) -> &'static str {
 
 fn strategy_line(run: &Trace) -> String {
     let strategy = &run.scenario().strategy;
-    // Scripts compare this line, so it keeps the wording of earlier releases, unless the run has a circumstance, or a
-    // `pinned` or `hashed` key.
-    let keeps_released_wording = run.spec().is_bare_scenario();
-    let key = if keeps_released_wording { strategy.key.words() } else { run.spec().key().phrase() };
+    // Both branches describe the key. `words()` is the released wording, which scripts compare. `phrase()` is the
+    // current wording, for a run that has a circumstance, or a `pinned` or `hashed` key.
+    let key = if run.spec().is_bare_scenario() { strategy.key.words() } else { run.spec().key().phrase() };
     format!("{}: {key}, {}", truncated_name(&strategy.title()), strategy.verify.words())
 }
 

@@ -70,8 +70,8 @@ pub fn has_job_control() -> bool {
     let parent_session = getppid().and_then(|parent| getsid(Some(parent)).ok());
     // A shell with job control runs each command in the shell's own session, but in a new process group. A
     // session has the same ID as its leader's process group.
-    let is_in_session_leaders_group = Some(getpgrp()) == session;
-    !is_in_session_leaders_group && parent_session == session
+    let is_in_new_group = Some(getpgrp()) != session;
+    parent_session == session && is_in_new_group
 }
 
 /// Sends [`Signal::Suspend`] to the whole process group, as Ctrl-Z does, so that a wrapper script stops too.

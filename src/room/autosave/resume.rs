@@ -36,7 +36,6 @@ struct Candidate {
 struct Inconsistent;
 
 /// Resumes the newest workshop of this lesson, if any. Returns the lesson's state files, to be removed when it ends.
-/// If only another lesson's workshop is saved, the room adopts the key with which that one signed its cookies.
 ///
 /// `bind` is the current `--bind` option. The notice mentions the saved option if it differs.
 pub(super) fn resume_newest(
@@ -47,27 +46,7 @@ pub(super) fn resume_newest(
     bind: Option<IpAddr>,
 ) -> Vec<StateFile> {
     let mut notice = JoinNotice::default();
-    let mut candidates = Vec::new();
-    for file in folder.files() {
-        let saved = match file.read() {
-            Ok(saved) => saved,
-            Err(reason) => {
-                file.set_aside();
-                notice.sentences.push(set_aside_notice(reason));
-                continue;
-            }
-        };
-        if let Some(old_beats) = old_question_beats(&saved, app, lesson) {
-            candidates.push(Candidate { file, saved, old_beats });
-        } else {
-            // Sign cookies with the other workshop's key. With a new key, phones would get new IDs now, and lose their
-            // votes when that workshop resumes. The last file wins, unless `restore` sets its own key below.
-            room.state.lock().signer = saved.state.cookie_key;
-            notice.sentences.push(other_lesson_notice(&saved.lesson, lesson));
-        }
-    }
-    notice.sentences.sort_unstable();
-    notice.sentences.dedup();
+    let candidates = find_candidates(folder, room, app, lesson, &mut notice.sentences);
 
     let newest = candidates.iter().max_by_key(|candidate| (candidate.saved.saved_at, candidate.saved.version));
     if let Some(newest) = newest {
@@ -83,6 +62,38 @@ pub(super) fn resume_newest(
 
     set_join_notice(app, notice);
     candidates.into_iter().map(|candidate| candidate.file).collect()
+}
+
+/// Returns the saved workshops of this lesson, and explains in `notices` why each other file does not resume.
+fn find_candidates(
+    folder: &Folder,
+    room: &Room,
+    app: &App,
+    lesson: &LessonOutline,
+    notices: &mut Vec<String>,
+) -> Vec<Candidate> {
+    let mut candidates = Vec::new();
+    for file in folder.files() {
+        match file.read() {
+            Ok(saved) => {
+                if let Some(old_beats) = old_question_beats(&saved, app, lesson) {
+                    candidates.push(Candidate { file, saved, old_beats });
+                } else {
+                    // The workshop is from another lesson. Keep signing cookies with its key, or phones would get new
+                    // IDs, and lose their votes in that workshop. A later file or `restore` may replace the key.
+                    room.state.lock().signer = saved.state.cookie_key;
+                    notices.push(other_lesson_notice(&saved.lesson, lesson));
+                }
+            }
+            Err(reason) => {
+                file.set_aside();
+                notices.push(set_aside_notice(reason));
+            }
+        }
+    }
+    notices.sort_unstable();
+    notices.dedup();
+    candidates
 }
 
 /// The beats at which the questions of `lesson` were in `saved`. `None` if `saved` is from another lesson.

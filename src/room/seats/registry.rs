@@ -198,8 +198,8 @@ impl Registry {
 
     /// The players to save, at most [`SEATS_MAX`]. If there are more, those who have not come back are dropped first.
     pub(super) fn players(&self) -> BTreeMap<DeviceId, Standing> {
-        let present = self.seats.iter().map(|(device, seat)| (device, &seat.standing));
-        present
+        let seated = self.seats.iter().map(|(device, seat)| (device, &seat.standing));
+        seated
             .chain(&self.expected_players)
             .take(SEATS_MAX)
             .map(|(device, standing)| (*device, standing.clone()))

@@ -36,21 +36,7 @@ impl App {
         let compared_by = self.analysis.compare.as_ref().map(|compare| compare.by);
         self.clear_message();
 
-        // If the editor holds the run on screen, the reload becomes one more edit, which `u` can undo.
-        let edit_of_run = self.analysis.edit.as_mut().filter(|edit| edit.spec() == self.place.grid.current_spec());
-        if let Some(edit) = edit_of_run {
-            edit.replace_spec(spec.clone());
-            self.place.grid.replace_opened_scenario(spec);
-            self.show_edited();
-            // Report the error even if the editor is closed.
-            match self.editor_state().and_then(|edit| edit.refused.as_ref()) {
-                Some(reason) => self.show_problem(format!("Not shown: {reason}")),
-                None => self.clear_message(),
-            }
-        } else {
-            self.open_grid(Grid::around_spec_sharing_settings(&spec));
-        }
-        // Both branches show a problem if the run has too many events.
+        self.show_reloaded_run(spec);
         self.file_is_wrong = matches!(self.message(), Some(StatusMessage::Problem(_)));
 
         self.pause_at(at.min(self.trace().end()));
@@ -69,6 +55,24 @@ impl App {
         }
         // Background work, such as a search, must follow the new run.
         self.update_tasks();
+    }
+
+    /// Simulates the reloaded scenario, and shows its run. If the run has too many events, shows a problem instead.
+    fn show_reloaded_run(&mut self, spec: RunSpec) {
+        // If the editor holds the run on screen, the reload becomes one more edit, which `u` can undo.
+        let edit_of_run = self.analysis.edit.as_mut().filter(|edit| edit.spec() == self.place.grid.current_spec());
+        if let Some(edit) = edit_of_run {
+            edit.replace_spec(spec.clone());
+            self.place.grid.replace_opened_scenario(spec);
+            self.show_edited();
+            // Report the error even if the editor is closed.
+            match self.editor_state().and_then(|edit| edit.refused.as_ref()) {
+                Some(reason) => self.show_problem(format!("Not shown: {reason}")),
+                None => self.clear_message(),
+            }
+        } else {
+            self.open_grid(Grid::around_spec_sharing_settings(&spec));
+        }
     }
 
     /// Takes the pending request to write a file.

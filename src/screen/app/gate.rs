@@ -2,14 +2,15 @@
 //!
 //! The first row that applies decides:
 //!
-//! | The command | Decision |
+//! | The command | [`Decision`] |
 //! |---|---|
-//! | would confirm a prompt, but may come from a held key | ignored, and the prompt says why |
-//! | comes from a held key or a burst, and would rush past a question or the end of a run | ignored |
-//! | is not for presenting, and the lesson is locked | treated as an unbound key |
-//! | is unavailable (see `refusal`) | refused, with the reason |
-//! | risks an answer, votes or edits (see `risk`) | asks first, and runs if the next input is the same command |
-//! | is anything else | runs |
+//! | would confirm a prompt, but may come from a held key | `SayTooSoon` |
+//! | comes from a held key or a burst, and would rush past a question or the end of a run | `Ignore` |
+//! | is not for presenting, and the lesson is locked | `TreatAsUnboundKey` |
+//! | is unavailable (see `refusal`) | `Refuse` |
+//! | comes from F5, and has a risk or leaves a workshop's quiz | `Refuse` |
+//! | risks an answer, votes or edits (see `risk`), and is not confirmed yet | `Ask` |
+//! | is anything else | `Run` |
 //!
 //! For example, while an audience votes on a question, Esc shows a prompt, and a second Esc leaves the question. A
 //! clicker's start button sends F5 and Esc in turn, so it never repeats a command, and cannot confirm a prompt.
@@ -161,12 +162,12 @@ impl App {
             return false;
         }
         if let Some(prompt) = self.prompt.filter(|prompt| prompt.command == command) {
-            return match prompt.confirmation {
-                Confirmation::AnyPress => false,
-                // An interval of 300 ms is a double press, but one of 500 ms may be the first repeat of a held key.
-                Confirmation::NotHeld => !source.repeats_within(DOUBLE_PRESS_WITHIN),
-                Confirmation::AfterPause | Confirmation::AfterReminder => true,
+            let confirms = match prompt.confirmation {
+                Confirmation::AnyPress => true,
+                Confirmation::NotHeld => source.repeats_within(DOUBLE_PRESS_WITHIN),
+                Confirmation::AfterPause | Confirmation::AfterReminder => false,
             };
+            return !confirms;
         }
 
         let is_held = source.repeats_within(HELD_WITHIN);

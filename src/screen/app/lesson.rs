@@ -112,11 +112,11 @@ impl App {
                 self.open_modal(Modal::PreparedAnswers { selected: 0 });
                 return true;
             }
+            Action::End => lesson.go_to_summary_page(),
             Action::Summary if lesson.is_advanced() => lesson.go_to_summary_page(),
             Action::Chapter(StepDirection::Forward) => lesson.chapter_forward(),
             Action::Chapter(StepDirection::Back) => lesson.chapter_back(),
             Action::FirstPage => self.go_to_first_page(),
-            Action::End => lesson.go_to_summary_page(),
             Action::Autoplay => self.talk.autoplay_timer = Some(Duration::ZERO),
             _ => return false,
         }
@@ -185,20 +185,19 @@ impl App {
     pub(super) fn is_mid_talk(&self) -> bool {
         let lesson = self.main_lesson();
         let is_on_last_page = lesson.is_at_end() && !lesson.is_advanced();
-        self.has_talk_begun() && !lesson.is_first_page() && !is_on_last_page
+        self.was_lesson_ever_shown() && !lesson.is_first_page() && !is_on_last_page
     }
 
     /// Whether an audience may be watching: a talk has left its first page, or shows the summary. Unlike `is_mid_talk`,
     /// this includes the last page, which stays up while the audience asks questions.
     pub(super) fn is_presenting(&self) -> bool {
         let shows_summary = self.started_with_lesson() && self.shows_summary();
-        self.has_talk_begun() && (shows_summary || !self.main_lesson().is_first_page())
+        self.was_lesson_ever_shown() && (shows_summary || !self.main_lesson().is_first_page())
     }
 
-    /// Whether the lesson has ever been shown, even if only its first page. A quiz on its own is not a talk.
-    fn has_talk_begun(&self) -> bool {
+    /// False if the program was started with a quiz instead of a lesson.
+    fn was_lesson_ever_shown(&self) -> bool {
         let lesson = self.main_lesson();
-        let is_quiz = lesson.is_quiz_in_any_phase();
-        lesson.begun && !is_quiz
+        lesson.begun && !lesson.is_quiz_in_any_phase()
     }
 }

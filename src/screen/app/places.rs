@@ -211,15 +211,17 @@ impl App {
         });
 
         if self.depth() > DEPTH_MAX {
-            // Drop the oldest place that is not the root, a page, a challenge or the list of challenges.
-            let oldest = (1..=self.depth()).find(|depth| {
-                !matches!(self.place_at(*depth).view, View::Page | View::Levels | View::Game | View::Fix)
-            });
-            if let Some(depth) = oldest {
-                self.stack.0.remove(depth);
-            }
+            self.drop_oldest_side_screen();
         }
         self.on_top_place_changed();
+    }
+
+    /// Drops the oldest place that is not the root, a page, the list of challenges or a challenge.
+    fn drop_oldest_side_screen(&mut self) {
+        let is_kept = |depth| matches!(self.place_at(depth).view, View::Page | View::Levels | View::Game | View::Fix);
+        if let Some(depth) = (1..=self.depth()).find(|depth| !is_kept(*depth)) {
+            self.stack.0.remove(depth);
+        }
     }
 
     /// Closes the top place, unless it is the root.

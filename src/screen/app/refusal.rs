@@ -150,7 +150,7 @@ impl App {
             }
             Open if self.context() == Context::Why => self.reason_not_to_play_fix(),
             Move(_) | Open => self.empty_list_reason(action),
-            _ if self.is_observed() => self.refusal_for_recording(action),
+            _ if self.is_observed() => self.refusal_on_observed_run(action),
             _ => None,
         }
     }
@@ -188,7 +188,7 @@ impl App {
     }
 
     /// The rules for the run of a real client, which was recorded earlier or is `live` in the lab.
-    fn refusal_for_recording(&self, action: Action) -> Option<&'static str> {
+    fn refusal_on_observed_run(&self, action: Action) -> Option<&'static str> {
         let changes_run = action.reruns() && self.context() == Context::Recorded;
         let needs_simulation =
             changes_run || matches!(action, PickRun | WhatIf | Edit | SearchAndMap | SearchAndMapTab(_));

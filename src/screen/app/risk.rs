@@ -115,7 +115,7 @@ impl App {
             Action::Notes => self.notes || lesson.note().is_none(),
             _ => action.keeps_answer_hidden(),
         };
-        (!is_safe).then_some(Risk::RevealsRightAnswer)
+        if is_safe { None } else { Some(Risk::RevealsRightAnswer) }
     }
 
     /// Which second press confirms the prompt: any press, any but the repeat of a held key, or only one after a pause

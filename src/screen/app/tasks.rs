@@ -44,25 +44,25 @@ impl App {
     /// Blocks until all background tasks have finished. For exports and tests.
     pub fn finish_tasks(&mut self) {
         self.tasks().for_each(AnyTask::finish);
-        if self.is_grading() {
+        if self.awaits_grade_or_par() {
             self.analysis.challenges.grading.wait();
             self.collect_grades();
         }
     }
 
-    /// Whether the challenge on screen waits for a search.
-    pub(super) fn is_grading(&self) -> bool {
+    /// Whether the level on screen waits for a search, which either grades a submission or finds the level's par.
+    pub(super) fn awaits_grade_or_par(&self) -> bool {
         self.is_in_level() && self.challenges().grading.awaits_result()
     }
 
-    /// Whether a search is grading the player's submission. `is_grading` also counts the search for a level's par.
+    /// Whether a search is grading the player's submission.
     pub(super) fn is_grading_submission(&self) -> bool {
         self.challenges().grading.submission_run_count().is_some()
     }
 
     /// Records the results of the challenge's searches that have ended.
     pub(super) fn collect_grades(&mut self) {
-        while self.is_grading()
+        while self.awaits_grade_or_par()
             && let Some(finished) = self.analysis.challenges.grading.poll()
         {
             let Analysis { challenges, edit, .. } = &mut self.analysis;

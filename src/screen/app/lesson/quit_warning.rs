@@ -16,8 +16,8 @@ impl App {
         if let Some(warning) = self.warning_about_workshop_results() {
             return Some(warning);
         }
-        let was_ever_saved = self.lesson_or_quiz.was_ever_saved();
-        if was_ever_saved { self.warning_with_results_file() } else { self.warning_without_results_file() }
+        let has_results_file = self.lesson_or_quiz.was_ever_saved();
+        if has_results_file { self.warning_with_results_file() } else { self.warning_without_results_file() }
     }
 
     /// `None` outside a workshop, and until one of its two quizzes has results.
@@ -55,10 +55,9 @@ impl App {
         let current = &self.lesson_or_quiz;
         let is_mid_quiz = current.is_taking_quiz() && current.page().kind == PageKind::Question;
         let has_out_option = self.analysis.quiz_out.is_some();
-        let has_audience = current.room;
-        let answers_matter = has_audience || is_mid_quiz || has_out_option;
+        let answers_matter = self.has_voting_audience() || is_mid_quiz || has_out_option;
 
-        // If a quiz has interrupted the lesson, the lesson may have votes too.
+        // If `current` is a quiz, `main_lesson()` is the lesson that it has interrupted, which may have votes too.
         let lesson_has_audience = self.main_lesson().room;
         let lesson_has_votes = lesson_has_audience && self.main_lesson().has_answers();
         (answers_matter && current.has_answers()) || lesson_has_votes

@@ -11,7 +11,7 @@
 //! | `↑` | back | is in a top corner |
 //! | `↓` | forward | is in the last row |
 //!
-//! Elsewhere, an arrow moves the cursor.
+//! Elsewhere, or if there is no next page to turn to, an arrow moves the cursor.
 
 use super::Progress;
 use crate::app::{App, Layer, Origin, Place, View};

@@ -1,38 +1,47 @@
 //! Chooses the task that the lesson and the exercises talk about.
 //!
-//! If the user opens a scenario about e-mails, the lesson talks about e-mails instead of charges. That scenario belongs
-//! to the screen on which the program started, `place_at(0)`. An *observed* run, which was recorded from a real client,
-//! does not count.
+//! If the user starts the program with a scenario about e-mails, the lesson, the quiz and the challenges talk about
+//! e-mails instead of charges. Once the lesson has begun, its task no longer changes.
 
 use retryscope_core::lesson::{Lesson, Talk};
 use retryscope_core::model::Task;
 
 use crate::app::App;
+use crate::lesson::state::LessonState;
 
 impl App {
-    /// Gives the lesson the user's task. A lesson that has begun keeps its own.
     pub(in crate::app) fn adapt_lesson_to_task(&mut self) {
-        if !self.lesson_or_quiz.begun && !self.has_observed_run() {
-            let task = self.place_at(0).grid.base.task.clone();
+        if !self.lesson_or_quiz.begun
+            && let Some(task) = self.startup_task().cloned()
+        {
             self.lesson_or_quiz.adopt_task(&task);
         }
     }
 
-    /// The task for the quiz and the challenges: that of the lesson's first page or, until the lesson has begun, that
-    /// of the user's own scenario.
+    /// The task for the quiz and the challenges: the startup task until the lesson begins, and otherwise the lesson's.
     pub(in crate::app) fn task_for_exercises(&self) -> Task {
-        let lesson = self.main_lesson();
-        let first_grid = &self.place_at(0).grid;
-        let started_with_observed_run = first_grid.seen.is_some();
-        let task =
-            if lesson.begun || started_with_observed_run { first_task(&lesson.lesson) } else { &first_grid.base.task };
+        // An open quiz takes the lesson's place in `lesson_or_quiz`, whereas `main_lesson()` still gives the lesson.
+        let LessonState { lesson, begun, .. } = self.main_lesson();
+        let task = match self.startup_task() {
+            Some(startup_task) if !begun => startup_task,
+            _ => task_of_first_page(lesson),
+        };
 
-        // The exercises are reworded for a custom task. The built-in lesson's task differs from the default only in its
-        // ID, so treat it as the default.
-        if task == first_task(&Talk::built_in().lesson) { Task::default() } else { task.clone() }
+        // The exercises keep their original wording only for `Task::default()`. The built-in lesson's task is the same
+        // charge with another ID, and passing it on would reword them needlessly.
+        let is_built_in = task == task_of_first_page(&Talk::built_in().lesson);
+        if is_built_in { Task::default() } else { task.clone() }
+    }
+
+    /// The task of the scenario on the program's first screen. `None` if the program was started with a run observed
+    /// from a real client, instead of a scenario.
+    fn startup_task(&self) -> Option<&Task> {
+        let first_screen = self.place_at(0);
+        let scenario = &first_screen.grid.base;
+        if self.has_observed_run() { None } else { Some(&scenario.task) }
     }
 }
 
-fn first_task(lesson: &Lesson) -> &Task {
+fn task_of_first_page(lesson: &Lesson) -> &Task {
     &lesson.beats[0].scenario.task
 }

@@ -48,6 +48,7 @@ impl App {
     /// The spec of the lesson's summary page. `Grid::around_spec` varies its strategy and fault to get the talk's runs.
     /// `None` outside a talk, or if the lesson has no such page.
     fn spec_of_talk_summary(&self) -> Option<RunSpec> {
+        // The lesson was the program's first screen, or the user has opened it since and is on one of its pages.
         let is_talk = self.started_with_lesson() || self.is_on_page();
         if is_talk { self.main_lesson().summary_run() } else { None }
     }

@@ -24,7 +24,7 @@ impl App {
             return self.refusal_during_quiz(action);
         }
 
-        // If its screen is open already, the key closes that screen, which is harmless.
+        // Each key toggles its screen. Only opening the screen gives anything away.
         let message = match action {
             WhatIf if self.drawn_view() != View::WhatIf => {
                 "What if would give the answer away. It opens after the answer."
