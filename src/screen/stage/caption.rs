@@ -8,8 +8,7 @@
 //! | 00:02 | The charge exists, but the agent does not know. The response is lost. |
 //! | 00:31 | The agent tries again. |
 //!
-//! `trace` holds all the events of the run, and `snapshot` is its state at the clock's time. A run is *recorded* if it
-//! comes from a real client, and not from the simulator.
+//! `trace` holds all the events of the run, and `snapshot` is its state at the clock's time.
 
 mod moment;
 
@@ -54,7 +53,7 @@ pub(crate) fn of(scene: &Scene<'_>) -> Caption {
     }
 
     let is_lesson_page = scene.page_end.is_some();
-    if snapshot.at == Time::ZERO && !is_recorded(scene) && !is_lesson_page {
+    if snapshot.at == Time::ZERO && !is_real_client(scene) && !is_lesson_page {
         let headline = [opening::job(trace), opening::fault(trace)].join(" ").trim_end().to_owned();
         return Caption { role: StyleRole::Title, headline, details: vec![opening::strategy(trace)] };
     }
@@ -66,12 +65,12 @@ pub(crate) fn of(scene: &Scene<'_>) -> Caption {
     }
 
     let moment = describe_moment(scene);
-    let late_message = describe_late_message(scene).unwrap_or_default();
+    let unawaited_message = describe_unawaited_message(scene).unwrap_or_default();
     if trace.events_at(snapshot.at).is_empty() {
         let unseen_effect = describe_unseen_effect(scene).unwrap_or_default();
-        Caption::from_texts(StyleRole::Text, &[moment, unseen_effect, late_message])
+        Caption::from_texts(StyleRole::Text, &[moment, unseen_effect, unawaited_message])
     } else {
-        Caption::from_texts(StyleRole::Title, &[moment, late_message])
+        Caption::from_texts(StyleRole::Title, &[moment, unawaited_message])
     }
 }
 
@@ -113,7 +112,7 @@ fn at_end(scene: &Scene<'_>) -> Caption {
 fn about_mistaken_agent(scene: &Scene<'_>, agent: AgentId) -> Caption {
     let Scene { trace, snapshot, .. } = scene;
     // A live run does not pause at a duplicate, so keep showing the duplicate's cause.
-    let shows_cause = is_recorded(scene) && snapshot.is_duplicate();
+    let shows_cause = is_real_client(scene) && snapshot.is_duplicate();
     let cause = if shows_cause { History { trace, snapshot }.explain().detail } else { String::new() };
     Caption::from_texts(StyleRole::Bad, &[describe_wrong_belief(scene, agent), cause, describe_moment(scene)])
 }
@@ -131,7 +130,7 @@ fn with_duplicating_request(scene: &Scene<'_>, reason: String) -> String {
     let result = if duplicate.nth == 2 { format!("a second {noun}") } else { format!("another {noun}") };
 
     // A missing or different key is to blame only if the service is known to store keys.
-    let keys_decide = !is_recorded(scene) && trace.scenario().contract.stores_keys();
+    let keys_decide = !is_real_client(scene) && trace.scenario().contract.stores_keys();
     match (original.key, duplicate.key) {
         (None, None) if keys_decide => format!("Without an idempotency key, {name} made {result}."),
         (Some(Key::Attempt(..)), Some(Key::Attempt(..))) if keys_decide && original.key != duplicate.key => {
@@ -159,14 +158,14 @@ impl Vocabulary for Scene<'_> {
     }
 }
 
-fn is_recorded(scene: &Scene<'_>) -> bool {
+fn is_real_client(scene: &Scene<'_>) -> bool {
     scene.trace.observed().is_some()
 }
 
 /// The agent whose wrong belief the caption should point out, such as "one charge" when the ledger holds two.
 ///
-/// In a simulation, a wrong belief is pointed out at the instant when it becomes wrong, and at the end. In a recorded
-/// run, it is pointed out for as long as it is wrong.
+/// In a simulation, a wrong belief is pointed out at the instant when it becomes wrong, and at the end. With a real
+/// client, it is pointed out for as long as it is wrong.
 fn mistaken_agent(scene: &Scene<'_>) -> Option<AgentId> {
     let Scene { trace, snapshot, .. } = scene;
     let just_before = snapshot.at.as_ms().checked_sub(1).map(|ms| Snapshot::at(trace, Time::from_ms(ms)));
@@ -174,7 +173,7 @@ fn mistaken_agent(scene: &Scene<'_>) -> Option<AgentId> {
         // The *gap* is the difference between the agent's belief and the ledger.
         let is_wrong = snapshot.gap_of(agent) == Gap::Wrong;
         let was_wrong = just_before.as_ref().is_some_and(|before| before.gap_of(agent) == Gap::Wrong);
-        is_wrong && (!was_wrong || snapshot.ended || is_recorded(scene))
+        is_wrong && (!was_wrong || snapshot.ended || is_real_client(scene))
     })
 }
 
@@ -213,8 +212,8 @@ fn describe_unseen_effect(scene: &Scene<'_>) -> Option<String> {
     ))
 }
 
-/// Says that a request is still in flight although the run's only agent has reported. After the instant of the report,
-/// any other event takes precedence.
+/// A whole caption about a request that is still in flight although the run's only agent has reported. After the
+/// instant of the report, any other event takes precedence.
 fn describe_request_after_report(scene: &Scene<'_>) -> Option<Vec<String>> {
     let Scene { trace, snapshot, .. } = scene;
     if trace.agents().len() != 1 {
@@ -234,8 +233,8 @@ fn describe_request_after_report(scene: &Scene<'_>) -> Option<Vec<String>> {
     Some(vec![format!("{} is still in flight.", capital(&name)), describe_activity(scene)])
 }
 
-/// Describes a message that is in flight although the agent no longer waits for it.
-fn describe_late_message(scene: &Scene<'_>) -> Option<String> {
+/// A last sentence for another caption, about a message that is in flight although the agent no longer waits for it.
+fn describe_unawaited_message(scene: &Scene<'_>) -> Option<String> {
     let in_flight = scene.snapshot.wire.iter().find(|in_flight| !in_flight.awaited)?;
     Some(format!("{} is still in flight.", capital(&scene.trace.message_label(in_flight.message.id))))
 }

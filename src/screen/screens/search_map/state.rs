@@ -80,7 +80,7 @@ impl Evidence {
         match self.tab {
             // If every cell ends the same way, a sentence replaces the map, so no cell is selected.
             Tab::Map if self.heat.uniform_outcomes().is_some() => Some(current.clone()),
-            Tab::Map => self.heat.chosen_run(current),
+            Tab::Map => self.heat.spec_at_cursor(current),
             _ => self.search.failing_run().cloned(),
         }
     }

@@ -91,15 +91,14 @@ impl Why {
         self.duplicates().all(|charge| charge.id.index() >= self.charge)
     }
 
-    /// The duplicate that is explained, if there is one.
-    pub(crate) fn duplicate(&self) -> Option<&Charge> {
+    pub(crate) fn explained_duplicate(&self) -> Option<&Charge> {
         self.charges.get(self.charge).filter(|charge| charge.nth > 1)
     }
 
     /// `snapshot` is the run at `opened_at`.
     pub(crate) fn explanation(&self, trace: &Trace, snapshot: &Snapshot<'_>) -> Explanation {
         let history = History { trace, snapshot };
-        match self.duplicate() {
+        match self.explained_duplicate() {
             Some(duplicate) => history.explain_duplicate(duplicate),
             None => history.explain(),
         }
@@ -117,7 +116,7 @@ impl Why {
         if !needs_fix {
             return None;
         }
-        fix::find(History { trace, snapshot: &snapshot }, self.duplicate())
+        fix::find(History { trace, snapshot: &snapshot }, self.explained_duplicate())
     }
 
     /// Finds the causes and the fix for the charge at this index, and leaves no cause selected.

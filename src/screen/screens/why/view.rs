@@ -138,7 +138,7 @@ fn add_causes(
 /// the rest of the recipe, and a closing remark, such as "The service already honours keys."
 fn add_fix(text: &mut TextBlock, appearance: Appearance, fix: &str, columns: usize) {
     let parts: Vec<&str> = fix.split('\n').collect();
-    let [changes, rest_of_recipe, condition] = parts[..] else { return };
+    let [changes, rest_of_recipe, closing_remark] = parts[..] else { return };
 
     text.add(Priority::Low, [Line::default()]);
     let label = LineBuilder::new(appearance).text(StyleRole::Good, "Fix");
@@ -146,7 +146,7 @@ fn add_fix(text: &mut TextBlock, appearance: Appearance, fix: &str, columns: usi
     if !rest_of_recipe.is_empty() {
         text.add(Priority::Required, indented(appearance, rest_of_recipe, columns));
     }
-    let closing = format!("{condition} For code, run `{}`.", recipe::COMMAND);
+    let closing = format!("{closing_remark} For code, run `{}`.", recipe::COMMAND);
     text.add(Priority::High, indented(appearance, &closing, columns));
 }
 
@@ -163,7 +163,7 @@ fn question(scene: &Scene<'_>, why: &Why) -> String {
     let trace = scene.trace;
     let effect = trace.scenario().task.effect();
     let noun = &effect.noun;
-    match (why.duplicate(), trace.worst()) {
+    match (why.explained_duplicate(), trace.worst()) {
         (Some(_), _) if why.charges.len() == 2 => format!("Why are there {}?", effect.counted(2)),
         (Some(duplicate), _) => format!("Why is {} a duplicate?", trace.effect_id(duplicate.id)),
         (None, OutcomeKind::HonestUnknown) => "Why does a person have to decide?".to_owned(),

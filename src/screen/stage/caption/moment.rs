@@ -15,7 +15,7 @@ use retryscope_core::model::text::capital;
 use retryscope_core::trace::world::Activity;
 use retryscope_core::trace::{Delivery, EventKind, Payload};
 
-use super::is_recorded;
+use super::is_real_client;
 use crate::explain::wording::{agent_name, message_name};
 use crate::stage::scene::Scene;
 
@@ -65,7 +65,7 @@ fn describe_turning_point(scene: &Scene<'_>) -> Option<String> {
             }
         }
     }
-    if is_recorded(scene) || trace.agents().len() > 1 {
+    if is_real_client(scene) || trace.agents().len() > 1 {
         return None;
     }
 
@@ -121,7 +121,7 @@ pub(super) fn describe_activity(scene: &Scene<'_>) -> String {
             None => String::new(),
         },
         Activity::Down { until } => format!("{name} has crashed and restarts at {until}."),
-        Activity::Nothing if is_recorded(scene) => trace
+        Activity::Nothing if is_real_client(scene) => trace
             .event_before(snapshot.at)
             .map_or_else(String::new, |previous_at| headline_in(trace, previous_at, scene)),
         Activity::Nothing => String::new(),

@@ -32,7 +32,8 @@ impl Scene<'_> {
     /// Texts to show in place of the total, longest first, such as `1 charge too many, 1 missing`. `None` unless one
     /// operation has a duplicate and another that has begun has no effect.
     pub(crate) fn uneven_counts(&self) -> Option<Vec<String>> {
-        if self.agents_so_far().all(|agent| self.snapshot.charged_for(agent) > 0) {
+        let each_has_effect = self.agents_so_far().all(|agent| self.snapshot.charged_for(agent) > 0);
+        if each_has_effect {
             return None;
         }
         wording::uneven_counts(self.trace.scenario().task.effect(), &self.snapshot.charged_each(), self.snapshot.ended)
@@ -47,7 +48,7 @@ impl Scene<'_> {
             if has_unlisted_operations && self.snapshot.ended { self.trace.verdict() } else { Verdict::of(charges) };
         let is_wrong = match verdict {
             Verdict::ExactlyOnce => false,
-            // Having no effect is not a failure if the agent honestly reports "failed" or "unknown".
+            // Having no effect is wrong at the end, unless the agent honestly reports "failed" or "unknown".
             Verdict::Missing => self.snapshot.ended && !self.trace.worst().is_honest(),
             Verdict::Duplicate => self.snapshot.is_duplicate(),
         };

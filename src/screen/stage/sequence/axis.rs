@@ -30,7 +30,7 @@ const HURRY_SIGN_COLUMNS: u16 = 1;
 /// The columns of `.000`.
 const FRACTION_COLUMNS: u16 = 4;
 /// A narrow stage shows the times of a run shorter than this as `0.125`. In whole seconds, many would read `00:00`.
-const SECONDS_ONLY_BELOW: Time = Time::from_ms(10_000);
+const OMITS_MINUTES_BELOW: Time = Time::from_ms(10_000);
 /// How many of a long run's first events decide whether it shows fractions.
 const EVENTS_SAMPLED: usize = 64;
 
@@ -76,8 +76,7 @@ const fn whole_seconds(at: Time) -> Time {
 }
 
 impl Stage<'_> {
-    /// Draws the title, the times and the clock, and the axis itself in column `x`.
-    pub(super) fn draw_axis(&self, frame: &mut Frame<'_>, x: u16) {
+    fn draw_axis_title(&self, frame: &mut Frame<'_>) {
         let appearance = self.scene.appearance;
         let gutter = self.columns.gutter();
         let title = if usize::from(gutter.width) > "Timeline".len() { "Timeline" } else { "Time" };
@@ -88,7 +87,14 @@ impl Stage<'_> {
             appearance.style(StyleRole::Title)
         };
         put(frame, (gutter.x, gutter.y - 1), title, gutter.width.into(), style);
+    }
 
+    /// Draws the title, the times and the clock, and the axis itself in column `x`.
+    pub(super) fn draw_axis(&self, frame: &mut Frame<'_>, x: u16) {
+        self.draw_axis_title(frame);
+
+        let appearance = self.scene.appearance;
+        let gutter = self.columns.gutter();
         let past = appearance.style(StyleRole::Dim);
         let last_reached_row = self.last_reached_row();
         let mut last_shown_time = None;
@@ -150,7 +156,7 @@ impl Stage<'_> {
         if self.columns.gutter().width >= whole_seconds_width(self.scene) + MARGIN_COLUMNS + FRACTION_COLUMNS {
             return at.to_string();
         }
-        let is_short = self.scene.until < SECONDS_ONLY_BELOW && at < SECONDS_ONLY_BELOW;
+        let is_short = self.scene.until < OMITS_MINUTES_BELOW && at < OMITS_MINUTES_BELOW;
         if is_short && needs_fractions(&self.diagram, self.scene) {
             return format!("{}.{:03}", at.as_ms() / 1_000, at.as_ms() % 1_000);
         }

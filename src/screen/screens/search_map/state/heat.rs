@@ -147,7 +147,7 @@ impl HeatMap {
         self.cursor = self.task.latest.as_ref().and_then(current_cell).unwrap_or(self.cursor);
     }
 
-    /// The scenario under the cursor.
+    /// The scenario under the cursor, or `None` if there is no map yet.
     pub(crate) fn scenario_at_cursor(&self) -> Option<Scenario> {
         let map = self.task.latest.as_ref()?;
         let (column, row) = self.cursor;
@@ -157,9 +157,9 @@ impl HeatMap {
         Some(if is_current_run { map.base.clone() } else { map.scenario(column, row) })
     }
 
-    /// The run under the cursor, or `None` if there is no map yet. The caller must pass the run from which the map
-    /// was computed as `current`. This is not checked.
-    pub(crate) fn chosen_run(&self, current: &RunSpec) -> Option<RunSpec> {
+    /// [`Self::scenario_at_cursor`] with the kinds of keys and the circumstances, which a scenario lacks. They come
+    /// from `current`, which must be the run from which the map was computed.
+    pub(crate) fn spec_at_cursor(&self, current: &RunSpec) -> Option<RunSpec> {
         let flattened = current.flattened();
         let chosen = self.scenario_at_cursor()?;
         Some(if chosen == *flattened.base_scenario() {

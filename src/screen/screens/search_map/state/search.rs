@@ -20,6 +20,8 @@ use crate::runs::task::{AnyTask, Publisher, Spawner, Task};
 const CHUNKS_PER_UPDATE: usize = 4;
 /// The progress of a task with nothing left to do: one of one units of work.
 const PROGRESS_COMPLETE: (usize, usize) = (1, 1);
+/// Published in place of findings if the search is refused.
+const TOO_LARGE: Option<Findings> = None;
 
 /// The most calls selectable on screen. The command line allows more.
 const CALLS_MAX: u32 = 9;
@@ -81,7 +83,7 @@ pub struct Search {
     pub bounds: Bounds,
     /// An index into [`FORBIDDEN`].
     pub forbidden: usize,
-    /// The findings; `None` if the search was refused as too large.
+    /// The background search. It publishes `Some(findings)`, or `None` to refuse a search that is too large.
     pub task: Task<Option<Findings>>,
     pub(crate) selected: Setting,
     /// Set by the worker before it publishes the complete findings.
@@ -118,23 +120,23 @@ impl Search {
         let (_label, forbidden_outcomes) = self.forbids();
         self.conclusion = Arc::default();
         let conclusion = Arc::clone(&self.conclusion);
-        self.task.start_with(spawner, None, move |publisher| {
+        let no_result_yet = None;
+        self.task.start_with(spawner, no_result_yet, move |publisher| {
             if spec.is_affordable(&bounds) {
                 run_search(&spec, bounds, forbidden_outcomes, publisher, &conclusion);
             } else {
-                publisher.publish(None, PROGRESS_COMPLETE);
+                publisher.publish(TOO_LARGE, PROGRESS_COMPLETE);
             }
         });
     }
 
-    /// The findings so far. `None` before the first result, and if the search is too large.
+    /// The findings so far, if any. [`Self::is_too_large`] tells a refused search from one that has only just started.
     pub(crate) fn findings(&self) -> Option<&Findings> {
         self.task.latest.as_ref()?.as_ref()
     }
 
-    /// Whether the worker has refused the search, which it says by publishing `None`.
     pub(crate) const fn is_too_large(&self) -> bool {
-        matches!(self.task.latest, Some(None))
+        matches!(self.task.latest, Some(TOO_LARGE))
     }
 
     pub(crate) fn restart_or_stop(&mut self) {

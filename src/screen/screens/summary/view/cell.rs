@@ -94,9 +94,14 @@ fn draw_with_outcome(
     };
 
     let outcome_labels = caveat.map_or(words(kind).long_and_short_label, Caveat::long_and_short_label);
-    let mut count_labels = count_labels(appearance, kind, caveat, &with_noun, &number);
+    let mut count_labels = if is_count_enough(kind, caveat) {
+        vec![count_label(appearance, kind, &with_noun), count_label(appearance, kind, &number)]
+    } else {
+        let glyph = appearance.glyph(outcome.glyph);
+        vec![format!("{glyph} {with_noun}"), format!("{glyph}{with_noun}"), format!("{glyph} {number}")]
+    };
 
-    // Three rows can be centred only in an odd height. With two rows, the count's longest labels name any problem.
+    // Three rows can be centred only in an odd height. With two rows, a problem follows the count if it fits.
     let has_outcome_row = text_area.height >= 3 && text_area.height % 2 == 1;
     let has_problem = kind != OutcomeKind::Right || caveat.is_some();
     if has_problem && !has_outcome_row {
@@ -114,21 +119,6 @@ fn draw_with_outcome(
     }
     write_centered(frame, row, &best_fit(appearance, &count_labels, columns), count_style);
     write_centered(frame, skip_rows(row, 1), &best_fit(appearance, &report_labels(run, tally), columns), report_style);
-}
-
-/// The labels of a count, from `✓ 1 charge` down to `✓ 1`.
-fn count_labels(
-    appearance: Appearance,
-    kind: OutcomeKind,
-    caveat: Option<Caveat>,
-    with_noun: &str,
-    number: &str,
-) -> Vec<String> {
-    if is_count_enough(kind, caveat) {
-        return vec![count_label(appearance, kind, with_noun), count_label(appearance, kind, number)];
-    }
-    let glyph = appearance.glyph(if caveat.is_some() { WITH_CAVEAT.glyph } else { outcome_style(kind).glyph });
-    vec![format!("{glyph} {with_noun}"), format!("{glyph}{with_noun}"), format!("{glyph} {number}")]
 }
 
 /// Draws a number in small block letters at the left of a cell, if it fits. Returns the area that remains for text.

@@ -50,7 +50,7 @@ impl Stage<'_> {
         {
             return error;
         }
-        // If a later step fails, the agent repeats its whole turn. The trace records that as a crash and a restart.
+
         if matches!(event, any_event!(HarnessCrashed | HarnessResumed))
             && steps::repeats_turn(self.scene.trace, agent, at)
         {

@@ -29,10 +29,10 @@ impl Diagram {
             // its time, and only its pending entry is postponed.
             let has_visible_message = row.arrow.is_some() && !is_message_pending;
             let has_visible_agent_entry = row.agent.is_some() && !is_agent_pending;
-            let is_row_pending = has_pending_part && !has_visible_message && !has_visible_agent_entry;
+            let is_whole_row_pending = has_pending_part && !has_visible_message && !has_visible_agent_entry;
 
             let row = &mut self.rows[index];
-            if is_past_cut || is_row_pending {
+            if is_past_cut || is_whole_row_pending {
                 postpone_if_now(&mut row.at, now);
                 postpone_if_now(&mut row.until, now);
             }

@@ -56,17 +56,15 @@ impl Odds {
         self.task.start(Some(rows.clone()), move |publisher| {
             for n in 0..rows.len() {
                 let scenario = Scenario { strategy: rows[n].strategy.clone(), ..base.clone() };
-                let odds = if scenario.check().is_ok() {
+                let mut odds_if_computable = None;
+                if scenario.check().is_ok() {
                     // This settles for a less precise result if the work grows too large.
-                    match odds_in_time(&scenario, &Chances::default(), PROBABILITY_MIN, &publisher.stop) {
-                        Some(result) => result.ok(),
-                        // The task was cancelled.
-                        None => return,
-                    }
-                } else {
-                    None
-                };
-                rows[n].odds = Some(odds);
+                    let unless_cancelled =
+                        odds_in_time(&scenario, &Chances::default(), PROBABILITY_MIN, &publisher.stop);
+                    let Some(odds_or_too_long) = unless_cancelled else { return };
+                    odds_if_computable = odds_or_too_long.ok();
+                }
+                rows[n].odds = Some(odds_if_computable);
                 publisher.publish(rows.clone(), (n + 1, rows.len()));
             }
         });

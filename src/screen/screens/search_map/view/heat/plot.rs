@@ -66,7 +66,7 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &
             cell.set_symbol(symbol).set_style(style).set_diff_option(diff_option(appearance.ascii));
         }
 
-        // Invert the cursor's row and column, so that it is visible from a distance.
+        // Invert the cursor's row and column, so that the cursor is visible from a distance.
         let crosshair = if row == cursor_row { 0..screen_cells.len() } else { cursor_column..cursor_column + 1 };
         for (column, cell) in screen_cells.iter_mut().enumerate().skip(crosshair.start).take(crosshair.len()) {
             if (column, row) == heat.cursor {
@@ -88,7 +88,7 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &
 /// Renders two runs per terminal cell, as coloured half blocks. A correct outcome has no fill, and two of them
 /// share a check mark.
 fn draw_half_height_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
-    let colours: Vec<_> = symbols()
+    let fills: Vec<_> = symbols()
         .map(|(_, role)| {
             let style = map_cell_style(appearance, role);
             if role == StyleRole::Good { None } else { style.bg.or(style.fg) }
@@ -106,8 +106,8 @@ fn draw_half_height_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appeara
             // If `runs` ends early, the rest of the map is not computed yet.
             let Some(&run_above) = runs.get(column) else { return };
             let run_below = runs.get(column + columns).copied().flatten();
-            let above = colours[outcome_index(run_above)];
-            let below = colours[outcome_index(run_below)];
+            let fill_above = fills[outcome_index(run_above)];
+            let fill_below = fills[outcome_index(run_below)];
 
             let is_current = current == Some((column, row));
             let (symbol, style) = if cursor == (column, row) {
@@ -117,10 +117,10 @@ fn draw_half_height_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appeara
                 (Glyph::Own, appearance.selection())
             } else {
                 // A half block has two colours: its foreground and its background. `Level4` is the lower half, `▄`.
-                match (above, below) {
+                match (fill_above, fill_below) {
                     (None, None) => (Glyph::Done, appearance.style(StyleRole::Good)),
-                    (None, Some(_)) => (Glyph::Level4, Style { fg: below, ..Style::new() }),
-                    (Some(_), _) => (Glyph::UpperHalf, Style { fg: above, bg: below, ..Style::new() }),
+                    (None, Some(_)) => (Glyph::Level4, Style { fg: fill_below, ..Style::new() }),
+                    (Some(_), _) => (Glyph::UpperHalf, Style { fg: fill_above, bg: fill_below, ..Style::new() }),
                 }
             };
             let is_ascii = false;

@@ -37,7 +37,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run
     let appearance = input.view.appearance;
     let effect = run.scenario().task.effect();
     let snapshot = Snapshot::at(run, now);
-    let Count { number, caption, labels, role } = Count::of(appearance, run, &snapshot);
+    let Count { number, large_type_caption, normal_type_labels, role } = Count::of(appearance, run, &snapshot);
     let status_labels = agent_status_labels(run, &snapshot);
 
     let is_alarm = role == StyleRole::Alarm;
@@ -55,7 +55,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run
     {
         let status = first_fitting(&status_labels, layout.text.width.into()).map_or("", String::as_str);
         letters::draw_centered(frame, layout.number, appearance, layout.font, &number, count_style);
-        write(frame, layout.text, &Line::styled(caption, count_style));
+        write(frame, layout.text, &Line::styled(large_type_caption, count_style));
         write(frame, skip_rows(layout.text, 1), &Line::styled(status, status_style));
         return;
     }
@@ -64,14 +64,14 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run
     let columns = usize::from(area.width);
     let first_row = skip_rows(area, usize::from(area.height.saturating_sub(1) / 2));
     let second_row = skip_rows(first_row, 1);
-    write_centered(frame, first_row, &best_fit(appearance, &labels, columns), count_style);
+    write_centered(frame, first_row, &best_fit(appearance, &normal_type_labels, columns), count_style);
 
     // On a phone, the noun may not fit beside the number. It then takes the place of the agent's status.
-    let [label_with_noun, _] = &labels;
+    let [label_with_noun, _] = &normal_type_labels;
     let needs_row_for_noun = area.width <= TEXT_COLUMNS_MIN && width(label_with_noun) > columns;
     // The first row has the check mark already (`✓ 1`), so `charge ✓` becomes `charge`.
     let short_caption =
-        if role == StyleRole::Good && snapshot.charged() == 1 { effect.noun.as_str() } else { &caption };
+        if role == StyleRole::Good && snapshot.charged() == 1 { effect.noun.as_str() } else { &large_type_caption };
     if needs_row_for_noun && width(short_caption) <= columns {
         write_centered(frame, second_row, short_caption, count_style);
     } else {
@@ -113,9 +113,9 @@ struct Count {
     /// For example `2`, or `2/1` for two tasks.
     number: String,
     /// The text beside a number in large type: `CHARGES`, `charge ✓` or `so far`.
-    caption: String,
+    large_type_caption: String,
     /// The count in normal type, with its noun and without: `✓ 1 charge` and `✓ 1`.
-    labels: [String; 2],
+    normal_type_labels: [String; 2],
     role: StyleRole,
 }
 
@@ -129,7 +129,7 @@ impl Count {
         let labels_for_outcome = |kind| neutral_labels.each_ref().map(|count| count_label(appearance, kind, count));
         let is_completed = run.agents().all(|agent| matches!(snapshot.report_of(agent), Some((_, Report::Completed))));
 
-        let (role, caption, labels) = if snapshot.is_duplicate() {
+        let (role, large_type_caption, normal_type_labels) = if snapshot.is_duplicate() {
             // `QuietDuplicate` only selects the label in capitals, whatever the agent goes on to report.
             (StyleRole::Alarm, noun.to_uppercase(), labels_for_outcome(OutcomeKind::QuietDuplicate))
         } else if snapshot.charged() == 0 {
@@ -144,7 +144,7 @@ impl Count {
             let right = outcome_style(OutcomeKind::Right);
             (right.role, format!("{noun} {}", appearance.glyph(right.glyph)), labels_for_outcome(OutcomeKind::Right))
         };
-        Self { number, caption, labels, role }
+        Self { number, large_type_caption, normal_type_labels, role }
     }
 }
 

@@ -28,7 +28,7 @@ const CLOSING: [&str; 4] = [
 /// Recommends the pinned key, unless the table shows that a key is not enough with this service.
 pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, screen_rows: u16) {
     let appearance = input.view.appearance;
-    if !is_key_enough(input.view.grid) {
+    if keys_fall_short(input.view.grid) {
         let warning = "With this service, a key alone does not prevent every duplicate.";
         text.add(Priority::High, wrapped(appearance, StyleRole::WARNING, warning, columns));
     } else if let Some(hashed_versus_pinned) = rewording::line(input, columns) {
@@ -60,20 +60,15 @@ fn add_next_step(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, sc
     text.add(priority, prose(input.view.appearance, StyleRole::Text, recipe::STARTER_HINT, columns));
 }
 
-/// Whether an idempotency key prevents duplicates with this service, as far as the table shows.
-fn is_key_enough(grid: &Grid) -> bool {
+/// Whether the service stores no keys, or the table has strategies that reuse their key and each has a duplicate.
+fn keys_fall_short(grid: &Grid) -> bool {
     if !grid.scenario(grid.chosen).contract.stores_keys() {
-        return false;
+        return true;
     }
 
-    // One strategy that reuses its key and never duplicates is proof that keys work. `PerIntent` covers all such
-    // strategies, including the pinned and the hashed key.
-    let mut with_fixed_key =
+    // `PerIntent` includes the pinned and the hashed key.
+    let mut reusing_key =
         (0..grid.strategies.len()).filter(|index| grid.strategies[*index].key == KeyPolicy::PerIntent).peekable();
-    let is_untested = with_fixed_key.peek().is_none();
-    is_untested || with_fixed_key.any(|strategy| never_duplicates(grid, strategy))
-}
-
-fn never_duplicates(grid: &Grid, strategy: usize) -> bool {
-    (0..grid.faults.len()).all(|fault| !has_duplicate(grid, Cell { strategy, fault }))
+    let ever_duplicates = |strategy| (0..grid.faults.len()).any(|fault| has_duplicate(grid, Cell { strategy, fault }));
+    reusing_key.peek().is_some() && reusing_key.all(ever_duplicates)
 }

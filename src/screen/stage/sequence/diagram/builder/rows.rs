@@ -189,27 +189,25 @@ impl<'a> Rows<'a> {
         }
     }
 
-    /// Routes a copy that the network makes of a request. The first case that applies decides:
-    ///
-    /// | Case | The copy |
-    /// |---|---|
-    /// | Side by side, and the original has just left | Branches off the original's arrow |
-    /// | It arrives soon after the original | Gets a row when it arrives |
-    /// | Not side by side, and the original is still crossing the last row | Branches off the original's arrow |
-    /// | Otherwise | Takes a lane from a new row |
+    /// Routes a copy that the network makes of a request.
     pub(super) fn send_copy(&mut self, copy: &Message, original: MessageId) {
         let Some(travel) = travel_time(copy) else { return self.push_lost(copy) };
-        let last_row = self.diagram.rows.last().filter(|row| row.at == copy.sent_at);
-        let original_has_just_left = last_row.and_then(|row| self.diagram.message_in(row)) == Some(original);
         // The limit counts twice: once for the original's trip, and once for the time between the two arrivals.
         let arrives_soon = travel <= self.quick_travel_max + self.quick_travel_max;
 
-        if self.is_side_by_side && original_has_just_left {
+        // A copy can branch off the original's arrow if that arrow is in the last row. Side by side, every such copy
+        // does. In a single run, only a late copy of a quick request does.
+        let branches_off_original = if self.is_side_by_side {
+            let row_at_departure = self.diagram.rows.last().filter(|row| row.at == copy.sent_at);
+            row_at_departure.and_then(|row| self.diagram.message_in(row)) == Some(original)
+        } else {
+            !arrives_soon && self.crossing_last_row == Some(original)
+        };
+
+        if branches_off_original {
             self.open_lane(copy, self.last_index());
         } else if arrives_soon {
             self.awaiting_row.insert(copy.id);
-        } else if !self.is_side_by_side && self.crossing_last_row == Some(original) {
-            self.open_lane(copy, self.last_index());
         } else {
             self.depart_from_new_row(copy);
         }

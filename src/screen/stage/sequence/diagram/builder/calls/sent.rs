@@ -46,20 +46,21 @@ impl Request {
     }
 }
 
-/// The rows above an attempt. `previous` are the arguments of the call before this one.
+/// The layout of the rows above an attempt, whereas a [`CallDisplay`] says only whether the call deserves a quote.
+/// `previous` are the arguments of the call before this one.
 #[derive(Clone, Copy)]
 enum CallRows {
     None,
     /// One row that quotes nothing: `model wants a charge`.
-    Unquoted,
-    Usual {
+    ModelWants,
+    UsualQuote {
         call: ModelCall,
         previous: Option<ArgsId>,
     },
     Boxed {
         quote: Option<ModelCall>,
     },
-    SideBySide {
+    SideBySideQuote {
         call: ModelCall,
         previous: Option<ArgsId>,
     },
@@ -71,10 +72,10 @@ impl Builder<'_> {
         let rows = self.choose_call_rows(display, request);
         match rows {
             CallRows::None => {}
-            CallRows::Unquoted => self.rows.start_exchange(request.cell(AgentEntry::Asks { is_repeat: false })),
-            CallRows::Usual { call, previous } => self.add_usual_quote(call, previous, request),
+            CallRows::ModelWants => self.rows.start_exchange(request.cell(AgentEntry::Asks { is_repeat: false })),
+            CallRows::UsualQuote { call, previous } => self.add_usual_quote(call, previous, request),
             CallRows::Boxed { quote } => self.add_quote_and_box(quote, request),
-            CallRows::SideBySide { call, previous } => {
+            CallRows::SideBySideQuote { call, previous } => {
                 self.rows.start_exchange(request.cell(AgentEntry::Call { call, previous }));
                 // The second row is about the request's arguments: `sends new words`, or `resends old words`.
                 let as_sent = ModelCall { args: request.args, ..call };
@@ -93,12 +94,12 @@ impl Builder<'_> {
         let has_box = has_pinned_key && self.input.options.draws_record_box;
         match display {
             CallDisplay::Quoted { call, .. } if has_box => CallRows::Boxed { quote: Some(call) },
-            CallDisplay::Quoted { call, previous } => CallRows::Usual { call, previous },
+            CallDisplay::Quoted { call, previous } => CallRows::UsualQuote { call, previous },
             // The call was shown earlier, as when the harness made it wait for an attempt in flight.
             CallDisplay::AlreadyShown if has_box => CallRows::Boxed { quote: None },
             CallDisplay::AlreadyShown | CallDisplay::Unquoted => {
-                if self.needs_unquoted_row(request) {
-                    CallRows::Unquoted
+                if self.needs_model_wants_row(request) {
+                    CallRows::ModelWants
                 } else {
                     CallRows::None
                 }
@@ -111,7 +112,7 @@ impl Builder<'_> {
         let CallDisplay::Quoted { call, previous } = display else { return CallRows::None };
         let is_original_call = call.attempt <= 1 && *self.trace.args(call.args) == self.trace.task_of(agent).args;
         let is_real_client = self.trace.observed().is_some();
-        if is_original_call || is_real_client { CallRows::None } else { CallRows::SideBySide { call, previous } }
+        if is_original_call || is_real_client { CallRows::None } else { CallRows::SideBySideQuote { call, previous } }
     }
 
     /// A harness that sends only once blocks the model's second call. The stage then says "asks again", which makes
@@ -123,7 +124,7 @@ impl Builder<'_> {
     /// model asks again
     /// harness BLOCKS the repeat
     /// ```
-    fn needs_unquoted_row(&self, request: Request) -> bool {
+    fn needs_model_wants_row(&self, request: Request) -> bool {
         let is_first_call = request.is_record_new;
         let sends_once = self.trace.spec().key_of(request.agent).pin().is_some_and(Pin::sends_once);
         // A run with several agents or a person leaves out `model asks again`.
@@ -167,9 +168,9 @@ fn attempt_text(trace: &Trace, rows_above: CallRows, request: Request) -> Attemp
         CallRows::Boxed { .. } => AttemptText::SendsBoxedRecord { args: request.args, is_new },
         // The other layouts do not show the record, so the attempt's row mentions it: `harness saves and sends`.
         _ if record_matters(trace, request.agent) => AttemptText::MentionsRecord { is_new },
-        CallRows::Usual { previous, .. } if previous == Some(request.args) => AttemptText::ResendsCall,
-        CallRows::Usual { .. } | CallRows::SideBySide { .. } => AttemptText::SendsCall,
-        CallRows::None | CallRows::Unquoted => AttemptText::Numbered,
+        CallRows::UsualQuote { previous, .. } if previous == Some(request.args) => AttemptText::ResendsCall,
+        CallRows::UsualQuote { .. } | CallRows::SideBySideQuote { .. } => AttemptText::SendsCall,
+        CallRows::None | CallRows::ModelWants => AttemptText::Numbered,
     }
 }
 
