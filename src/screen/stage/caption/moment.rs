@@ -5,8 +5,7 @@
 //! 3. No event has this time: `The agent waits for a response to request 1.`
 //! 4. Any other events get their usual description, from `headline_in`.
 //!
-//! `trace` holds all the events of the run, and `snapshot` is its state at the clock's time. A run is *recorded* if it
-//! comes from a real client, and not from the simulator.
+//! `trace` holds all the events of the run, and `snapshot` is its state at the clock's time.
 
 use retryscope_core::internal::names::headline_in;
 use retryscope_core::internal::steps;
