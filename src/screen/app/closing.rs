@@ -23,22 +23,22 @@ use crate::screens::reply::Target;
 
 impl App {
     /// The depth of the highest place that stays open after the command. This closes nothing itself.
-    pub(super) fn depth_after(&self, command: Command) -> usize {
+    pub(super) fn stack_depth_after(&self, command: Command) -> usize {
         match command {
             // `Act` comes from a key, and `Choose` from a list such as the menu.
-            Command::Act(action) | Command::Choose(Target::Screen(action)) => self.depth_after_action(action),
+            Command::Act(action) | Command::Choose(Target::Screen(action)) => self.stack_depth_after_action(action),
             Command::Choose(Target::Chapter(chapter) | Target::PreparedAnswer(chapter)) => {
-                self.depth_after_opening_chapter(chapter)
+                self.stack_depth_after_opening_chapter(chapter)
             }
             Command::Choose(Target::AllPreparedAnswers) => {
-                self.depth_after_opening_chapter(self.main_lesson().advanced_chapters().start)
+                self.stack_depth_after_opening_chapter(self.main_lesson().advanced_chapters().start)
             }
             Command::BackToPage => self.depth_of_nearest(View::Page, self.depth()),
             _ => self.depth(),
         }
     }
 
-    fn depth_after_action(&self, action: Action) -> usize {
+    fn stack_depth_after_action(&self, action: Action) -> usize {
         let top = self.depth();
         let top_without_quiz = self.depth_below(Origin::is_quiz);
         match action {
@@ -67,7 +67,7 @@ impl App {
 
     /// Opening a chapter first closes any quiz or prepared answer. A prepared answer then opens over the remaining
     /// places, and any other chapter returns to the lesson's page.
-    fn depth_after_opening_chapter(&self, chapter: usize) -> usize {
+    fn stack_depth_after_opening_chapter(&self, chapter: usize) -> usize {
         let depth = self.depth_below(|origin| origin.is_quiz() || origin.is_prepared_answer());
         let is_prepared_answer = self.main_lesson().advanced_chapters().contains(&chapter);
         if is_prepared_answer { depth } else { self.depth_of_nearest(View::Page, depth) }

@@ -10,16 +10,15 @@ use crate::screens::reply::SaveRequest;
 
 impl App {
     pub(super) fn execute(&mut self, command: Command) -> ControlFlow {
-        // A page turn starts a short timer, during which the next forward press skips the new page's animation. So
-        // that press must still find the timer running. `end_previous_input` clears the timer, so put it back.
-        let skim_time_left = self.talk.skim_time_left;
-        self.end_previous_input();
-        if command == Command::Act(Action::PageForward) {
-            self.talk.skim_time_left = skim_time_left;
+        // A second forward press soon after a page turn *skims*: it skips the new page's animation. Any other command
+        // ends that chance.
+        if command != Command::Act(Action::PageForward) {
+            self.talk.skim_time_left = None;
         }
+        self.end_previous_input_except_skimming();
 
-        // If the command jumps to another page, Esc can undo that.
-        let jump_start = self.jump_start(command);
+        // `End`, for example, jumps to another page. Note the current page first, so that Esc can return to it.
+        let earlier_position = self.position_before_jump(command);
         match command {
             Command::AnyKey => {
                 // Any key closes the blank screen and the address for phones, even a key without a binding.
@@ -39,7 +38,7 @@ impl App {
             Command::Act(action) => self.act(action),
             Command::Choose(target) => self.go_to(target),
             // Close every screen that is open over the lesson's page.
-            Command::BackToPage => self.unwind_to(self.depth_after(command)),
+            Command::BackToPage => self.unwind_to(self.stack_depth_after(command)),
             Command::RestartLesson => self.restart_lesson(),
             Command::DiscardWorkshop => self.start_afresh(),
             Command::SaveResults => self.save_results(),
@@ -47,18 +46,22 @@ impl App {
             Command::OpenRun(cell) => self.open_clicked_run(cell),
         }
         // If the command did jump, keep the earlier page for Esc.
-        self.talk.before_jump = jump_start.and_then(|start| self.lesson_to_restore(start));
+        self.talk.before_jump = earlier_position.and_then(|position| self.lesson_to_restore(position));
 
         command.action().map_or(ControlFlow::Continue, Action::control_flow)
     }
 
     /// Clears what the previous input has left behind, such as the prompt "Press q again", and stops autoplay.
     pub(super) fn end_previous_input(&mut self) {
+        self.talk.skim_time_left = None;
+        self.end_previous_input_except_skimming();
+    }
+
+    fn end_previous_input_except_skimming(&mut self) {
         self.clear_message();
         self.prompt = None;
         self.exit = None;
         self.talk.autoplay_timer = None;
-        self.talk.skim_time_left = None;
         if let Some(edit) = &mut self.analysis.edit {
             // The editor's error message about a change that it did not apply.
             edit.refused = None;

@@ -8,8 +8,7 @@ use super::{App, Origin};
 use crate::keys::Action;
 use crate::lesson::state::LessonState;
 
-/// Where the speaker was before a jump.
-pub(super) struct JumpStart {
+pub(super) struct PositionBeforeJump {
     lesson: LessonState,
     /// The page from which the speaker opened the current advanced chapter, if any, to answer a question.
     return_page: Option<usize>,
@@ -17,17 +16,17 @@ pub(super) struct JumpStart {
 
 impl App {
     /// Called before a command runs. Returns `None` if the command cannot jump.
-    pub(super) fn jump_start(&self, command: Command) -> Option<JumpStart> {
+    pub(super) fn position_before_jump(&self, command: Command) -> Option<PositionBeforeJump> {
         if !matches!(command, Command::Act(Action::End | Action::FirstPage | Action::Chapter(_))) {
             return None;
         }
         let return_page =
             if let Origin::PreparedAnswer { return_page } = self.place.origin { Some(return_page) } else { None };
-        Some(JumpStart { lesson: self.lesson_if_on_page()?.clone(), return_page })
+        Some(PositionBeforeJump { lesson: self.lesson_if_on_page()?.clone(), return_page })
     }
 
     /// Called after the command. Returns `None` if there is nothing to undo.
-    pub(super) fn lesson_to_restore(&self, start: JumpStart) -> Option<Box<LessonState>> {
+    pub(super) fn lesson_to_restore(&self, start: PositionBeforeJump) -> Option<Box<LessonState>> {
         let now = self.lesson_if_on_page()?;
         let mut before = start.lesson;
 

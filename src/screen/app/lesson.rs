@@ -2,6 +2,13 @@
 //!
 //! A key's meaning depends on how far the page has played its run. On a question, for example, an *interim sentence*
 //! about the run may hide the options at first. `2` then skips to the end of the page, and a second `2` picks option 2.
+//!
+//! | Modules | Job |
+//! |---|---|
+//! | `opening`, `chapters`, `quiz`, `task` | Open the lesson, a chapter or a quiz, and choose the example task |
+//! | `playback`, `autoplay`, `summary` | Play and turn pages, and handle keys in the table of runs |
+//! | `room`, `notes` | Update the phones and the presenter's notes |
+//! | `saving`, `quit_warning` | Save a quiz's results, and warn before quitting |
 
 mod autoplay;
 mod chapters;

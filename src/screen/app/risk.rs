@@ -57,7 +57,7 @@ impl App {
         }
 
         // The command closes every place above this depth.
-        let depth = self.depth_after(command);
+        let depth = self.stack_depth_after(command);
         if self.has_edits_above(depth) {
             return Some(Risk::DiscardsEdits);
         }

@@ -3,7 +3,7 @@
 //! The app names its screens with [`View`]. The released API has the coarser enum [`Screen`]: for example, the editor
 //! and an open challenge are both `Screen::Edit`. The field `screen` mirrors the view of the top place, `self.place`.
 //!
-//! A program that uses the library may also write the field. If it sets `app.screen = Screen::Why` on a run, Why is
+//! A program that uses the library may also write `screen`. If it sets `app.screen = Screen::Why` on a run, Why is
 //! drawn at once. At the next input, [`App::follow_public_screen_field`] changes the stack from `Run` to `Run, Why`.
 
 use retryscope_core::challenge::Kind;

@@ -1,6 +1,7 @@
 //! The state of the Advice screen: a questionnaire about the user's client and service, followed by advice on them.
 //!
-//! The answers are stored as a `RunSpec`. For example, "24 hours" sets the key retention of that run's service.
+//! The answers are stored as a `RunSpec`. For example, "24 hours" sets the *retention* of that run's service: how long
+//! the service keeps a key.
 //!
 //! | Module | Job |
 //! |---|---|
@@ -27,7 +28,7 @@ use retryscope_core::model::by_name::Preset as _;
 use retryscope_core::model::{Contract, Scenario};
 use retryscope_core::trace::Trace;
 
-use self::pages::RetentionAnswer;
+use self::pages::RetentionStatus;
 use crate::runs::task::Task as BackgroundTask;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,13 +53,14 @@ pub struct AdviceState {
     /// the user has advanced to: `[]` on the first, and for example `[5, 9]` on the third.
     details_scroll_stack: Vec<usize>,
 
-    /// The run that this questionnaire belongs to, without its fault. Reopening Advice on this run keeps the answers.
-    source_run: RunSpec,
     /// The client and the service that the answers describe. It starts as the run on which Advice was opened.
     described_run: RunSpec,
+    /// Reopening Advice on this run, with any fault, keeps the answers. Answering does not change it.
+    keeps_answers_for: RunSpec,
     /// The contract that prefilled the answers about the service, such as a preset that the user has picked.
     prefilled_contract: Contract,
-    retention: RetentionAnswer,
+    /// Whether the user has confirmed the retention. The duration itself is in `described_run`.
+    retention_status: RetentionStatus,
     /// The retention that the user is typing.
     typed_retention: Option<String>,
     /// Whether the user has said anything about their own client. Until then, any advice would be about a preset.
@@ -71,12 +73,12 @@ pub struct AdviceState {
     /// While the answers include the recommended fix, the advice that recommended it.
     advice_before_fix: Option<SpecAdvice>,
 
-    // The released API dictates the remaining fields. `released.rs` has accessors with clearer names.
-    /// The background search.
+    // The released API dictates the remaining fields, so the public ones cannot be renamed.
+    /// The background search. The app reads it through `search()`.
     pub told: BackgroundTask<Assessment>,
-    /// Whether the user asked for a fix.
+    /// Whether the user asked for a fix. The app reads it through `is_fix_requested()`.
     pub mended: bool,
-    /// Whether to save the advice as soon as the search ends.
+    /// Whether to save the advice as soon as the search ends. The app reads it through `is_save_requested()`.
     pub saves: bool,
     /// A copy of `described_run` without its fault, for [`Self::scenario`] to return by reference.
     scenario: Scenario,
@@ -99,11 +101,11 @@ impl AdviceState {
             page: Page::Questions,
             details_scroll_stack: Vec::new(),
 
-            source_run: faultless(run),
+            keeps_answers_for: faultless(run),
             // A file's `expect` states how the original run ends, which an answer may change.
             described_run: run.with(|parts| parts.base_scenario.expect = None),
             prefilled_contract: run.settings().contract.clone(),
-            retention: RetentionAnswer::Assumed,
+            retention_status: RetentionStatus::Assumed,
             typed_retention: None,
             // A strategy that matches no preset is the user's own, so it already describes their client.
             has_described_client: run.base_scenario().strategy.known_as().is_none(),
@@ -130,17 +132,17 @@ impl AdviceState {
 
     /// Whether this questionnaire belongs to `run`, whatever its fault.
     pub(crate) fn is_about_run(&self, run: &RunSpec) -> bool {
-        is_same_spec(&self.source_run, &faultless(run))
+        is_same_spec(&self.keeps_answers_for, &faultless(run))
     }
 
-    /// Returns the run to play, which is the counterexample if there is one, and makes it the new `source_run`. The
-    /// app therefore keeps the answers when the user comes back from watching that run.
+    /// Returns the run to play, which is the counterexample if there is one. From now on, the answers belong to that
+    /// run, so the app keeps them when the user comes back from watching it.
     pub(crate) fn adopt_example_run(&mut self) -> RunSpec {
         let run = match &self.search().latest {
             Some(assessment) => self.advice_with_answers(&assessment.advice).example_run(),
             None => faultless(&self.described_run),
         };
-        self.source_run = faultless(&run);
+        self.keeps_answers_for = faultless(&run);
         run
     }
 

@@ -9,15 +9,17 @@ use crate::lesson::state::LessonState;
 use crate::screens::reply::{Reply, Target};
 
 pub(crate) fn act(selected: &mut usize, action: Action, lesson: &LessonState) -> Reply {
-    let chapters = lesson.advanced_chapters();
+    // If the answers are chapters `6..9`, the list has three rows, and row 0 opens chapter 6.
+    let chapter_range = lesson.advanced_chapters();
+    let first_chapter = chapter_range.start;
+    let row_count = chapter_range.len();
+
     match action {
-        Action::Nth(index) if index >= chapters.len() => {
-            Reply::Message(StatusMessage::no_such_entry(index, chapters.len()))
-        }
-        Action::Nth(index) => Reply::Go(Target::PreparedAnswer(chapters.start + index)),
-        Action::Open | Action::PageForward => Reply::Go(Target::PreparedAnswer(chapters.start + *selected)),
+        Action::Nth(index) if index >= row_count => Reply::Message(StatusMessage::no_such_entry(index, row_count)),
+        Action::Nth(index) => Reply::Go(Target::PreparedAnswer(first_chapter + index)),
+        Action::Open | Action::PageForward => Reply::Go(Target::PreparedAnswer(first_chapter + *selected)),
         Action::Move(direction) => {
-            *selected = wrapping_step(*selected, chapters.len(), direction.way());
+            *selected = wrapping_step(*selected, row_count, direction.way());
             Reply::Handled
         }
         // This opens the first answer, and the others follow in order.
@@ -26,11 +28,9 @@ pub(crate) fn act(selected: &mut usize, action: Action, lesson: &LessonState) ->
         // The app handles these while the list stays open.
         Action::Help | Action::Theme | Action::Blank | Action::Notes | Action::LargeType => Reply::Ignored,
         _ => {
-            if action.move_selection(selected, chapters.len()) {
-                Reply::Handled
-            } else {
-                Reply::CloseAndPassOn
-            }
+            // Other movements stay in the list. Any remaining action is meant for the screen underneath.
+            let is_movement = action.move_selection(selected, row_count);
+            if is_movement { Reply::Handled } else { Reply::CloseAndPassOn }
         }
     }
 }

@@ -92,10 +92,11 @@ impl Stage<'_> {
 
         let mut label = self.differs_sign_if(is_reworded);
         let arguments = arguments::changeable(self.scene.trace, agent, call.args).take(FIELDS_MAX);
-        for (index, ChangeableArgument { name, value, value_in_other_call, .. }) in arguments.enumerate() {
+        for (index, ChangeableArgument { name, value, alternative_value, .. }) in arguments.enumerate() {
             let forms = match &value {
-                Some(value) => ArgumentText { name: Some(&name), value }
-                    .forms(self.scene.appearance, value_in_other_call.as_deref()),
+                Some(value) => {
+                    ArgumentText { name: Some(&name), value }.forms(self.scene.appearance, alternative_value.as_deref())
+                }
                 None => vec![format!("no {name} yet"), format!("no {name}")],
             };
             let rank = if index == 0 { Rank::Required } else { Rank::High };
@@ -191,12 +192,12 @@ impl Stage<'_> {
         let Some(argument) = arguments::changeable(self.scene.trace, agent, call.args).next() else {
             return Vec::new();
         };
-        let ChangeableArgument { name, value, value_in_other_call, needs_name } = argument;
+        let ChangeableArgument { name, value, alternative_value, needs_name } = argument;
         match &value {
             Some(value) if needs_name => {
-                ArgumentText { name: Some(&name), value }.forms(appearance, value_in_other_call.as_deref())
+                ArgumentText { name: Some(&name), value }.forms(appearance, alternative_value.as_deref())
             }
-            Some(value) => forms_showing_difference(appearance, value, value_in_other_call.as_deref()),
+            Some(value) => forms_showing_difference(appearance, value, alternative_value.as_deref()),
             None => vec![format!("no {name}")],
         }
     }

@@ -115,7 +115,7 @@ fn may_prove_no_effect(result: &Names, pin: &Pin) -> bool {
     let is_rejection = *result == REFUSED;
     // The pseudocode says "reset" for any connection error. If the connection never opened, nothing was sent.
     let may_be_unsent = *result == RESET;
-    // A 429 is no real proof: the request may have charged, and the 429 may answer an SDK's hidden retry. A harness
+    // A 429 proves nothing: the request may have charged, and the 429 may answer an SDK's hidden retry. A harness
     // that sends only once accepts that risk, because it could otherwise never try again after a rate limit.
     let is_trusted_rate_limit = *result == RATE_LIMITED && pin.sends_once();
     is_rejection || may_be_unsent || is_trusted_rate_limit

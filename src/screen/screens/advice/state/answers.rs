@@ -7,7 +7,7 @@ use retryscope_core::advise;
 use retryscope_core::internal::advise::{all_questions, answer_index_in, answered_spec, is_relevant, usual_task};
 use retryscope_core::internal::spec::RunSpec;
 
-use super::{AdviceState, RetentionAnswer};
+use super::{AdviceState, RetentionStatus};
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::runs::grid::named_contracts;
 
@@ -70,7 +70,7 @@ impl AdviceState {
         self.prefilled_contract.clone_from(next);
         self.set_answers(&answered);
         // The key retention now comes from the preset, and the user has yet to confirm it.
-        self.retention = RetentionAnswer::Assumed;
+        self.retention_status = RetentionStatus::Assumed;
     }
 
     /// Replaces the answers. This returns to the questions, and discards the search, its result and any typed text.
@@ -90,9 +90,9 @@ impl AdviceState {
         *self = Self {
             cursor: questions.iter().position(|question| question.id == current_id).unwrap_or(0),
             questions,
-            source_run: self.source_run.clone(),
+            keeps_answers_for: self.keeps_answers_for.clone(),
             prefilled_contract: self.prefilled_contract.clone(),
-            retention: self.retention,
+            retention_status: self.retention_status,
             has_described_client: self.has_described_client,
             ..Self::of(&answered)
         };

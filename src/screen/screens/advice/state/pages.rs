@@ -12,7 +12,7 @@ use super::{AdviceState, Page};
 
 /// Whether the user has answered the question on key retention.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum RetentionAnswer {
+pub(super) enum RetentionStatus {
     Assumed,
     /// The user asked for the advice, and was sent to this question first. The advice follows once it is answered.
     Awaited,
@@ -22,7 +22,7 @@ pub(super) enum RetentionAnswer {
 impl AdviceState {
     /// Whether the advice is waiting for the answer to the current question, on key retention.
     pub(crate) fn asks_for_retention(&self) -> bool {
-        self.retention == RetentionAnswer::Awaited && self.question().id == RETENTION
+        self.retention_status == RetentionStatus::Awaited && self.question().id == RETENTION
     }
 
     /// Accepts the current answer, and moves to the next question or page.
@@ -78,10 +78,10 @@ impl AdviceState {
         self.accept_answer();
         let contract = &self.described_run.settings().contract;
         let keeps_keys_forever = contract.stores_keys() && contract.retention == Retention::Forever;
-        let needs_confirmation = keeps_keys_forever && self.retention != RetentionAnswer::Given;
+        let needs_confirmation = keeps_keys_forever && self.retention_status != RetentionStatus::Given;
         if needs_confirmation && let Some(index) = self.retention_question_index() {
             self.cursor = index;
-            self.retention = RetentionAnswer::Awaited;
+            self.retention_status = RetentionStatus::Awaited;
         } else {
             // This also opens the Advice page.
             self.request_fix();
@@ -97,7 +97,7 @@ impl AdviceState {
         self.refused = None;
         self.has_described_client |= self.asks_about_client();
         if self.question().id == RETENTION {
-            self.retention = RetentionAnswer::Given;
+            self.retention_status = RetentionStatus::Given;
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The arguments that a simulated model can change, as text for the stage.
 //!
 //! Each has an original value and a changed one, such as "March invoice" and "Bill for March". A call has one of the
-//! two. The other is kept beside it, so that a shortened text can still show where they differ.
+//! two. The other, its *alternative*, is kept too, so that a shortened text can still show where they differ.
 
 use retryscope_core::internal::circumstance::Rewording;
 use retryscope_core::internal::spec::HasSpec as _;
@@ -15,8 +15,9 @@ pub(super) struct ChangeableArgument {
     pub(super) name: Text,
     /// `None` if this call lacks the argument.
     pub(super) value: Option<String>,
-    /// `None` if that call lacks the argument.
-    pub(super) value_in_other_call: Option<String>,
+    /// The original value if this call has the changed one, and otherwise the changed value. `None` if this call has
+    /// the changed value and the original call lacks the argument.
+    pub(super) alternative_value: Option<String>,
     /// Whether the value means nothing without its name, as with a bare `2`. Text and money need no name.
     pub(super) needs_name: bool,
 }
@@ -28,13 +29,14 @@ pub(super) fn changeable(trace: &Trace, agent: AgentId, args: ArgsId) -> impl It
     changed_values(trace, agent).map(move |(name, changed)| {
         let value = args.map().get(name);
         let has_changed_value = value == Some(changed);
-        let other = if has_changed_value { original.map().get(name) } else { Some(changed) };
+        let alternative = if has_changed_value { original.map().get(name) } else { Some(changed) };
         let is_amount = name == "amountCents";
         ChangeableArgument {
             // An amount is shown as money, and no longer in cents.
             name: Text::new(if is_amount { "amount" } else { name }),
-            value: value.map(|value| value_text(name, &near_difference(value, other), args)),
-            value_in_other_call: other.map(|other| value_text(name, &near_difference(other, value), original)),
+            value: value.map(|value| value_text(name, &near_difference(value, alternative), args)),
+            alternative_value: alternative
+                .map(|alternative| value_text(name, &near_difference(alternative, value), original)),
             needs_name: !changed.is_string() && !is_amount,
         }
     })

@@ -41,8 +41,8 @@ impl<'a> ArgumentText<'a> {
 
     /// Alternative texts, longest first. The name is dropped, and then the value is shortened so that it still shows
     /// how the two calls differ.
-    pub(super) fn forms(&self, appearance: Appearance, value_in_other_call: Option<&str>) -> Vec<String> {
-        let values = forms_showing_difference(appearance, self.value, value_in_other_call);
+    pub(super) fn forms(&self, appearance: Appearance, alternative_value: Option<&str>) -> Vec<String> {
+        let values = forms_showing_difference(appearance, self.value, alternative_value);
         let named = self.name.zip(values.first()).map(|(name, value)| format!("{name}: {value}"));
         named.into_iter().chain(values).collect()
     }
