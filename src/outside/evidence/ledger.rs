@@ -89,7 +89,7 @@ pub struct Effect {
     pub delivery: DeliveryId,
     /// Whether this delivery only got a replay, which revealed the effect of an earlier request in this run or another.
     pub is_earlier: bool,
-    /// Whether it is a further item of a bulk request, and so no duplicate of its task's other effects.
+    /// Whether it is a further item of a bulk request, rather than a duplicate of its task's other effects.
     pub(crate) is_bulk_item: bool,
 }
 

@@ -36,7 +36,7 @@ pub(super) struct Task {
     /// A later success does not clear this.
     latest_failure: Option<Failure>,
     /// The index of the run's next call after `latest_failure`. No earlier call can be a reaction to that failure.
-    pub first_possible_retry: Option<usize>,
+    pub next_call_after_failure: Option<usize>,
     /// Whether a fault touched any of its calls.
     pub was_faulted: bool,
     /// Whether the client sent it again after a success, with no key or name to show that it is a repeat.
@@ -124,17 +124,17 @@ struct KeyUse {
 impl Tasks {
     /// Adds a call and returns the index of its task.
     pub(super) fn add_call(&mut self, identity: &Identity) -> usize {
-        let index = self.find_or_reserve(identity);
+        let task_index = self.find_or_reserve(identity);
         let deduplication_key = identity.deduplication_key();
-        let is_new_task = index == self.all.len();
+        let is_new_task = task_index == self.all.len();
         if is_new_task {
             self.start_task(identity);
         }
         if let Some(key) = deduplication_key {
-            self.note_key_use(key, index);
+            self.note_key_use(key, task_index);
         }
 
-        let task = &mut self.all[index];
+        let task = &mut self.all[task_index];
         task.last_call = self.calls.len();
         let has_original_key = identity.key.is_some() && identity.key == task.identity.key;
         let has_original_key_or_name = has_original_key || identity.is_named_by_user();
@@ -147,7 +147,7 @@ impl Tasks {
         let has_essential_change =
             identity.route_and_essential_payload() != task.identity.route_and_essential_payload();
         self.calls.push(Call {
-            task: index,
+            task: task_index,
             deduplication_key,
             bond: Bond::between(task, identity),
             has_original_key,
@@ -156,7 +156,7 @@ impl Tasks {
             follows_success: task.is_acknowledged(),
             has_ended: false,
         });
-        index
+        task_index
     }
 
     fn start_task(&mut self, identity: &Identity) {
@@ -167,7 +167,7 @@ impl Tasks {
             last_call: self.calls.len(),
             successes: 0,
             latest_failure: None,
-            first_possible_retry: None,
+            next_call_after_failure: None,
             was_faulted: false,
             is_repeated_after_success: false,
             follows_failure: self.awaiting_retry_count > 0,
@@ -260,7 +260,7 @@ impl Tasks {
             Ending::Success => task.successes += 1,
             Ending::Failure(failure) => {
                 task.latest_failure = Some(failure);
-                task.first_possible_retry = Some(next_call);
+                task.next_call_after_failure = Some(next_call);
             }
         }
         if task.awaits_retry() {
@@ -275,8 +275,7 @@ impl Tasks {
         call.has_essential_change && (call.follows_success || task.successes > 1)
     }
 
-    /// Whether an earlier task used the same key.
-    pub(super) fn reuses_earlier_key(&self, task: usize) -> bool {
+    pub(super) fn earlier_task_has_same_key(&self, task: usize) -> bool {
         self.all[task].identity.deduplication_key().is_some_and(|key| self.keys[&key].first_task != task)
     }
 
@@ -289,7 +288,7 @@ impl Tasks {
     pub(super) fn reuses_key_of_completed_task(&self, task: usize) -> bool {
         let identity = &self.all[task].identity;
         let Some(key) = identity.key else { return false };
-        if !self.reuses_earlier_key(task) {
+        if !self.earlier_task_has_same_key(task) {
             return false;
         }
         let first = &self.all[self.keys[&key].first_task];
@@ -299,7 +298,7 @@ impl Tasks {
     }
 
     /// Whether an earlier or a later task uses the same key, so that the service may confuse the two.
-    pub(super) fn shares_key(&self, task: usize) -> bool {
+    pub(super) fn any_other_task_has_same_key(&self, task: usize) -> bool {
         self.all[task].identity.deduplication_key().is_some_and(|key| self.keys[&key].is_shared)
     }
 }

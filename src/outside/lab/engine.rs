@@ -8,31 +8,39 @@
 //! or a real *upstream* behind the proxy. A *run* is one test with its own ledger and its own *trace* of events, and a
 //! reset starts the next.
 
-mod aim;
-mod at_most_once;
-mod attempts;
-mod baseline;
+// The state of a run, and its calls from start to end.
 pub(super) mod call;
-mod delays;
-mod deprecated;
-mod diagnostics;
-mod doubts;
 mod ending;
-mod expectation;
-mod giving_up;
-mod invalid;
-mod judgement;
 pub(super) mod key;
 mod masking;
 mod puts;
-mod repeats;
-mod retry;
-mod shortfall;
 mod state;
 mod streaming;
+mod upstream;
+
+// Choosing the request that gets the fault.
+mod aim;
+
+// Observing the client, within a run and across runs.
+mod attempts;
+mod baseline;
+mod diagnostics;
+mod invalid;
+mod retry;
 pub(super) mod suite;
 mod unmatched;
-mod upstream;
+
+// Judging a run and explaining the result. Start with `judgement`.
+mod at_most_once;
+mod delays;
+mod doubts;
+mod expectation;
+mod giving_up;
+mod judgement;
+mod repeats;
+mod shortfall;
+
+mod deprecated;
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -208,6 +216,8 @@ impl Engine {
     }
 
     /// Queries the ledger and waits for the result. Dropping the future records a client disconnect.
+    ///
+    /// `Ok(None)` means that the connection must be reset, and `Ok(Some(None))` that the service failed the lookup.
     pub async fn lookup(&self, query: Query) -> CallResult<LookupResponse> {
         let (respond, response) = oneshot::channel();
         let (run, lookup) = self.update(|state| {
@@ -277,6 +287,7 @@ impl Engine {
         state.live.arm(fault);
     }
 
+    /// Withdraws the fault from `arm`. `armed_substitute` can stay, because it is only read while a fault is armed.
     pub(super) fn disarm(&self) {
         self.lock().live.disarm();
     }
@@ -301,9 +312,9 @@ impl Engine {
         self.reset(Some(setup));
     }
 
-    /// Records that the lab has started the client's command for the current run. If an earlier run had a write,
-    /// this one should have it too, and the report points out a client that skips it.
-    pub(super) fn record_client_start(&self) {
+    /// Call this when starting the client's command. If the client wrote in an earlier run, it should write in this
+    /// run too, so the report will point out a skipped write.
+    pub(super) fn expect_earlier_writes_again(&self) {
         let mut state = self.lock();
         state.current.follows_run_with_writes = state.has_earlier_write;
     }
@@ -332,7 +343,7 @@ impl Engine {
         })
     }
 
-    /// The next request id, counted from 1 across runs.
+    /// Takes the next number for the Stripe mock's `request-id` header. Numbers start at 1, and continue across runs.
     pub fn number_request(&self) -> u64 {
         let mut state = self.lock();
         state.requests += 1;

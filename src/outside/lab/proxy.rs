@@ -3,6 +3,9 @@
 //! A request that matches `--match` is buffered, and delivered when and as often as the fault says. Everything else is
 //! streamed through. For example, with `--match "POST /orders" --fault redelivery`, the upstream gets an order twice,
 //! and a `GET /orders` once.
+//!
+//! `http` and `mcp` inject the faults. `forward`, `headers` and `cookies` send requests on, and `meter` and `body` look
+//! for their effects. `disconnect` relays a client's disconnect, and `tunnel` passes WebSocket connections through.
 
 mod body;
 mod cookies;

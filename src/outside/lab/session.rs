@@ -102,7 +102,7 @@ impl Session {
         if self.runs_client() {
             // The client may be a test suite. Forget the tests of its previous run.
             *self.engine.suite() = Suite::default();
-            self.engine.record_client_start();
+            self.engine.expect_earlier_writes_again();
             self.child = Some(Child::start(&self.options.client, &self.url, self.output)?);
         }
         Ok(())

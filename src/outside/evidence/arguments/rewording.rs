@@ -125,7 +125,7 @@ fn is_other_title(first: &Value, second: &Value) -> bool {
     3 * first.intersection(&second).count() < first.len().min(second.len())
 }
 
-/// Whether the list `whole` has all the items of `part`, in any order. A `part` that is no list counts as one item.
+/// Whether the list `whole` has all the items of `part`, in any order. Any `part` but a list counts as one item.
 fn is_sublist(part: &Value, whole: &Value) -> bool {
     let part = part.as_array().map_or(std::slice::from_ref(part), Vec::as_slice);
     let whole: HashSet<&Value> = whole.as_array().into_iter().flatten().collect();

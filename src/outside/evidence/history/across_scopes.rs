@@ -95,7 +95,7 @@ impl History<'_> {
         self.link(index, later, if is_busy { Link::Possible } else { link });
     }
 
-    /// `None` if `later` is no retry of `earlier`.
+    /// `None` unless `later` is a retry of `earlier`.
     fn compare_across_scopes(&self, earlier: usize, later: usize) -> Option<Link> {
         let earlier_call = &self.calls[earlier];
         let later_call = &self.calls[later];

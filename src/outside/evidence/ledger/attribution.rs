@@ -37,7 +37,7 @@ pub(super) struct Attribution {
     pub batch_has_several_tasks: bool,
     /// Whether the service has been seen to write after responding.
     pub service_writes_late: bool,
-    /// The endpoints, such as `PUT /orders/ID`, with an effect that is no guess. The ledger's own
+    /// The endpoints, such as `PUT /orders/ID`, with an effect whose cause is certain. The ledger's own
     /// `endpoints_with_effect` includes the guesses.
     pub endpoints_with_certain_effect: HashSet<Fingerprint>,
 }

@@ -21,7 +21,7 @@ impl Ledger {
         let Some(first_write) = self.accounts[task].first_effect else { return false };
         let first_write = &self.deliveries[first_write];
 
-        // This delivery has already written a row. The service handled it only once, so the next row is no repeat.
+        // This delivery has already written a row. The service handled it only once, so the next row is a new item.
         if delivery.effects > 0 {
             return true;
         }

@@ -80,7 +80,7 @@ impl Judge<'_> {
     /// A doubt if a task on an uncounted endpoint may be a write that was lost or repeated.
     pub(super) fn doubt_about_uncounted_endpoint(&self, task: usize) -> Option<Doubt> {
         // A request that reuses an earlier task's key may have received that task's response.
-        let is_doubtful = self.ledger.tasks.reuses_earlier_key(task)
+        let is_doubtful = self.ledger.tasks.earlier_task_has_same_key(task)
             || self.coverage.may_be_lost_or_repeated_write(self.ledger, task);
         is_doubtful.then_some(Doubt::UncountedWrite)
     }

@@ -114,7 +114,7 @@ impl Ledger {
 
         let task = self.deliveries[id].task;
         let mut others = self.accounts[task].deliveries.iter().filter(|other| **other != id);
-        let is_sole_holder_of_key = !self.tasks.shares_key(task)
+        let is_sole_holder_of_key = !self.tasks.any_other_task_has_same_key(task)
             && others.all(|other| self.deliveries[*other].response.outcome == Outcome::Rejected);
         if is_sole_holder_of_key {
             response.outcome = Outcome::Ambiguous;

@@ -1,29 +1,15 @@
-//! A lab run has the expected number of effects. Before it passes: could a duplicate have made up for a lost order?
-//!
-//! A client intends orders A and B, and the service counts two. A loss can still hide in two ways.
-//!
-//! **Behind a late effect.** B succeeds while the count stays at 1. The count later rises to 2, and the lab guesses
-//! that the effect is B's. But the service may have dropped B, and carried out A twice.
-//!
-//! **Behind a retry.** A model rewords its retry, so the lab sees three different calls, and lists each as a task:
-//!
-//! | Call | Response | Count | If all is well | If a loss is hidden |
-//! |---|---|---|---|---|
-//! | 0 | Timeout | 1 | Order A | Order A |
-//! | 1 | Success | 2 | Order B | A's retry, which is a duplicate |
-//! | 2 | Success or rejection | 2 | A's retry | Order B, which is lost |
-//!
-//! Call 2 is an *unexplained write*, unless its key, its response or its *name* shows that it is a retry. The name is
-//! the field that `--key` selects, such as an order number.
+//! A client orders a book and a lamp under `retryscope lab --expect 2`, and the service counts two orders. That looks
+//! like a pass, but two books and no lamp give the same count. This file looks for two ways in which such a loss can
+//! hide. Either one raises a doubt, which makes the verdict unknown.
 
 use std::collections::{HashMap, HashSet};
 
 use super::judge::Judge;
-use super::{Delivery, Ledger};
+use super::{CallId, Delivery, TaskId};
 use crate::evidence::{Doubt, Outcome};
 
 impl Judge<'_> {
-    /// `may_have_duplicate` says whether two calls with an effect, like 0 and 1 above, may be one order.
+    /// `may_have_duplicate` says whether two requests that were credited with an effect may both be for the book.
     pub(super) fn doubt_about_hidden_loss(&self, may_have_duplicate: bool) -> Option<Doubt> {
         // A duplicate takes two effects.
         if self.ledger.total_effects < 2 {
@@ -33,51 +19,61 @@ impl Judge<'_> {
             return Some(Doubt::HiddenLoss);
         }
         if self.retry_may_hide_loss(may_have_duplicate) {
-            // These differ in their advice. `IdenticalTasks` asks for `--key`, which only helps if there are no names.
+            // The lab cannot tell the orders apart, so `IdenticalTasks` asks for `--key` with a field that names each
+            // one, such as an order number. If the run has such names already, that advice would not help.
             return Some(if self.run_has_named_task { Doubt::HiddenLoss } else { Doubt::IdenticalTasks });
         }
         None
     }
 
+    /// The lamp's request succeeds while the count stays at 1. The count later rises to 2, and the lab guesses that
+    /// this effect is the lamp. But the service may have dropped the lamp, and ordered the book again.
     fn late_effect_may_hide_loss(&self) -> bool {
-        let Ledger { attribution, accounts, .. } = self.ledger;
         // A late effect is normal for a service that is known to write after it responds.
-        if attribution.service_writes_late {
+        if self.ledger.attribution.service_writes_late {
             return false;
         }
+        // Each task has an account of the effects that the lab has credited to it.
         let has_late_effect =
-            accounts.iter().any(|account| account.had_success_without_effect && account.has_guessed_effect);
-        // There must also be a sign that A was carried out twice. Two effects in one task are only a sign here, because
-        // under `--expect 2` they may be two intended orders.
-        has_late_effect && (self.has_task_that_wrote_twice() || self.may_be_misattributed())
+            self.ledger.accounts.iter().any(|account| account.had_success_without_effect && account.has_guessed_effect);
+        // A loss alone would lower the count, so there must also be a sign of a duplicate that made up for it.
+        has_late_effect && (self.has_task_that_wrote_twice() || self.may_have_credited_wrong_task())
     }
 
+    /// A model rewords its retry, so the lab sees three different calls, and lists each as a task:
+    ///
+    /// | Call | Response | Count | If all is well | If a loss is hidden | Checked by |
+    /// |---|---|---|---|---|---|
+    /// | 0 | Timeout | 1 | The book | The book | |
+    /// | 1 | Success | 2 | The lamp | A second book | `may_have_duplicate` |
+    /// | 2 | Success or rejection | 2 | The book's retry | The lamp, lost | `unexplained_writes`, `looks_lost` |
     fn retry_may_hide_loss(&self, may_have_duplicate: bool) -> bool {
-        // If the lab may have credited an effect to the wrong call, it cannot tell which unexplained writes are lost.
-        if self.may_be_misattributed() {
+        // If calls overlap, the lab guesses which one raised the count. `may_have_duplicate` and `looks_lost` rely on
+        // that guess. So if it may be wrong, neither can rule out a loss, and any unexplained write raises the doubt.
+        if self.may_have_credited_wrong_task() {
             return self.unexplained_writes().next().is_some();
         }
         let last_call_with_effect = self.ledger.calls_with_effect.iter().copied().max();
         may_have_duplicate && self.unexplained_writes().any(|task| self.looks_lost(task, last_call_with_effect))
     }
 
-    /// Whether a task without an effect got a success that is no replay, or failed and had no retry that took effect.
-    fn looks_lost(&self, index: usize, last_call_with_effect: Option<usize>) -> bool {
-        // The client has no reason to retry after a success.
-        if self.deliveries(index).any(Delivery::is_success_without_sign_of_replay) {
+    /// Whether a task without an effect, like call 2, seems to have stayed undone.
+    fn looks_lost(&self, task: TaskId, last_call_with_effect: Option<CallId>) -> bool {
+        // If call 2 succeeded, the client believes that the lamp is ordered, and has no reason to retry.
+        if self.deliveries(task).any(Delivery::is_success_without_sign_of_replay) {
             return true;
         }
 
-        // If call 2 is rejected, its retry would be call 3 or later. But only calls 0 and 1 took effect.
-        let task = &self.ledger.tasks.all[index];
-        // This is `None` if the task has never failed.
-        let Some(first_possible_retry) = task.first_possible_retry else { return false };
-        let only_earlier_calls_took_effect = last_call_with_effect.is_some_and(|last| last < first_possible_retry);
-        self.ledger.failed_for_client(index) && only_earlier_calls_took_effect
+        // If call 2 failed, a retry in call 3 or later could still have ordered the lamp. But the last effect is
+        // call 1's, so the lamp stayed undone.
+        let Some(next_call) = self.ledger.tasks.all[task].next_call_after_failure else { return false };
+        let only_earlier_calls_took_effect = last_call_with_effect.is_some_and(|last_call| last_call < next_call);
+        self.ledger.failed_for_client(task) && only_earlier_calls_took_effect
     }
 
-    /// The writes without an effect that no key, name or response links to a task with an effect.
-    fn unexplained_writes(&self) -> impl Iterator<Item = usize> {
+    /// The writes without an effect, like call 2, apart from recognisable retries. A retry is recognised by a replayed
+    /// response, or by the idempotency key or the name (from `--key`) of a task that took effect.
+    fn unexplained_writes(&self) -> impl Iterator<Item = TaskId> {
         let tasks = &self.ledger.tasks.all;
         let mut tasks_with_effect_per_key: HashMap<_, usize> = HashMap::new();
         let mut names_with_effect = HashSet::new();
@@ -108,38 +104,54 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::evidence::{Assessment, Counting, Expectation, Identity, Response};
+    use crate::evidence::{Assessment, Counting, Expectation, Identity, Ledger, Response};
 
     const SUCCEEDED: bool = true;
     const FAILED: bool = false;
 
-    /// Two orders share a key. Two copies of the first take effect, and its reworded retry gets an unmarked replay. The
-    /// second is rejected. All of this overlaps, so the ledger credits one of the effects to the retry.
-    #[test]
-    fn a_guessed_effect_does_not_explain_a_rejected_write() {
+    /// The service's count, as sampled after a response.
+    const TWO_ORDERS_COUNTED: Option<u64> = Some(2);
+
+    fn ledger_expecting_two_orders() -> Ledger {
         let mut ledger = Ledger::new(Counting::Total);
         ledger.expect(Some(Expectation::Stated(2)));
         ledger.record_count(0);
-        let order = |item| Identity::new("POST /orders", &json!({ "item": item })).with_key(Some("k"));
+        ledger
+    }
+
+    /// Every order has the same idempotency key.
+    fn order(item: &str) -> Identity {
+        Identity::new("POST /orders", &json!({ "item": item })).with_key(Some("k"))
+    }
+
+    #[test]
+    fn a_guessed_effect_does_not_explain_a_rejected_write() {
+        let [book, lamp, reworded_book] = [0, 1, 2];
+        let mut ledger = ledger_expecting_two_orders();
+
+        // The book's request arrives twice, and both copies take effect. The lamp is rejected.
         ledger.add_call(&order("book"));
         ledger.add_call(&order("lamp"));
-        let [first, copy, second] = [0, 0, 1].map(|call| ledger.start_delivery(call));
-        ledger.finish_delivery(first, Response::new(Outcome::Ambiguous), Some(2));
-        ledger.finish_delivery(second, Response::new(Outcome::Rejected), Some(2));
-        ledger.end_call(0, FAILED);
-        ledger.reject_call(1);
+        let [book_delivery, book_copy, lamp_delivery] = [book, book, lamp].map(|call| ledger.start_delivery(call));
+        ledger.finish_delivery(book_delivery, Response::new(Outcome::Ambiguous), TWO_ORDERS_COUNTED);
+        ledger.finish_delivery(lamp_delivery, Response::new(Outcome::Rejected), TWO_ORDERS_COUNTED);
+        ledger.end_call(book, FAILED);
+        ledger.reject_call(lamp);
+
+        // The retry gets an unmarked replay. It overlaps with the copy, so the ledger credits it with one effect.
         ledger.add_call(&order("one book"));
-        let retry = ledger.start_delivery(2);
-        for delivery in [copy, retry] {
-            ledger.finish_delivery(delivery, Response::new(Outcome::Success), Some(2));
+        let retry = ledger.start_delivery(reworded_book);
+        for delivery in [book_copy, retry] {
+            ledger.finish_delivery(delivery, Response::new(Outcome::Success), TWO_ORDERS_COUNTED);
         }
-        ledger.end_call(2, SUCCEEDED);
+        ledger.end_call(reworded_book, SUCCEEDED);
+
         let assessment = ledger.assess();
         assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::IdenticalTasks].into()));
     }
 
-    /// Two orders run side by side under one key, and both take effect once. The first gets a 500, and the second then
-    /// succeeds. The first one's reworded retry is rejected, which looks like a lost task of its own.
+    /// The book and the lamp run side by side, and each takes effect once. The book gets a 500, and the lamp succeeds.
+    /// The book's reworded retry is rejected, so it looks like a third order that was lost.
     #[test]
     fn the_retry_of_a_concurrent_task_is_in_doubt_until_tasks_are_named() {
         let assessment = assess_rejected_retry([None, None]);
@@ -149,17 +161,14 @@ mod tests {
         assert_eq!(assess_rejected_retry([Some("1"), Some("2")]).verdict, Some(Verdict::ExactlyOnce));
     }
 
-    /// The same requests, one after the other. The second may as well be the first one's retry, and the third a lost
-    /// task.
+    /// The table of `retry_may_hide_loss`, with call 2 rejected. Both readings fit, so the verdict is unknown.
     #[test]
     fn tasks_that_take_turns_under_one_key_are_not_reported_as_missing() {
-        let mut ledger = Ledger::new(Counting::Total);
-        ledger.expect(Some(Expectation::Stated(2)));
-        ledger.record_count(0);
+        let mut ledger = ledger_expecting_two_orders();
         let requests =
             [("book", Outcome::Ambiguous, 1), ("lamp", Outcome::Success, 2), ("one book", Outcome::Rejected, 2)];
         for (call, (item, outcome, count)) in requests.into_iter().enumerate() {
-            ledger.add_call(&Identity::new("POST /orders", &json!({ "item": item })).with_key(Some("k")));
+            ledger.add_call(&order(item));
             let delivery = ledger.start_delivery(call);
             ledger.finish_delivery(delivery, Response::new(outcome), Some(count));
             if outcome == Outcome::Rejected {
@@ -171,23 +180,22 @@ mod tests {
         assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::IdenticalTasks].into()));
     }
 
-    fn assess_rejected_retry([first_name, second_name]: [Option<&str>; 2]) -> Assessment {
-        let mut ledger = Ledger::new(Counting::Total);
-        ledger.expect(Some(Expectation::Stated(2)));
-        ledger.record_count(0);
-        let order =
-            |item, name| Identity::new("POST /orders", &json!({ "item": item })).with_key(Some("k")).with_name(name);
-        ledger.add_call(&order("book", first_name));
-        ledger.add_call(&order("lamp", second_name));
-        let [first, second] = [0, 1].map(|call| ledger.start_delivery(call));
-        ledger.finish_delivery(first, Response::new(Outcome::Ambiguous), Some(2));
-        ledger.end_call(0, FAILED);
-        ledger.finish_delivery(second, Response::new(Outcome::Success), Some(2));
-        ledger.end_call(1, SUCCEEDED);
-        ledger.add_call(&order("one book", first_name));
-        let retry = ledger.start_delivery(2);
-        ledger.finish_delivery(retry, Response::new(Outcome::Rejected), Some(2));
-        ledger.reject_call(2);
+    fn assess_rejected_retry([book_name, lamp_name]: [Option<&str>; 2]) -> Assessment {
+        let [book, lamp, reworded_book] = [0, 1, 2];
+        let mut ledger = ledger_expecting_two_orders();
+
+        ledger.add_call(&order("book").with_name(book_name));
+        ledger.add_call(&order("lamp").with_name(lamp_name));
+        let [book_delivery, lamp_delivery] = [book, lamp].map(|call| ledger.start_delivery(call));
+        ledger.finish_delivery(book_delivery, Response::new(Outcome::Ambiguous), TWO_ORDERS_COUNTED);
+        ledger.end_call(book, FAILED);
+        ledger.finish_delivery(lamp_delivery, Response::new(Outcome::Success), TWO_ORDERS_COUNTED);
+        ledger.end_call(lamp, SUCCEEDED);
+
+        ledger.add_call(&order("one book").with_name(book_name));
+        let retry = ledger.start_delivery(reworded_book);
+        ledger.finish_delivery(retry, Response::new(Outcome::Rejected), TWO_ORDERS_COUNTED);
+        ledger.reject_call(reworded_book);
         ledger.assess()
     }
 }

@@ -17,7 +17,7 @@ impl Interference {
         self.refused_invalid_write = false;
     }
 
-    /// Why a missing effect may be the lab's fault. An invalid write is the client's fault, so it is no such reason.
+    /// Why a missing effect may be the lab's fault. An invalid write is the client's fault, so it does not count.
     pub(super) fn doubt(&self) -> Option<Doubt> {
         self.other.or(self.dropped_write.then_some(Doubt::Refused))
     }

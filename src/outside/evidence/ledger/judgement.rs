@@ -69,7 +69,7 @@ impl Judge<'_> {
             untested: Vec::new(),
             has_tested_effect: false,
             uncounted: Vec::new(),
-            // `--key` selects a field that names each task, such as an order number. That is no idempotency key.
+            // `--key` selects a field that names each task, such as an order number. It is not an idempotency key.
             has_task_names_but_no_keys: self.run_has_named_task
                 && ledger.tasks.all.iter().all(|task| task.identity.key.is_none()),
             identity: if are_tasks_inferred { Source::Inferred } else { Source::Observed },
@@ -79,15 +79,15 @@ impl Judge<'_> {
         }
     }
 
-    fn assess_task_with_effect(&self, index: usize, assessment: &mut Assessment) {
-        let task = &self.ledger.tasks.all[index];
-        let Account { is_duplicated, has_guessed_effect, .. } = self.ledger.accounts[index];
-        assessment.doubts.extend(self.doubt_about_further_effects(index));
+    fn assess_task_with_effect(&self, task_index: usize, assessment: &mut Assessment) {
+        let task = &self.ledger.tasks.all[task_index];
+        let Account { is_duplicated, has_guessed_effect, .. } = self.ledger.accounts[task_index];
+        assessment.doubts.extend(self.doubt_about_further_effects(task_index));
         if is_duplicated && task.is_repeated_after_success {
             assessment.remarks.insert(Remark::RepeatAfterSuccess);
         }
 
-        if self.needs_test(index) {
+        if self.needs_test(task_index) {
             assessment.untested.push(task.first_call);
         } else {
             // A run passes only if a fault hit a real write. Suppose that the fault hit a login, and an order ran
@@ -130,7 +130,7 @@ impl Judge<'_> {
     fn add_doubts_about_whole_run(&self, assessment: &mut Assessment) {
         assessment.doubts.extend(self.doubt_if_one_task_is_two());
         assessment.doubts.extend(self.doubt_if_two_tasks_are_one());
-        if self.may_be_misattributed() {
+        if self.may_have_credited_wrong_task() {
             assessment.doubts.insert(Doubt::Attribution);
         }
 

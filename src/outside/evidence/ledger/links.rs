@@ -107,12 +107,12 @@ impl<'a> Links<'a> {
             failed_with_effect: HashSet::new(),
             failed_under_fault: HashSet::new(),
         };
-        for (index, (task, account)) in ledger.tasks.all.iter().zip(&ledger.accounts).enumerate() {
+        for (task_index, (task, account)) in ledger.tasks.all.iter().zip(&ledger.accounts).enumerate() {
             let has_effect = account.effects > 0;
             if has_effect {
-                links.record_effect_after_failures(index, &task.identity);
+                links.record_effect_after_failures(task_index, &task.identity);
             }
-            if !ledger.failed_for_client(index) {
+            if !ledger.failed_for_client(task_index) {
                 continue;
             }
 

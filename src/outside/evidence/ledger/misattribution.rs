@@ -15,7 +15,7 @@ use crate::evidence::Outcome;
 
 impl Judge<'_> {
     /// Whether an effect that was guessed to be one task's first could be another task's second.
-    pub(super) fn may_be_misattributed(&self) -> bool {
+    pub(super) fn may_have_credited_wrong_task(&self) -> bool {
         self.has_unprotected_repeat()
             || self.has_unconfirmed_guess()
             || self.has_guess_on_unproven_endpoint()
@@ -46,7 +46,7 @@ impl Judge<'_> {
         let repeated_tasks: HashSet<usize> = self.suspect_repeats().map(|repeat| repeat.task).collect();
         self.tasks_with_guessed_effect().any(|task| {
             // Under a shared key, a success confirms nothing, because it may be a replay of another task's response.
-            let is_confirmed = accounts[task].success_confirms_effect && !tasks.shares_key(task);
+            let is_confirmed = accounts[task].success_confirms_effect && !tasks.any_other_task_has_same_key(task);
             !is_confirmed && repeated_tasks.iter().any(|repeated| *repeated != task)
         })
     }

@@ -39,7 +39,7 @@ impl Ledger {
     /// The first success of a task B is an effect, unless the service only replayed its response to another task A.
     fn infer_first_effect(&mut self, delivery: DeliveryId) {
         let Delivery { task, response, returned_object, .. } = self.deliveries[delivery];
-        let shares_key = self.tasks.shares_key(task);
+        let shares_key = self.tasks.any_other_task_has_same_key(task);
 
         // B has A's key, and a response such as `{"ok": true}` does not show whether it is a replay.
         if shares_key && response.id_and_body().is_none() {
@@ -67,7 +67,7 @@ impl Ledger {
         let Delivery { task, response, returned_object, .. } = self.deliveries[delivery];
         let is_replay_of_own_task = response.outcome == Outcome::Replay
             && returned_object != ReturnedObject::OfOtherTask
-            && !self.tasks.shares_key(task);
+            && !self.tasks.any_other_task_has_same_key(task);
         if !is_replay_of_own_task || !self.replay_reveals_unknown_effect(delivery) {
             return;
         }

@@ -26,18 +26,18 @@ pub(super) struct ChangedRetries {
 
 impl ChangedRetries {
     /// Pairs a task that has just begun with the earlier task that it probably retries, if there is one.
-    pub(super) fn add(&mut self, index: usize, tasks: &[Task]) {
-        let identity = &tasks[index].identity;
-        let with_same_key = identity.deduplication_key().and_then(|key| self.latest_by_key.insert(key, index));
-        let with_same_content = self.latest_by_content.insert(identity.outline.without_uuids, index);
-        let previous = self.latest_by_endpoint.insert(identity.endpoint, index);
+    pub(super) fn add(&mut self, task_index: usize, tasks: &[Task]) {
+        let identity = &tasks[task_index].identity;
+        let with_same_key = identity.deduplication_key().and_then(|key| self.latest_by_key.insert(key, task_index));
+        let with_same_content = self.latest_by_content.insert(identity.outline.without_uuids, task_index);
+        let previous = self.latest_by_endpoint.insert(identity.endpoint, task_index);
 
         // A request that resembles the failed one replaces an earlier guess. A request that merely follows it does not.
         let mut similar = with_same_key.into_iter().chain(with_same_content);
         if let Some(first) = similar.find(|task| !tasks[*task].is_acknowledged()) {
-            self.retry_by_task.insert(first, index);
+            self.retry_by_task.insert(first, task_index);
         } else if let Some(first) = previous.filter(|task| tasks[*task].awaits_retry()) {
-            self.retry_by_task.entry(first).or_insert(index);
+            self.retry_by_task.entry(first).or_insert(task_index);
         }
     }
 }

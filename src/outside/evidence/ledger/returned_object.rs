@@ -46,7 +46,8 @@ impl Ledger {
         let Some(&recipient) = self.first_recipients.get(&body) else { return false };
         // `POST /orders` and `POST /emails` may both return `{"id": 1}` by chance. So across endpoints, an equal body
         // counts only if this task shares its idempotency key with another.
-        recipient != task && (self.tasks.shares_key(task) || self.endpoint(recipient) == self.endpoint(task))
+        recipient != task
+            && (self.tasks.any_other_task_has_same_key(task) || self.endpoint(recipient) == self.endpoint(task))
     }
 
     fn compare_within_task(&self, delivery: DeliveryId) -> ReturnedObject {

@@ -69,7 +69,7 @@ pub(super) fn read_relayed_status(status: u16) -> Rule {
     }
 }
 
-/// Like [`read_relayed_status`], for a JSON number or string. `None` if the value is no error status.
+/// Like [`read_relayed_status`], for a JSON number or string. `None` unless the value is an error status.
 pub(super) fn read_status_in_json(value: &Value) -> Option<Rule> {
     if !value.is_number() && !value.is_string() {
         return None;

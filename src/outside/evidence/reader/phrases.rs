@@ -121,8 +121,8 @@ impl Matches {
         }
 
         let mut matches = Self { words, occurrences };
-        // The more specific phrase wins. "No error" is no error, "connect timeout" is no timeout of the request, and
-        // "line 502" is no status.
+        // The more specific phrase wins. "No error" overrides "error", "connect timeout" overrides "timeout", and
+        // "line 502" overrides "502".
         matches.remove_overlaps(
             List::Denial,
             &[List::Timeout, List::BareTimeout, List::TimeoutWord, List::ErrorOpening, List::FailedState],

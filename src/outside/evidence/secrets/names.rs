@@ -116,7 +116,7 @@ pub(super) fn secrecy(name: &str) -> Secrecy {
         return Secrecy::None;
     };
 
-    // An idempotency key is no secret, even if it is named like one, as `clientToken` is.
+    // An idempotency key is not a secret, even if it is named like one, as `clientToken` is.
     if fields::is_key(singular(name)) { Secrecy::None } else { by_words }
 }
 

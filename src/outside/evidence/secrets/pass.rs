@@ -89,7 +89,7 @@ impl<'a> Pass<'a> {
 
     /// Collects the credential in a header that is never shown, so that its echoes are masked.
     pub(crate) fn collect_header_credential(&mut self, value: &str) {
-        // A value with several parts is skipped, because some are no secrets, such as the path in a Digest header.
+        // A value with several parts is skipped, because some are harmless, such as the path in a Digest header.
         let secret = scan::credential(value).filter(|secret| !secret.contains([' ', ',']));
         if let (Stage::Collecting(secrets), Some(secret)) = (&mut self.stage, secret) {
             secrets.add(secret);
@@ -219,7 +219,7 @@ impl<'a> Pass<'a> {
     }
 
     /// Whether a slice of `text` is only a part of a quoted idempotency key, as `welcome:ann` is of
-    /// `welcome:ann@shop.test`. That part looks like `user:password`, but is no secret.
+    /// `welcome:ann@shop.test`. That part looks like `user:password`, but is harmless.
     fn is_inside_idempotency_key(&self, text: &str, part: &str) -> bool {
         let start = scan::offset(text, part);
         self.idempotency_keys.iter().filter(|key| key.len() > part.len()).any(|key| {

@@ -15,7 +15,7 @@ pub(super) fn looks_like_password(word: &str) -> bool {
         && word.contains(char::is_alphabetic)
 }
 
-/// Whether a whole value looks generated, and is no name, path or sentence.
+/// Whether a whole value looks generated, unlike a name, path or sentence.
 pub(crate) fn is_token(value: &str) -> bool {
     let is_alphanumeric_or =
         |marks: &str| value.chars().all(|letter| letter.is_ascii_alphanumeric() || marks.contains(letter));

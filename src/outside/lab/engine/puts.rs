@@ -1,6 +1,6 @@
 //! What the mock of `--any-path`, which stands in for any API, assumes about a repeated PUT.
 //!
-//! Without a query, a PUT replaces the resource at its URL, so an identical one is no second effect. With a query it
+//! Without a query, a PUT replaces the resource at its URL, so an identical one adds no effect. With a query it
 //! may append, as Azure's `comp=appendblock` does, so every such request counts.
 
 use std::collections::HashSet;

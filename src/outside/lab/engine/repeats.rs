@@ -74,7 +74,7 @@ impl Repeats {
     }
 }
 
-/// Pairs a task's first effect with each further one. The effects of one delivery, as in a batch, are no repeats.
+/// Pairs a task's first effect with each further one. The effects of one delivery, as in a batch, are not repeats.
 fn repeats_in_events(live: &Live) -> Vec<[&Entry; 2]> {
     let mut first_by_task = BTreeMap::new();
     let mut pairs = Vec::new();

@@ -121,7 +121,7 @@ impl AnyPath {
         let mut call = Call::http(head, body, options.key.as_deref(), &key_rule);
         // With `--match`, the user has declared that this request writes. Otherwise that is a guess from its method.
         call.identity = call.identity.with_declared_write(has_match_option);
-        // Lets the engine recognise a repeated PUT that only overwrites, and so is no second effect.
+        // Lets the engine recognise a repeated PUT that only overwrites, and so adds no effect.
         call.url_write = Some(UrlWrite::of(head, body));
         // With `--key order_id`, `call.key` may hold an order id instead of an idempotency key. The vendor does not
         // deduplicate by order id, so the mock must not either.

@@ -63,7 +63,7 @@ fn parse(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest, ApiEr
 fn parse_charge(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest, ApiError> {
     let mut fields = parse_arguments(request)?.map().clone();
     let contract = &engine.setup().scenario.contract;
-    // A key in the body is no argument of the charge, so this removes it from `fields`.
+    // A key in the body is not an argument of the charge, so this removes it from `fields`.
     let found_key = take_key(contract, request, &mut fields)?;
     let key = found_key.as_ref().and_then(FoundKey::value_unless_misplaced).map(str::to_owned);
 

@@ -2,6 +2,9 @@
 //!
 //! A request that authorises a card goes through the engine, so faults and the contract apply and the ledger records
 //! the charge ([`payments`]). Reads of payments are lookups ([`reads`]). All other state is kept in an [`Account`].
+//!
+//! `customers`, `intents` and `settlement` (captures and refunds) handle the other writes. `caller` and `params` read a
+//! request, `cards` lists the special test cards, and `objects` and `error` describe the response.
 
 mod account;
 mod caller;

@@ -163,7 +163,7 @@ impl Problem {
                      call, also in the SDK, and report unknown.",
                 ]),
             ),
-            // `--key` can select a field that only names a task, such as `order_id`, and is no idempotency key.
+            // `--key` can select a field that only names a task, such as `order_id`, rather than an idempotency key.
             Self::SameTaskName if context.service == Service::Upstream => (
                 "The request has no idempotency key, and the service does not deduplicate by the --key field.",
                 Fix::client(&[PIN_KEY, &context.keyless_api_hint()]),

@@ -14,7 +14,7 @@ use crate::evidence::{Counting, Doubt, Outcome};
 
 impl Judge<'_> {
     pub(super) fn explain_success_without_effect(&self, task: usize) -> Absence {
-        let shares_key = self.ledger.tasks.shares_key(task);
+        let shares_key = self.ledger.tasks.any_other_task_has_same_key(task);
 
         // The mock reports every effect with its call, so the lab has overlooked none.
         if self.ledger.counting == Counting::PerCall {
@@ -79,7 +79,7 @@ impl Judge<'_> {
             return Doubt::PossibleRepeat;
         }
         // Another task with this key may have received the original, and the count has missed that task's effect.
-        if self.ledger.tasks.shares_key(task) && self.run_has_non_replay_success {
+        if self.ledger.tasks.any_other_task_has_same_key(task) && self.run_has_non_replay_success {
             return Doubt::CountIncomplete;
         }
         // Nothing in this run can be the original, so an earlier run used the key.

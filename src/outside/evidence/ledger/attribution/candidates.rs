@@ -99,8 +99,8 @@ impl Ledger {
         }
 
         // If task B reuses task A's key and receives A's response, the service has only replayed that response.
-        let got_other_tasks_replay =
-            delivery.returned_object == ReturnedObject::OfOtherTask && self.tasks.shares_key(delivery.task);
+        let got_other_tasks_replay = delivery.returned_object == ReturnedObject::OfOtherTask
+            && self.tasks.any_other_task_has_same_key(delivery.task);
         let response_denies_effect = outcome.rules_out_effect() || got_other_tasks_replay;
         if response_denies_effect {
             return if is_in_current_batch { Claim::DeniedByResponse } else { Claim::RuledOut };

@@ -62,15 +62,16 @@ impl Judge<'_> {
     }
 
     /// Whether what the lab lists as a new task is only a retry in other words, under an earlier task's key.
-    fn is_reworded_retry(&self, index: usize) -> bool {
-        let task = &self.ledger.tasks.all[index];
+    fn is_reworded_retry(&self, task_index: usize) -> bool {
+        let task = &self.ledger.tasks.all[task_index];
         // A retry with a name would have joined the task of that name.
         if task.identity.is_named_by_user() {
             return false;
         }
         // A client retries after a failure, or while its first attempt is still running.
-        let is_retry_due = task.follows_failure || self.deliveries(index).any(|delivery| delivery.overlaps_other_task);
-        is_retry_due && self.ledger.tasks.reuses_earlier_key(index)
+        let is_retry_due =
+            task.follows_failure || self.deliveries(task_index).any(|delivery| delivery.overlaps_other_task);
+        is_retry_due && self.ledger.tasks.earlier_task_has_same_key(task_index)
     }
 
     fn is_excess_proven(&self, intended: usize) -> bool {

@@ -48,7 +48,7 @@ impl Judge<'_> {
         }
 
         // An equal payload alone may also be a second order. If the failed task created order 1, a deduplicated retry
-        // would get order 1 too. So a task that got an id of its own is no retry.
+        // would get order 1 too. So a task that got an id of its own is not a retry.
         let has_own_id = trusts_ids && self.succeeded_with_id(task);
         !has_own_id && self.links.matches_failed_task_with_effect(task, Link::SameCallerAndPayload)
     }

@@ -32,7 +32,7 @@ impl Judge<'_> {
         let must_reuse_key = self.slightly_changed_retry_took_effect();
         let has_constant_key = self.has_constant_key();
         let may_be_rewording = |task| {
-            if must_reuse_key && !self.ledger.tasks.reuses_earlier_key(task) {
+            if must_reuse_key && !self.ledger.tasks.earlier_task_has_same_key(task) {
                 return false;
             }
             self.may_be_first_wording(task)
@@ -68,16 +68,17 @@ impl Judge<'_> {
         key_counts && self.links.matches_failed_task_with_effect(task, Link::SameCallerAndKey)
     }
 
-    fn position_or_response_suggests_retry(&self, index: usize) -> bool {
-        let task = &self.ledger.tasks.all[index];
+    fn position_or_response_suggests_retry(&self, task_index: usize) -> bool {
+        let task = &self.ledger.tasks.all[task_index];
         // A name, such as the order number under `--key order_id`, marks the task as an operation of its own.
         if task.identity.name.is_some() {
             return false;
         }
-        let has_previous_task_failed = index > 0 && self.ledger.failed_for_client(index - 1);
+        let has_previous_task_failed = task_index > 0 && self.ledger.failed_for_client(task_index - 1);
         // A success without an effect, under a key that was used before, is what a deduplicated retry gets.
-        let looks_deduplicated = self.ledger.tasks.reuses_earlier_key(index) && !self.ledger.failed_for_client(index);
-        has_previous_task_failed || self.got_other_tasks_response(index) || looks_deduplicated
+        let looks_deduplicated =
+            self.ledger.tasks.earlier_task_has_same_key(task_index) && !self.ledger.failed_for_client(task_index);
+        has_previous_task_failed || self.got_other_tasks_response(task_index) || looks_deduplicated
     }
 
     /// Whether several tasks of one caller took effect under the same key.

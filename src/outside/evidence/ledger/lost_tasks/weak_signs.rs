@@ -36,9 +36,9 @@ impl Judge<'_> {
             // with an error, so it stored the key for "lamp", and now rejects "one book" as another payload.
             let is_rejected_for_key = first_failure.is_some_and(|failed| failed < task)
                 && tasks.all[task].client_saw_rejection()
-                && tasks.reuses_earlier_key(task);
+                && tasks.earlier_task_has_same_key(task);
             // No other task, earlier or later, has this key. A replay then means that the service knew the content.
-            let is_recognised = self.has_outcome(task, Outcome::Replay) && !tasks.shares_key(task);
+            let is_recognised = self.has_outcome(task, Outcome::Replay) && !tasks.any_other_task_has_same_key(task);
             follows_concurrent_failure || is_rejected_for_key || is_recognised
         })
     }

@@ -46,7 +46,7 @@ fn hints_at_timeout(message: &Message<'_>) -> bool {
 }
 
 /// Whether "timeout" is the name of something that was refused, as in "Invalid parameter: timeout". Words in quotation
-/// marks are no evidence of that, so only the unquoted phrases count.
+/// marks do not show that, so only the unquoted phrases count.
 fn rejects_timeout_setting(message: &Message<'_>) -> bool {
     // A program that did not start cannot have timed out, as in "timeout: command not found".
     if message.unquoted_phrases.has(List::NotStarted) {

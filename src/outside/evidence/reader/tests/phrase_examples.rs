@@ -66,13 +66,13 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         // Only a log can show that the harness did not run a call.
         List::NotRun => read_logged(example, Flagged) == Rule::NotRun && flagged.kind() == Kind::OrdinaryError,
 
-        // Phrases that cancel another match. "No error found" and "timeout set to 30" are no failures.
+        // Phrases that cancel another match. "No error found" and "timeout set to 30" are not failures.
         List::Denial | List::Setting => unflagged.kind() == Kind::Success,
-        // "Missing required argument: timeout" is no timeout, and "line 502" is no status.
+        // "Missing required argument: timeout" is not a timeout, and "line 502" is not a status.
         List::Input | List::Position => flagged.kind() == Kind::OrdinaryError,
         // "Order not placed, the address is wrong" reports no finished step.
         List::Negation => flagged != Rule::PartialFailure && !flagged.is_ambiguous(),
-        // "Invalid response" is no refusal of the request.
+        // "Invalid response" is not a refusal of the request.
         List::LateFailure => flagged == Rule::OtherError,
 
         // Success and progress.

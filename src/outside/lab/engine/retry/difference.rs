@@ -203,7 +203,7 @@ impl Differences {
     }
 
     fn add_change(&mut self, field: Field<'_>) {
-        // Idempotency keys are compared separately, so a new one is no change of content.
+        // Idempotency keys are compared separately, so a new one does not count as changed content.
         if fields::is_key(field.innermost_name()) {
             return;
         }
