@@ -24,7 +24,7 @@ mod sharing;
 mod tests;
 
 pub(super) use self::doubt::{WithheldUntil, WithholdReason};
-pub(super) use self::sharing::join_input_digests;
+pub(super) use self::sharing::AnswerDigests;
 use super::record::{CallId, Client, REPLAY_PERIOD, Record, State, Timestamp};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -148,7 +148,7 @@ pub(super) struct NewCall {
     pub(super) operation: String,
     /// The digest of the `--identity` arguments.
     pub(super) identity: Option<String>,
-    /// The answers to the server's requests for input. See [`join_input_digests`].
+    /// The answers to the server's requests for input, as encoded [`AnswerDigests`].
     pub(super) inputs: Option<String>,
     /// The client's key or else `generated_key`, as JSON. `None` if the tool takes no key.
     pub(super) key: Option<String>,

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 use self::raw_json::{canonical, member, members, with_member};
-use super::decision::{NewCall, join_input_digests};
+use super::decision::{AnswerDigests, NewCall};
 use super::options::Options;
 use super::record::{Timestamp, now};
 use super::tools::{KeyArgument, Tool};
@@ -144,11 +144,9 @@ fn input_response_digests(params: &BTreeMap<String, &str>) -> Option<String> {
         return None;
     }
 
-    // To get an earlier call's result, a retry must normally have the same `with_state`. But if the guard has resent
-    // that call, the server has asked again with a new `requestState`, so the same `without_state` is enough.
     let with_state = digest(&json!([answers, state]).to_string());
     let without_state = digest(&json!(answers).to_string());
-    Some(join_input_digests(&with_state, &without_state))
+    Some(AnswerDigests { with_state: &with_state, without_state: &without_state }.encode())
 }
 
 /// The digest of the arguments that `--identity` names, such as an invoice's id. `None` if the call has none of them.

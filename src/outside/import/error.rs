@@ -6,7 +6,7 @@ use retryscope_core::model::json;
 use retryscope_core::model::number::{counted, thousands};
 use retryscope_core::model::text::reason;
 
-use super::memory::{CALL_WEIGHT, RECORDS_MAX, RUN_WEIGHT, TEXT_BYTES_MAX};
+use super::memory::{CALL_WEIGHT, RECORDS_MAX, TEXT_BYTES_MAX, TRACED_STEP_WEIGHT};
 
 /// The largest file that is read without `--trace`, in bytes.
 pub const FILE_BYTES_MAX: u64 = 4 << 30;
@@ -54,7 +54,7 @@ impl fmt::Display for ImportError {
                  arguments and other text (a mixture reaches the limit sooner); {REMEDY}",
                 thousands(RECORDS_MAX as u64),
                 thousands((RECORDS_MAX / CALL_WEIGHT) as u64),
-                thousands((RECORDS_MAX / RUN_WEIGHT) as u64),
+                thousands((RECORDS_MAX / TRACED_STEP_WEIGHT) as u64),
                 TEXT_BYTES_MAX >> 20
             ),
         }

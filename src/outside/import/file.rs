@@ -57,7 +57,7 @@ pub(super) struct ReadError {
 }
 
 impl From<DecodeError> for ReadError {
-    /// The file could not be opened as JSON text. A picture is no log, but a ZIP archive may hold one.
+    /// The file could not be opened as JSON text. A picture is not a log, but a ZIP archive may hold one.
     fn from(error: DecodeError) -> Self {
         let is_log = match &error {
             DecodeError::Io(_) => true,
@@ -247,7 +247,7 @@ impl Sink for FileSink<'_> {
                 self.memory.add(usage)
             }
             RecordKind::TracedStep => {
-                let usage = self.contents.transcripts.add_run(record, line, self.options);
+                let usage = self.contents.transcripts.add_traced_step(record, line, self.options);
                 self.saw_message_or_step = true;
                 self.memory.add(usage)
             }

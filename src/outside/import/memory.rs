@@ -20,8 +20,8 @@ const INCLUDED_NAME_BYTES: usize = 160;
 pub(super) const CALL_WEIGHT: usize = 2;
 /// The weight of a conversation, without its calls.
 pub(super) const CONVERSATION_WEIGHT: usize = 2;
-/// The weight of a run of Langfuse or `LangSmith`, which may need a conversation of its own.
-pub(super) const RUN_WEIGHT: usize = 4;
+/// The weight of a traced step of Langfuse or `LangSmith`, which may need a conversation of its own.
+pub(super) const TRACED_STEP_WEIGHT: usize = 4;
 /// The most memory that the listed findings and their output may take.
 pub(super) const FINDINGS_BYTES_MAX: usize = 512 << 20;
 /// A finding's text is held in the task, in its masked form, in the finding, and in an output buffer. The buffer counts

@@ -93,7 +93,7 @@ fn merge_redeliveries(mut task: Task) -> Task {
     task
 }
 
-/// A call that follows a success, or overlaps the one before, is no retry: a queue redelivered its job.
+/// A call that follows a success, or overlaps the one before, is not a retry: a queue redelivered its job.
 fn is_redelivery(call: &Call, next: &Call) -> bool {
     if next.is_transport_retry || call.deliveries.is_empty() || next.deliveries.is_empty() {
         return false;

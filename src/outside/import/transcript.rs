@@ -10,8 +10,8 @@
 //! Langfuse and `LangSmith` export *traced steps*, which `LangSmith` calls runs. They log a call twice: as a traced
 //! step, and in the model's messages. [`is_judged`] keeps such a call from counting twice.
 //!
-//! The importer passes each record to [`Transcripts::add_message`] or [`Transcripts::add_run`], and finally calls
-//! [`Transcripts::analyze`].
+//! The importer passes each record to [`Transcripts::add_message`] or [`Transcripts::add_traced_step`], and finally
+//! calls [`Transcripts::analyze`].
 
 mod codex;
 pub(super) mod content;
@@ -36,7 +36,7 @@ use self::copies::ConversationId;
 pub(super) use self::copies::Owners;
 use self::entry::{Entry, LoggedAs, ParsedRecord, RANDOM_ID_BYTES_MIN, Stamp, ToolCall, ToolResult};
 pub(super) use self::orphans::CallIndex;
-use self::runs::Runs;
+use self::runs::TracedSteps;
 pub(super) use self::sessions::join_retries;
 use self::unread::UnreadCalls;
 use super::input::time;
@@ -62,7 +62,7 @@ pub(super) struct Transcripts {
     /// Whether the agent has replaced earlier messages with a summary, and has made no call since. That explains a
     /// result whose call is not in the conversation.
     follows_summary: bool,
-    traced_steps: Runs,
+    traced_steps: TracedSteps,
     unread: UnreadCalls,
     pub understood_any_record: bool,
 }
@@ -196,7 +196,12 @@ impl Transcripts {
     }
 
     /// Reads a traced step. Returns the memory that it adds.
-    pub(super) fn add_run(&mut self, record: Map<String, Value>, line: usize, options: &TrackedOptions) -> MemoryUsage {
+    pub(super) fn add_traced_step(
+        &mut self,
+        record: Map<String, Value>,
+        line: usize,
+        options: &TrackedOptions,
+    ) -> MemoryUsage {
         let usage = self.traced_steps.add(Value::Object(record), line, options);
         self.understood_any_record |= usage.is_some();
         usage.unwrap_or_default()

@@ -4,6 +4,7 @@
 //! effects, read through an option such as `--count`.
 
 mod diagnosis;
+mod disconnect;
 mod history;
 mod repeat;
 mod restart;
@@ -164,17 +165,17 @@ impl Runner<'_> {
         succeeded
     }
 
-    /// Finishes a trial that should have one effect if any request succeeded.
-    async fn finish_single_operation(&mut self, check: Check) {
+    /// Stores the trial and starts an empty one. It first waits for one effect, provided that a request has succeeded.
+    async fn finish_trial_expecting_one_effect(&mut self, check: Check) {
         let succeeded = self.trial.successes().next().is_some();
         let expected_effects = u64::from(succeeded);
         self.finish_trial(check, expected_effects).await;
     }
 
     /// Adds the effects since the previous count to the latest request.
-    async fn count_without_waiting(&mut self) {
+    async fn count_now(&mut self) {
         let effects_to_wait_for = 0;
-        self.await_effects(effects_to_wait_for).await;
+        self.count_until_effects_reach(effects_to_wait_for).await;
     }
 
     fn has_failed_or_is_unknown(&self, check: Check) -> bool {

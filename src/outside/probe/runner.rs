@@ -7,7 +7,7 @@
 //! |---|---|
 //! | [`Runner::send_batch`] | Several requests concurrently, each of them once |
 //! | [`Runner::send`] | One request, and again while the service responds with 429 Too Many Requests |
-//! | [`Runner::retry`] | Like `send`, and again until the service gives a final response |
+//! | [`Runner::retry_until_final`] | Like `send`, and again until the service gives a final response |
 //!
 //! A service *locks* a key while it handles a request. For example, a retry may get 409 "in progress" twice, and then
 //! the stored 201. The *lock wait* is how long the probe retries before it regards the key as stuck.
@@ -56,7 +56,7 @@ pub(super) struct Runner<'a> {
     pub(super) transport: Transport,
     /// The finished trials, and measurements such as the usual response time, `latency`.
     pub(super) observations: Observations,
-    /// The trial in progress.
+    /// The trial in progress. Finishing a trial leaves an empty one here, so the next request starts the next trial.
     pub(super) trial: Trial,
     /// How many responses had status 429.
     pub(super) rate_limited_responses: usize,
@@ -183,16 +183,16 @@ impl<'a> Runner<'a> {
     /// Retries for at most the lock wait, until the service gives a final response. That is the operation's result, or
     /// the refusal with which this service responds to every repeat of a completed operation, such as "409, already
     /// done".
-    pub(super) async fn retry(&mut self, request: &Request) {
-        self.retry_until(request, |_| false).await;
+    pub(super) async fn retry_until_final(&mut self, request: &Request) {
+        self.retry_until_final_or(request, |_| false).await;
     }
 
-    /// Like [`Self::retry`], with one more reason to stop.
-    pub(super) async fn retry_until(&mut self, request: &Request, also_stops_on: impl Fn(&Exchange) -> bool) {
+    /// Like [`Self::retry_until_final`], with one more reason to stop.
+    pub(super) async fn retry_until_final_or(&mut self, request: &Request, also_stops_on: impl Fn(&Exchange) -> bool) {
         self.retry_within(Role::Retry, request, self.lock_wait(), also_stops_on).await;
     }
 
-    /// Like [`Self::retry_until`], but records the requests under `role`, and keeps trying for the time `budget`.
+    /// Like [`Self::retry_until_final_or`], but records the requests under `role`, and retries for the time `budget`.
     /// The pauses double, and are never shorter than `Retry-After`.
     pub(super) async fn retry_within(
         &mut self,

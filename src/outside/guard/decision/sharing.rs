@@ -1,4 +1,4 @@
-//! The one rule for answering a call with another call's result.
+//! Decides whether the guard may *share* a result: answer a repeated tool call with the result of the earlier call.
 //!
 //! A shared result tells the client that its write has happened, although the server has not run it for this call. If
 //! the client meant a new write, that write is lost without a sign. For example, "set on" times out but succeeds, and
@@ -11,7 +11,8 @@ use crate::guard::record::{Client, Record};
 /// environment variables (`is_local_to`).
 pub(super) fn may_share(call: &NewCall, client: &Client, earlier: &EarlierCall) -> bool {
     let record = &earlier.record;
-    let is_same_request = call.is_same_operation(record) && has_same_inputs(call, record) && record.is_local_to(client);
+    let is_same_request =
+        call.is_same_operation(record) && has_no_conflicting_answers(call, record) && record.is_local_to(client);
     if !is_same_request {
         return false;
     }
@@ -23,38 +24,52 @@ pub(super) fn may_share(call: &NewCall, client: &Client, earlier: &EarlierCall) 
     if call.may_run_only_once() {
         return true;
     }
-    // The guard has withheld a call, and quoted this result in its reply. A client that still calls again means a new
-    // write.
+    // The guard has already stopped one possible retry, and replied with a warning that quoted this result. A client
+    // that calls again despite that warning wants a new write.
     if record.was_shown_in_warning {
         return false;
     }
 
     match record.replay_until {
-        // Another write, such as "set off", has cleared the field when it was sent or ended.
+        // Another write, such as "set off", may have undone the earlier call, so its result is outdated.
         None => false,
         // The result must be recent. Yesterday's backup must not answer today's request.
         Some(until) => earlier.is_server_still_working(call.arrived_at) || call.arrived_at < until,
     }
 }
 
-/// The stored form of a call's inputs: two digests, separated by a space.
-///
-/// A server can ask for input, such as a confirmation. The client then calls again, with its answers in
-/// `inputResponses`, and with the server's `requestState`, which holds the answers of earlier rounds. The first digest
-/// covers both members, and the second only `inputResponses`. Earlier releases stored only the first.
-pub(in crate::guard) fn join_input_digests(answers_and_state: &str, answers: &str) -> String {
-    format!("{answers_and_state} {answers}")
-}
-
-/// Whether the call gives the server no other answers than the earlier one did. See [`join_input_digests`].
-fn has_same_inputs(call: &NewCall, record: &Record) -> bool {
-    let Some((answers_and_state, answers)) = call.inputs.as_deref().and_then(|inputs| inputs.split_once(' ')) else {
+/// Whether the user's answers allow sharing. A call that answers "no" must not get the result of a "yes".
+fn has_no_conflicting_answers(call: &NewCall, record: &Record) -> bool {
+    let Some(new) = call.inputs.as_deref().map(AnswerDigests::parse) else {
         // SDKs start a retry without the answers, and expect to be asked again.
         return true;
     };
-    let mut stored_digests = record.inputs.as_deref().unwrap_or_default().split(' ');
-    let has_same_answers_and_state = stored_digests.next() == Some(answers_and_state);
-    let has_same_answers = stored_digests.next() == Some(answers);
-    // After a resend, the server has asked again with a new `requestState`, so equal answers are enough.
-    has_same_answers_and_state || (record.is_resent && has_same_answers)
+    let Some(earlier) = record.inputs.as_deref().map(AnswerDigests::parse) else { return false };
+
+    // With `--trust-keys`, the guard may have sent the earlier call a second time. The server then asks its question
+    // again with a new `requestState`, so equal answers are enough.
+    new.with_state == earlier.with_state || (record.is_resent && new.without_state == earlier.without_state)
+}
+
+/// The digests of a client's answers to a server's questions, such as "yes" to "Confirm?".
+///
+/// To answer, the client repeats its call with `inputResponses`. It also echoes the server's `requestState`, which
+/// holds the answers to any earlier questions.
+pub(in crate::guard) struct AnswerDigests<'a> {
+    /// Covers `inputResponses` and `requestState`.
+    pub(in crate::guard) with_state: &'a str,
+    /// Covers only `inputResponses`. Earlier releases did not store it, so it is empty in their records.
+    pub(in crate::guard) without_state: &'a str,
+}
+
+impl<'a> AnswerDigests<'a> {
+    /// The text for the `inputs` column of the guard's journal.
+    pub(in crate::guard) fn encode(&self) -> String {
+        format!("{} {}", self.with_state, self.without_state)
+    }
+
+    fn parse(encoded: &'a str) -> Self {
+        let (with_state, without_state) = encoded.split_once(' ').unwrap_or((encoded, ""));
+        Self { with_state, without_state }
+    }
 }

@@ -95,7 +95,7 @@ fn an_sdk_may_throw_if_any_other_keyword_is_violated() {
 fn a_value_is_accepted_only_if_both_sdks_accept_it() {
     // Each row has a schema, a value that both SDKs accept, and a value that one of them may reject.
     let rows = json!([
-        // 2100 is no leap year.
+        // 2100 is not a leap year.
         [{ "format": "date-time" }, "2024-02-29T10:00:00+0000", "2100-02-29T10:00:00Z"],
         [{ "format": "email" }, "root@shop.test", "root@localhost"],
         [{ "format": "url" }, "https://shop.test/1", "/1"],
@@ -112,9 +112,9 @@ fn a_value_is_accepted_only_if_both_sdks_accept_it() {
         [{ "pattern": "^.{1,255}$" }, "a", ""],
         // JavaScript rounds the larger number down, and Python does not.
         [{ "maximum": 1_u64 << 53 }, 7, (1_u64 << 53) + 1],
-        // In JavaScript, `{}` inherits a `constructor`, which is no string.
+        // In JavaScript, `{}` inherits a `constructor`, which is not a string.
         [{ "properties": { "constructor": { "type": "string" } } }, { "constructor": "" }, {}],
-        // In draft 4, `1.0` is no integer.
+        // In draft 4, `1.0` is not an integer.
         [{ "$schema": "http://json-schema.org/draft-04/schema#", "type": "integer" }, 1, 1.0],
     ]);
     for row in rows.as_array().unwrap() {
@@ -185,7 +185,7 @@ fn an_sdk_may_throw_on_a_validation_that_would_never_end() {
 fn the_deepest_content_under_the_deepest_schema_fits_the_stack() {
     let list = json!({ "type": "array", "items": { "$ref": "#" } });
     // 15 levels and the `$ref` reach the guard's limit on nested schemas, and 128 is the JSON parser's limit. The
-    // innermost value, 1, is no array, so the verdict shows that the validator got there.
+    // innermost value, 1, is not an array, so the verdict shows that the validator got there.
     let schema = (0..15).fold(list, |inner, _| json!({ "allOf": [{}], "oneOf": [inner] }));
     assert_eq!(check(&schema, &nested_lists(128)), WrongShape);
 }

@@ -189,7 +189,7 @@ fn outcome_phrase(Obstacle { reason, earlier, is_foreign, payload }: &Obstacle) 
             "returned an error that hides its cause. It may have timed out after it took effect."
         }
         State::Stopped => "was stopped, but may have taken effect.",
-        // Only `Unknown` occurs, because a call without an effect is no obstacle.
+        // Only `Unknown` occurs, because a call without an effect is not an obstacle.
         State::Unknown | State::NeedsInput | State::Rejected | State::NotApplied => {
             // `record.state` is what the journal stored. If the call's guard died, that is still `Running`, while
             // `earlier.state` is `Unknown`.

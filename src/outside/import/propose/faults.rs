@@ -18,7 +18,7 @@ use crate::import::input::time::MILLISECOND_NS;
 use crate::import::run::received_response;
 use crate::import::task::{Call, Delivery, EffectVisibility, Outcome, Task, is_success};
 
-/// Real latencies vary. A difference within this is no fault.
+/// Real latencies vary. A difference within this is not a fault.
 const JITTER: SimDuration = SimDuration::ms(50);
 
 /// The faults of those calls that had one. `baseline` gives the normal latency and processing time.

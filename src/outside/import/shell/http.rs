@@ -45,7 +45,7 @@ impl Client {
         }
     }
 
-    /// `curl -G -d a=1` sends its data as the query of a `GET`. The `G` in `-dname=Gus` is no option.
+    /// `curl -G -d a=1` sends its data as the query of a `GET`. The `G` in `-dname=Gus` is not an option.
     fn forces_get(self, word: &str, attached_value: Option<&str>) -> bool {
         let is_cluster = self == Self::Curl && !word.starts_with("--");
         let option_letters = &word[..word.len() - attached_value.map_or(0, str::len)];
@@ -205,7 +205,7 @@ impl Request {
         }
     }
 
-    /// The first candidate with a scheme, or else the first that is no number. The value of an unknown option, such as
+    /// The first candidate with a scheme, or the first that is not a number. The value of an unknown option, such as
     /// the 3 in `--retry 3`, is a candidate too.
     fn url(&self) -> &str {
         let with_scheme = self.url_candidates.iter().find(|word| word.contains("://"));

@@ -86,7 +86,7 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
     by_command
 }
 
-/// Whether `echo` prints this text as it is: the shell expands nothing in it, and it is no option such as `-n`.
+/// Whether `echo` prints this text as it is: the shell expands nothing in it, and it is not an option such as `-n`.
 fn is_constant(text: &str) -> bool {
     !text.contains(['$', '`', '\\', '*', '?', '[', '{', '~']) && !text.starts_with('-')
 }

@@ -41,7 +41,7 @@ const OUTWARD_VERBS: &str = "send post submit notify enqueue pay charge refund t
 /// Programs whose operands may be any word, so that `grep send log.txt` is not taken for a write.
 const TEXT_TOOLS: &str = "grep egrep rg ag ack git find fd ls mkdir touch man pytest jest vitest cargo cd rm cp mv \
     which type sed awk wc diff poetry uv conda docker podman kind";
-/// Further programs that search or change their standard input. In `findstr send < log.txt`, `send` is no verb.
+/// Further programs that search or change their standard input. In `findstr send < log.txt`, `send` is not a verb.
 const FILTERS: &str = "findstr select-string sls jq yq tr fzf read sort uniq less more";
 /// Clients of a service, and how many words their subcommands have at most.
 const SERVICE_CLIENTS: [(&str, usize); 3] =

@@ -1,7 +1,7 @@
 //! Groups the [tokens] of a shell line into simple commands, and expands their words.
 //!
 //! For example, `TO=ann; echo hi | mail $TO` gives the commands `echo hi` and `mail ann`, the second with the input
-//! "hi". The assignment is remembered, but is no command.
+//! "hi". The assignment is remembered, but is not a command.
 //!
 //! Conditions are not evaluated, so the commands of every branch are returned. An invalid line is split at white space
 //! and separators instead, so that it cannot hide a write.

@@ -101,7 +101,7 @@ pub(super) fn wrapped_command(command: &Command) -> Option<Wrapped> {
     }
 
     // `kubectl exec POD -- COMMAND`, `doppler run -- COMMAND` and many more. In `npm run test -- ARGUMENTS`, however,
-    // the words after `--` are no command.
+    // the words after `--` are not a command.
     let after_verb = after_exec_or_run(arguments)?;
     if programs::is_runner(program) {
         return None;

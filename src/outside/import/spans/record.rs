@@ -127,7 +127,7 @@ impl SpanRecord {
     fn url_without_scheme(&self) -> Option<&str> {
         let url = self.string_attribute(&["url.full", "http.url"])?;
         match url.split_once("://") {
-            // In `/login?next=https://shop.test`, the text before `://` is no scheme.
+            // In `/login?next=https://shop.test`, the text before `://` is not a scheme.
             Some((scheme, after_scheme)) if !scheme.contains('/') => Some(after_scheme),
             _ => Some(url),
         }

@@ -137,7 +137,7 @@ fn unmark_unknown_protocols(tree: &SpanTree, steps: &Nearest<'_>, roles: &mut [S
     let has_protocol =
         |index: SpanIndex, protocol| tree.spans[index].request().is_some_and(|request| request.protocol == protocol);
 
-    // Such a span is no call if it wraps a model request or a read such as a `GET`.
+    // Such a span is not a call if it wraps a model request or a read such as a `GET`.
     let mut spans_answered_by_server = HashSet::new();
     for (index, span) in tree.spans.iter().enumerate() {
         let Some(parent) = tree.parent(index).filter(|parent| has_protocol(*parent, Protocol::Unknown)) else {

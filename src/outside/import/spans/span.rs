@@ -122,7 +122,7 @@ impl Span {
         }
     }
 
-    /// Whether it names no parent. A span whose parent is missing from the log is no root.
+    /// Whether it names no parent. A span whose parent is missing from the log is not a root.
     pub(in crate::import) const fn is_root(&self) -> bool {
         self.parent.is_none()
     }

@@ -12,7 +12,7 @@ use crate::import::access::Access;
 const GATEWAY_VERBS: &str = "execute exec run call invoke use dispatch perform gateway";
 const GATEWAY_NOUNS: &str = "action tool operation function method mcp api";
 
-/// The tool that a gateway is asked to call. `None` if `tool` is no gateway.
+/// The tool that a gateway is asked to call. `None` if `tool` is not a gateway.
 pub(super) fn gateway_action(tool: &str, input: &Map<String, Value>) -> Option<String> {
     let name = words::split(tool);
     // The verb is the last word that is not one of the nouns, such as `call` in `call_mcp_tool`.

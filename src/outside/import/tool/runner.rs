@@ -38,7 +38,7 @@ pub(super) fn source(tool: &str, input: &Map<String, Value>) -> Option<Source> {
 
     let is_shell = words::list_contains_any(SHELL_WORDS, &name_words);
     let is_interpreter = words::list_contains_any(INTERPRETER_WORDS, &name_words);
-    // `process_transaction` and `execute_trade` are no runners, even if they have a `command` or a `code`.
+    // `process_transaction` and `execute_trade` are not runners, even if they have a `command` or a `code`.
     let has_unrelated_word = name_words[runner_word_index..]
         .iter()
         .any(|word| !words::list_contains(RUNNER_WORDS, word) && !words::list_contains(RUNNER_SUFFIX_WORDS, word));
@@ -75,7 +75,7 @@ fn source_in_code_field(name_words: &[String], input: &Map<String, Value>) -> Op
     }
 
     let is_shell = if let Some(language) = first_text(input, &["language", "lang"]) {
-        // Shells have too many names to list, such as `gitbash` and `pwsh7`. C#, F# and Java's `jshell` are no shells.
+        // Shells have too many names to list, such as `gitbash` and `pwsh7`. C#, F# and Java's `jshell` are not shells.
         let language = language.to_lowercase();
         language.contains("sh") && !language.contains("sharp") && language != "jshell"
     } else {

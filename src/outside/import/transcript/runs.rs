@@ -1,12 +1,11 @@
 //! Turns the exports of the tracing tools Langfuse and `LangSmith` into conversations, one for each trace.
 //!
-//! Here, a *run* is one traced step of an agent, with its input and output. Langfuse calls it an observation. A tool's
-//! run, such as `{"run_type": "tool", "name": "pay", "inputs": ..., "outputs": ...}`, gives a call and a result. A
-//! model's run gives a message. A *patch* is a second record with the same id, which completes a run.
+//! A *traced step* is one action of an agent, with its input and output. `LangSmith` calls it a run, and Langfuse an
+//! observation. A tool's step, such as `{"run_type": "tool", "name": "pay", ...}`, gives a call and a result. A model's
+//! step gives a message. A *patch* is a second record with the same id, which completes a step.
 //!
-//! Most exports *mark* a tool's run with the type `tool`. Others log it as a general `SPAN`, like the framework's own
-//! steps. So all runs are kept until the end of the file, and then [`Runs::tool_names`] decides which are tools. That
-//! method and `RunKind::of` are in [`tools`].
+//! Most exports *mark* a tool's step with the type `tool`. Others log it as a general `SPAN`, like the framework's own
+//! steps. So all steps are kept until the end of the file, and then [`tools`] decides which are tool calls.
 
 mod tools;
 
@@ -21,19 +20,19 @@ use super::{Entry, Stamp, unread};
 use crate::import::format::Format;
 use crate::import::input::item::keyword;
 use crate::import::input::time;
-use crate::import::memory::{self, MemoryUsage, RUN_WEIGHT};
+use crate::import::memory::{self, MemoryUsage, TRACED_STEP_WEIGHT};
 use crate::import::options::TrackedOptions;
 
 const LANGFUSE_TYPES: [&str; 10] =
     ["TOOL", "SPAN", "GENERATION", "EVENT", "AGENT", "CHAIN", "RETRIEVER", "EVALUATOR", "EMBEDDING", "GUARDRAIL"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum RunKind {
-    /// A run with the type of a tool, or one that `--match` names.
+enum StepKind {
+    /// A step with the type of a tool, or one that `--match` names.
     MarkedTool,
     /// A general span that is named like a write, such as `create_order`.
     WriteSpan,
-    /// Any other general span that could be a tool. [`Runs::tool_names`] needs more evidence for this kind.
+    /// Any other general span that could be a tool. [`TracedSteps::tool_names`] needs more evidence for this kind.
     FunctionSpan,
     Model,
     Other,
@@ -42,9 +41,9 @@ enum RunKind {
 }
 
 #[derive(Debug)]
-struct Run {
+struct TracedStep {
     format: Format,
-    kind: RunKind,
+    kind: StepKind,
     line: usize,
     name: Value,
     trace: Value,
@@ -58,16 +57,16 @@ struct Run {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Runs {
-    all: Vec<Run>,
-    /// `LangSmith` sends a run in two parts, `post` and `patch`, with the same id.
+pub(super) struct TracedSteps {
+    all: Vec<TracedStep>,
+    /// `LangSmith` sends a step in two parts, `post` and `patch`, with the same id.
     index_by_id: HashMap<String, usize>,
     /// The ids of the calls that models asked for, by the tool's name.
     call_ids_by_requested_tool: HashMap<String, HashSet<String>>,
 }
 
-impl Runs {
-    /// Adds a run and its children. Returns the memory that they take, or `None` if it is not a run.
+impl TracedSteps {
+    /// Adds a step and its children. Returns the memory that they take, or `None` if it is not a step.
     pub(super) fn add(&mut self, mut record: Value, line: usize, options: &TrackedOptions) -> Option<MemoryUsage> {
         let langfuse_type = record["type"].as_str().map(|kind| keyword(kind).to_uppercase());
         let (format, run_type) = match (record["run_type"].as_str(), langfuse_type.as_deref()) {
@@ -77,35 +76,35 @@ impl Runs {
             // A record without any type is a patch.
             (None, None) => (Format::LangSmith, None),
         };
-        let kind = run_type.map_or(RunKind::PatchOnly, |run_type| RunKind::of(run_type, &record, options));
+        let kind = run_type.map_or(StepKind::PatchOnly, |run_type| StepKind::of(run_type, &record, options));
 
         let index = self.find_or_insert(record["id"].as_str(), format, line);
-        let run = &mut self.all[index];
-        if run.kind == RunKind::PatchOnly {
-            run.kind = kind;
+        let step = &mut self.all[index];
+        if step.kind == StepKind::PatchOnly {
+            step.kind = kind;
         }
 
         // Of a model's output, only the requested calls and the text are kept.
         let output = take_field(&mut record, &["output", "outputs"]);
-        match (run.kind, output) {
-            (RunKind::Model, Some(output)) => {
+        match (step.kind, output) {
+            (StepKind::Model, Some(output)) => {
                 for (name, id) in unread::requested_calls(&output) {
                     self.call_ids_by_requested_tool.entry(name).or_default().insert(id);
                 }
-                run.output = JsonText::of(&reply_text(&output).into());
+                step.output = JsonText::of(&reply_text(&output).into());
             }
-            (RunKind::Other, _) | (_, None) => {}
-            (_, Some(output)) => run.output = JsonText::of(&output),
+            (StepKind::Other, _) | (_, None) => {}
+            (_, Some(output)) => step.output = JsonText::of(&output),
         }
-        run.update(&mut record);
+        step.update(&mut record);
 
-        let names = [&record["id"], &run.name, &run.trace].into_iter().filter_map(Value::as_str);
-        let error_bytes = run.status_message.to_string().len();
-        let text_bytes = run.input.0.len() + run.output.0.len() + error_bytes + memory::bytes_for_long_names(names);
-        let mut usage = MemoryUsage { weight: RUN_WEIGHT, text_bytes };
+        let names = [&record["id"], &step.name, &step.trace].into_iter().filter_map(Value::as_str);
+        let error_bytes = step.status_message.to_string().len();
+        let text_bytes = step.input.0.len() + step.output.0.len() + error_bytes + memory::bytes_for_long_names(names);
+        let mut usage = MemoryUsage { weight: TRACED_STEP_WEIGHT, text_bytes };
 
-        // Nested runs belong to their parent's trace. A parent without a trace id lends them its own id.
-        let trace = if run.trace.is_null() { record["id"].clone() } else { run.trace.clone() };
+        // Nested steps belong to their parent's trace. A parent without a trace id lends them its own id.
+        let trace = if step.trace.is_null() { record["id"].clone() } else { step.trace.clone() };
         self.add_children(&mut record, &trace, line, options, &mut usage);
         Some(usage)
     }
@@ -134,7 +133,7 @@ impl Runs {
             }
             self.index_by_id.insert(id.to_owned(), self.all.len());
         }
-        self.all.push(Run::new(format, line));
+        self.all.push(TracedStep::new(format, line));
         self.all.len() - 1
     }
 
@@ -142,11 +141,11 @@ impl Runs {
         !self.tool_names().is_empty()
     }
 
-    /// How many calls a model asked for, of tools that have no run.
+    /// How many calls a model asked for, of tools that have no step.
     pub(super) fn untraced_calls(&self) -> usize {
         let names = self.tool_names();
         let is_traced = |tool: &str| names.iter().any(|name| is_named_after(name, tool));
-        // `final_result` and `final_answer` are pseudo-tools that carry the model's answer, so they have no run.
+        // `final_result` and `final_answer` are pseudo-tools that carry the model's answer, so they have no step.
         self.call_ids_by_requested_tool
             .iter()
             .filter(|(tool, _)| !is_traced(tool) && !tool.starts_with("final_"))
@@ -154,39 +153,40 @@ impl Runs {
             .sum()
     }
 
-    /// The line of each patch that ends a run whose start is missing. Nothing shows whether that run was a tool's.
+    /// The line of each patch that ends a step whose start is missing. Nothing shows whether that step was a tool's.
     pub(super) fn lines_of_results_without_call(&self, options: &TrackedOptions) -> Vec<usize> {
-        let has_result = |run: &Run| run.is_error() || !run.output.is_empty();
-        let patches = self.all.iter().filter(|run| run.kind == RunKind::PatchOnly && has_result(run));
-        patches.filter(|run| options.selects_trace(&content::identifier(&run.trace))).map(|run| run.line).collect()
+        let has_result = |step: &TracedStep| step.is_error() || !step.output.is_empty();
+        let patches = self.all.iter().filter(|step| step.kind == StepKind::PatchOnly && has_result(step));
+        patches.filter(|step| options.selects_trace(&content::identifier(&step.trace))).map(|step| step.line).collect()
     }
 
     pub(super) fn into_conversations(mut self, options: &TrackedOptions) -> Vec<Conversation> {
-        // If `pay` has marked runs, a general span named `pay` is dropped, so that no call counts twice. Otherwise such
+        // If `pay` has marked steps, a general span named `pay` is dropped, so no call counts twice. Otherwise such
         // spans are the tool's calls.
         let marked = self.marked_tool_names();
         let unmarked: HashSet<String> = self.tool_names().difference(&marked).map(|name| (*name).to_owned()).collect();
-        self.all
-            .retain(|run| matches!(run.kind, RunKind::MarkedTool | RunKind::Model) || unmarked.contains(run.name()));
+        self.all.retain(|step| {
+            matches!(step.kind, StepKind::MarkedTool | StepKind::Model) || unmarked.contains(step.name())
+        });
 
         let mut traces: BTreeMap<String, Vec<EntrySlot>> = BTreeMap::new();
-        for (index, run) in self.all.iter().enumerate() {
-            traces.entry(content::identifier(&run.trace)).or_default().extend(run.slots(index));
+        for (index, step) in self.all.iter().enumerate() {
+            traces.entry(content::identifier(&step.trace)).or_default().extend(step.slots(index));
         }
         traces.into_iter().map(|(trace, slots)| self.conversation(&trace, slots, options)).collect()
     }
 
     fn conversation(&self, trace: &str, mut slots: Vec<EntrySlot>, options: &TrackedOptions) -> Conversation {
-        // Exports list the newest run first, so the order in the file cannot be used.
-        slots.sort_by_key(|slot| (slot.time, slot.run_start));
+        // Exports list the newest step first, so the order in the file cannot be used.
+        slots.sort_by_key(|slot| (slot.time, slot.step_start));
         // Only a conversation of chat messages needs the id of the JSON container around it.
         let unused_container = 0;
         let mut conversation = Conversation::new(trace, unused_container);
         for slot in slots {
-            let run = &self.all[slot.run_index];
-            let time = if slot.kind == EntryKind::Call { run.start } else { run.end };
-            let stamp = Stamp { line: run.line, time, ..Stamp::default() };
-            conversation.add(run.entry(&slot), stamp, Some(run.format), options);
+            let step = &self.all[slot.step_index];
+            let time = if slot.kind == EntryKind::Call { step.start } else { step.end };
+            let stamp = Stamp { line: step.line, time, ..Stamp::default() };
+            conversation.add(step.entry(&slot), stamp, Some(step.format), options);
         }
         conversation
     }
@@ -201,19 +201,19 @@ enum EntryKind {
 
 /// The place of one entry in a conversation. The entry itself is built after sorting.
 struct EntrySlot {
-    /// Never earlier than `run_start`.
+    /// Never earlier than `step_start`.
     time: Option<u64>,
     /// Orders the entries that have the same time.
-    run_start: Option<u64>,
-    run_index: usize,
+    step_start: Option<u64>,
+    step_index: usize,
     kind: EntryKind,
 }
 
-impl Run {
+impl TracedStep {
     fn new(format: Format, line: usize) -> Self {
         Self {
             format,
-            kind: RunKind::PatchOnly,
+            kind: StepKind::PatchOnly,
             line,
             name: Value::Null,
             trace: Value::Null,
@@ -246,7 +246,7 @@ impl Run {
         if let Some(level) = take_field(record, &["level"]) {
             self.has_error_level = level == "ERROR";
         }
-        if !matches!(self.kind, RunKind::Model | RunKind::Other)
+        if !matches!(self.kind, StepKind::Model | StepKind::Other)
             && let Some(input) = take_field(record, &["input", "inputs"])
         {
             self.input = JsonText::of(&input);
@@ -266,23 +266,27 @@ impl Run {
         self.has_error_level || (self.has_status_message() && self.format == Format::LangSmith)
     }
 
-    fn slots(&self, run_index: usize) -> Vec<EntrySlot> {
-        let slot =
-            |time: Option<u64>, kind| EntrySlot { time: time.max(self.start), run_start: self.start, run_index, kind };
+    fn slots(&self, step_index: usize) -> Vec<EntrySlot> {
+        let slot = |time: Option<u64>, kind| EntrySlot {
+            time: time.max(self.start),
+            step_start: self.start,
+            step_index,
+            kind,
+        };
         match self.kind {
-            RunKind::Model => vec![slot(self.end, EntryKind::Reply)],
-            RunKind::MarkedTool | RunKind::WriteSpan | RunKind::FunctionSpan => {
+            StepKind::Model => vec![slot(self.end, EntryKind::Reply)],
+            StepKind::MarkedTool | StepKind::WriteSpan | StepKind::FunctionSpan => {
                 let has_ended = self.end.is_some() || self.is_error() || !self.output.is_empty();
                 let call = slot(self.start, EntryKind::Call);
                 if has_ended { vec![call, slot(self.end, EntryKind::Result)] } else { vec![call] }
             }
-            RunKind::Other | RunKind::PatchOnly => Vec::new(),
+            StepKind::Other | StepKind::PatchOnly => Vec::new(),
         }
     }
 
     fn entry(&self, slot: &EntrySlot) -> Entry {
-        // The run's index serves as the id that pairs its call with its result.
-        let id = slot.run_index.into();
+        // The step's index serves as the id that pairs its call with its result.
+        let id = slot.step_index.into();
         match slot.kind {
             EntryKind::Reply => Entry::AssistantMessage(message_text(&self.output.value())),
             EntryKind::Call => {
@@ -325,7 +329,7 @@ impl JsonText {
     }
 }
 
-/// Takes a field of a run, by its names in Langfuse and `LangSmith`. `None` if it is absent or null.
+/// Takes a field of a step, by its names in Langfuse and `LangSmith`. `None` if it is absent or null.
 fn take_field(record: &mut Value, names: &[&str]) -> Option<Value> {
     names.iter().filter_map(|name| record.get_mut(name).map(Value::take)).find(|value| !value.is_null())
 }

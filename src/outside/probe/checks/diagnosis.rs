@@ -29,7 +29,7 @@ impl Runner<'_> {
             for _ in 0..DIAGNOSIS_BURSTS {
                 self.send_burst(&request).await;
             }
-            self.await_steady_count().await;
+            self.count_until_steady().await;
             for _ in 0..DIAGNOSIS_RETRIES {
                 self.send(Role::Retry, &request).await;
             }

@@ -63,12 +63,12 @@ impl<'a> Runner<'a> {
 
         // An abandoned handler may still be running.
         sleep(handler_time).await;
-        self.count_without_waiting().await;
+        self.count_now().await;
 
         let used_operations = history::operations(steps);
         for operation in used_operations.iter().map(|index| &operations[*index]) {
             let template = if self.changed_body_claimed_key(operation) { changed } else { original };
-            self.retry(&template.request(operation)).await;
+            self.retry_until_final(&template.request(operation)).await;
             if !self.observations.got_final_answer(self.trial.last()) {
                 // The key is stuck, which ends the history.
                 let effects_to_await = 0;

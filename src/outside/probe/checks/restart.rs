@@ -46,7 +46,7 @@ impl Runner<'_> {
                 Err(error) => self.trial.problem = Some(format!("--restart-command {error}")),
             }
         }
-        self.finish_single_operation(Check::Restart).await;
+        self.finish_trial_expecting_one_effect(Check::Restart).await;
     }
 
     async fn restart_service(&mut self, request: &Request) -> Result<(), RestartError> {

@@ -32,20 +32,20 @@ impl Runner<'_> {
         let template = &self.target.template;
         self.send(Role::First, &template.request(&template.new_operation().without_key())).await;
         if self.trial.first().success().is_none() {
-            return self.finish_single_operation(Check::MissingKey).await;
+            return self.finish_trial_expecting_one_effect(Check::MissingKey).await;
         }
         let Some(other_data) = self.target.variants.get(&Check::ChangedBody) else {
-            return self.finish_single_operation(Check::MissingKey).await;
+            return self.finish_trial_expecting_one_effect(Check::MissingKey).await;
         };
 
-        self.await_effects(1).await;
+        self.count_until_effects_reach(1).await;
         sleep(STORE_WAIT).await;
         self.send(Role::OtherBody, &other_data.request(&other_data.new_operation().without_key())).await;
         let expected_effects = self.trial.successes().count() as u64;
         self.finish_trial(Check::MissingKey, expected_effects).await;
 
         self.send(Role::Control, &other_data.new_request()).await;
-        self.finish_single_operation(Check::MissingKey).await;
+        self.finish_trial_expecting_one_effect(Check::MissingKey).await;
     }
 
     /// Reuses a key for a *variant*, which is the same request with another body, user or URL. Then sends the control.
@@ -53,7 +53,7 @@ impl Runner<'_> {
         let variant = &self.target.variants[&check];
         let request = self.target.template.new_request();
         if !self.send_first_request(&request).await {
-            return self.finish_single_operation(check).await;
+            return self.finish_trial_expecting_one_effect(check).await;
         }
         sleep(STORE_WAIT).await;
 
@@ -83,7 +83,7 @@ impl Runner<'_> {
         expected_effects: u64,
         other_user_before: Option<u64>,
     ) -> Option<u64> {
-        self.await_effects(expected_effects).await;
+        self.count_until_effects_reach(expected_effects).await;
         self.trial.counted_as_other_user = match (other_user_before, self.other_user_count(role).await) {
             (Some(before), Some(after)) => after.checked_sub(before),
             _ => None,

@@ -51,7 +51,7 @@ impl Judge<'_> {
     /// order 2". The comparison has thus learned to disregard the order number, and calls all such results `Unclear`.
     /// So those results are compared again, by a fixed rule that has learned nothing.
     fn unclear_results_show_two_effects(&self) -> bool {
-        // A response with `Idempotent-Replayed: true` is no new effect, whatever it says. So first require two
+        // A response with `Idempotent-Replayed: true` is not a new effect, whatever it says. So first require two
         // different successes without such a mark.
         let responses = self.observations.results(self.trial).map(|reply| &reply.evidence);
         let fewest_possible_effects = evidence::estimate(responses).min;

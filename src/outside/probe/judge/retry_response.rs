@@ -63,7 +63,7 @@ impl Judge<'_> {
         if self.retry_got_final_answer() {
             Ok(())
         } else if retry.is_temporary_error() || retry.success().is_some() {
-            // A success that is no final answer only asks the client to wait, as a 202 does.
+            // A success that is not a final answer only asks the client to wait, as a 202 does.
             Err(self.stuck_key_finding())
         } else {
             Err(fail(Defect::RetryFails, format!("the retry {occasion} got {}", retry.describe_status())))

@@ -75,7 +75,7 @@ impl Runner<'_> {
         self.poll_count(1, FIRST_EFFECT_TIMEOUT_MIN).await;
         // `poll_count` has just measured this lag.
         self.meter.first_lag = self.meter.longest_lag;
-        self.await_steady_count().await;
+        self.count_until_steady().await;
 
         if self.is_counting() {
             self.observations.counting = match self.trial.count_increase() {
@@ -87,14 +87,14 @@ impl Runner<'_> {
 
     /// Counts, waiting a limited time until the trial has `expected` effects.
     /// With 0, it counts once and does not wait.
-    pub(in crate::probe) async fn await_effects(&mut self, expected: u64) {
+    pub(in crate::probe) async fn count_until_effects_reach(&mut self, expected: u64) {
         let usual_time_to_effect = self.meter.first_lag + self.observations.latency;
         self.poll_count(expected, EFFECT_TIMEOUT_MIN + 3 * usual_time_to_effect).await;
     }
 
     /// Waits for the effect of a new operation that has succeeded. If none shows, the count has stalled.
     pub(in crate::probe) async fn await_effect_or_distrust_count(&mut self) {
-        self.await_effects(1).await;
+        self.count_until_effects_reach(1).await;
         if self.effects() == Some(0) {
             self.observations.counting = Counting::StoppedRising;
         }
@@ -124,7 +124,7 @@ impl Runner<'_> {
     ///
     /// Allows one period for each request of the trial, because a queue may apply them one at a time. A count that
     /// keeps rising well beyond that is noisy.
-    pub(in crate::probe) async fn await_steady_count(&mut self) {
+    pub(in crate::probe) async fn count_until_steady(&mut self) {
         const SPARE_PERIODS: usize = 4;
         for _ in 0..self.trial.exchanges.len() + SPARE_PERIODS {
             if !self.is_counting() {
@@ -139,7 +139,7 @@ impl Runner<'_> {
     }
 
     /// Waits for effects that come much later than the first one did, and allows for that delay from then on.
-    pub(in crate::probe) async fn await_late_effects(&mut self) {
+    pub(in crate::probe) async fn count_after_long_pause(&mut self) {
         if self.is_counting() {
             sleep(IDLE_WAIT).await;
             if self.attribute_increase().await.is_some_and(|increase| increase > 0) {
@@ -149,7 +149,7 @@ impl Runner<'_> {
         }
     }
 
-    /// Waits for `expected` effects and for any further ones, then stores the trial under `check`.
+    /// Waits for `expected` effects and for any further ones, stores the trial under `check`, and starts an empty one.
     pub(in crate::probe) async fn finish_trial(&mut self, check: Check, expected: u64) {
         let trial = self.take_settled_trial(expected).await;
         let lacks_effect = self.observations.effects(&trial).is_some_and(|effects| effects < expected);
@@ -163,8 +163,8 @@ impl Runner<'_> {
 
     /// Waits for `expected` effects and for any further ones, then returns the trial and starts an empty one.
     pub(in crate::probe) async fn take_settled_trial(&mut self, expected: u64) -> Trial {
-        self.await_effects(expected).await;
-        self.await_steady_count().await;
+        self.count_until_effects_reach(expected).await;
+        self.count_until_steady().await;
         mem::take(&mut self.trial)
     }
 

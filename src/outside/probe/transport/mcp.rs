@@ -139,7 +139,7 @@ impl Channel for SideChannel<'_> {
 
         let status = response.status().as_u16();
         let message = find_response(response.headers(), response.body());
-        // An error page in JSON also has an `error` member, but it is no JSON-RPC response.
+        // An error page in JSON also has an `error` member, but it is not a JSON-RPC response.
         let message = message.filter(|message| message.json["jsonrpc"].is_string() || response.status().is_success());
         let message = message.ok_or(TransportError::Status { method, status })?;
         let (head, _body) = response.into_parts();

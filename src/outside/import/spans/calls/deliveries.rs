@@ -21,7 +21,7 @@ use crate::import::task::{Delivery, Key, Outcome};
 
 impl Builder<'_> {
     pub(super) fn add_deliveries(&mut self) {
-        // A proxy's span is no delivery, but it may be the only span that recorded the key.
+        // A proxy's span is not a delivery, but it may be the only span that recorded the key.
         for (index, _, request) in self.spans_with_role(SpanRole::Proxy) {
             if let Some(caller) = self.caller_by_ancestry(index) {
                 self.calls.nodes[caller].call.key.fill_from(&request.key);
@@ -145,7 +145,7 @@ impl Builder<'_> {
             is_replay: request.is_replay,
             // Two direct deliveries show that the client's library resent the request, since no proxy could copy it.
             is_direct: request.protocol == Protocol::Http && !has_span_in_between,
-            // Deliveries of one message to different consumers are no duplicates.
+            // Deliveries of one message to different consumers are not duplicates.
             consumer: is_message.then(|| Fingerprint::of((&span.service, span.name, request.message_id))),
             ..Delivery::default()
         };

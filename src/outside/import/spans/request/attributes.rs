@@ -31,7 +31,8 @@ pub(super) fn idempotency_key(record: &SpanRecord, options: &TrackedOptions) -> 
 }
 
 fn is_usual_key_name(name: &str) -> bool {
-    // The endings are those of "key", "token" and "id". This cheap test rules out most attributes.
+    // A key's name ends in "key", "token" or "id". Testing the last two letters first spares most attributes the slower
+    // `fields::is_key`.
     ["ey", "EY", "en", "EN", "id", "Id", "ID"].iter().any(|ending| name.ends_with(ending))
         && !name.contains("response")
         && (fields::is_key(name) || name.rsplit_once('.').is_some_and(|(_, last)| fields::is_key(last)))
@@ -76,7 +77,8 @@ pub(super) fn as_arguments(
         return None;
     }
 
-    // The attributes that tell calls apart (*labels*) are kept first, and only the loss of one of those is reported.
+    // If there are too many, prefer those that tell operations apart, such as `order.id`, to others, such as `note`.
+    // Dropping an identifying one could make two operations look alike, so only that is reported to the user.
     if attributes.len() > ATTRIBUTES_MAX {
         let (identifying, others): (Vec<_>, Vec<_>) =
             attributes.into_iter().partition(|(name, _)| LabelKind::from_attribute_name(name).is_some());

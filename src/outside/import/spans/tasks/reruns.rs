@@ -29,7 +29,7 @@ use crate::import::spans::tree::SpanIndex;
 struct RerunId {
     /// See [`incoming_call_group`].
     incoming_call_group: Option<usize>,
-    /// If two consumers each process a message once, their calls are no repeats. `None` if no message is involved.
+    /// If two consumers each process a message once, their calls are not repeats. `None` if no message is involved.
     consumer_and_message: Option<Fingerprint>,
     route_and_payload: Fingerprint,
     /// 0 for A and C, and 1 for B and D.

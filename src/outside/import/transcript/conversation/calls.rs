@@ -88,7 +88,7 @@ impl Conversation {
         // call writes.
         let first_use = &uses[0];
         if first_use.access == Access::Read && first_use.is_command() {
-            // A command such as `gh auth login` is no write, but may explain why a failed write later succeeds.
+            // A command such as `gh auth login` is not a write, but may explain why a failed write later succeeds.
             self.changes.command_starts.push(self.step);
         }
 

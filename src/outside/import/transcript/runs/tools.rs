@@ -1,21 +1,21 @@
-//! Decides which *runs*, the traced steps of an agent in Langfuse or `LangSmith`, are tool calls.
+//! Decides which steps of an agent, as traced by Langfuse or `LangSmith`, are tool calls.
 //!
-//! Most exports *mark* a tool's run with the type `tool`. Others log it as a general `SPAN`, like the framework's own
-//! steps. [`RunKind::of`] classifies each run as it is read, and [`Runs::tool_names`] decides at the end of the file.
+//! Most exports *mark* a tool's step with the type `tool`. Others log it as a general `SPAN`, like the framework's own
+//! steps. [`StepKind::of`] classifies each step as it is read, and [`TracedSteps::tool_names`] decides at the end.
 //!
-//! For example, a span named `create_order` is a `WriteSpan`. In an export without marked runs, it is a tool call.
+//! For example, a span named `create_order` is a `WriteSpan`. In an export without marked steps, it is a tool call.
 
 use std::collections::HashSet;
 
 use serde_json::Value;
 
-use super::{Run, RunKind, Runs};
+use super::{StepKind, TracedStep, TracedSteps};
 use crate::evidence::words;
 use crate::import::access::{self, Access};
 use crate::import::options::TrackedOptions;
 use crate::import::tool::named_arguments;
 
-impl RunKind {
+impl StepKind {
     /// `run_type` is in lower case in `LangSmith`, and in upper case in Langfuse.
     pub(super) fn of(run_type: &str, record: &Value, options: &TrackedOptions) -> Self {
         match run_type {
@@ -23,7 +23,7 @@ impl RunKind {
             "llm" | "GENERATION" => return Self::Model,
             _ => {}
         }
-        // `--match` makes any other run a tool.
+        // `--match` makes any other step a tool.
         if let Some(name) = record["name"].as_str()
             && options.note_matching_patterns(|pattern| pattern.matches_tool(name, &Value::Null))
         {
@@ -31,7 +31,7 @@ impl RunKind {
         }
         match run_type {
             "SPAN" if is_write_span(record) => Self::WriteSpan,
-            // A span that gets the whole conversation is a step of the framework, and no tool.
+            // A span that gets the whole conversation is a step of the framework, not a tool.
             "SPAN" if !named_arguments(record["input"].clone()).contains_key("messages") => Self::FunctionSpan,
             _ => Self::Other,
         }
@@ -57,10 +57,10 @@ fn is_write_span(span: &Value) -> bool {
     !arguments.contains_key("messages")
 }
 
-impl Runs {
-    /// The names of the runs that count as tool calls. If one span counts, so do all others with its name.
+impl TracedSteps {
+    /// The names of the steps that count as tool calls. If one span counts, so do all others with its name.
     ///
-    /// A general span counts if a model asked for that tool, and the tool has no marked run. Otherwise:
+    /// A general span counts if a model asked for that tool, and the tool has no marked step. Otherwise:
     ///
     /// | Span | The export marks some tools | The export marks none |
     /// |---|---|---|
@@ -77,38 +77,39 @@ impl Runs {
             .keys()
             .filter(|tool| !names.iter().any(|name| is_named_after(name, tool)))
             .collect();
-        let was_requested = |run: &Run| unmarked_requested_tools.iter().any(|tool| is_named_after(run.name(), tool));
+        let was_requested =
+            |step: &TracedStep| unmarked_requested_tools.iter().any(|tool| is_named_after(step.name(), tool));
 
-        for run in &self.all {
-            let is_tool = match run.kind {
-                RunKind::WriteSpan => !export_marks_tools || run.has_error_level || was_requested(run),
-                RunKind::FunctionSpan => was_requested(run) || (!export_marks_tools && run.is_failed_function()),
+        for step in &self.all {
+            let is_tool = match step.kind {
+                StepKind::WriteSpan => !export_marks_tools || step.has_error_level || was_requested(step),
+                StepKind::FunctionSpan => was_requested(step) || (!export_marks_tools && step.is_failed_function()),
                 _ => false,
             };
             if is_tool {
-                names.insert(run.name());
+                names.insert(step.name());
             }
         }
         names
     }
 
     pub(super) fn marked_tool_names(&self) -> HashSet<&str> {
-        self.all.iter().filter(|run| run.kind == RunKind::MarkedTool).map(Run::name).collect()
+        self.all.iter().filter(|step| step.kind == StepKind::MarkedTool).map(TracedStep::name).collect()
     }
 }
 
-impl Run {
-    /// Whether the run failed, has arguments, and is named like a function, such as `sync_ledger`.
+impl TracedStep {
+    /// Whether the step failed, has arguments, and is named like a function, such as `sync_ledger`.
     fn is_failed_function(&self) -> bool {
         let is_snake_case = self.name().contains('_') && !self.name().contains(['<', ' ']);
         self.has_error_level && is_snake_case && !named_arguments(self.input.value()).is_empty()
     }
 }
 
-/// Whether two names mean the same tool. Either may have a prefix: the run `execute_tool pay` matches the tool `pay`,
-/// and the run `pay` matches the tool `shop_pay`.
-pub(super) fn is_named_after(run: &str, tool: &str) -> bool {
-    run.split(|letter: char| !letter.is_alphanumeric() && !"_-".contains(letter)).any(|part| part == tool)
-        || run.ends_with(tool)
-        || (!run.is_empty() && tool.ends_with(run))
+/// Whether two names mean the same tool. Either may have a prefix: the step `execute_tool pay` matches the tool
+/// `pay`, and the step `pay` matches the tool `shop_pay`.
+pub(super) fn is_named_after(step: &str, tool: &str) -> bool {
+    step.split(|letter: char| !letter.is_alphanumeric() && !"_-".contains(letter)).any(|part| part == tool)
+        || step.ends_with(tool)
+        || (!step.is_empty() && tool.ends_with(step))
 }

@@ -115,8 +115,8 @@ impl Runner<'_> {
         for request in &requests {
             self.send(Role::First, request).await;
         }
-        self.await_effects(OPERATIONS as u64).await;
-        self.retry(&requests[0]).await;
+        self.count_until_effects_reach(OPERATIONS as u64).await;
+        self.retry_until_final(&requests[0]).await;
         self.finish_trial(Check::History, OPERATIONS as u64).await;
         self.keep_if_reproduced(previous, defect)
     }

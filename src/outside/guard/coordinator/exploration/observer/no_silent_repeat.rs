@@ -70,7 +70,7 @@ impl Observer {
 
     /// The writes that rule 2 allows a repeat to run again.
     fn open_to_identical_repeat(&self, guard: usize, known: Knowledge) -> Writes {
-        // A result such as "Request timed out" is no clear success, even if the server does not flag it as an error.
+        // A result such as "Request timed out" is not a clear success, even if the server does not flag it as an error.
         let no_clear_success = known.errors | self.stopped_by_person | self.reading_like_timeout;
         // A success is of no use if it is stale, as when a later write may have undone it, or is for another database.
         let no_usable_success = no_clear_success | self.stale | self.writes_in_other_environment(guard);

@@ -1,0 +1,122 @@
+//! The probe's `disconnect` check: does a service write twice if a client hangs up and then retries?
+//!
+//! For example, an order usually takes 100 ms (`observations.latency`). The probe sends one, hangs up before that time
+//! is over, and retries under the same key. The service's handler may carry on without its client, so the retry must
+//! not create a second order.
+//!
+//! Each hang-up with its retry is one *trial*. Its requests and counted effects collect in `self.trial`, until
+//! `finish_trial` stores them for judging and starts an empty trial.
+
+use std::time::Duration;
+
+use tokio::time::sleep;
+
+use super::STORE_WAIT;
+use crate::probe::Check;
+use crate::probe::catalog::{DISCONNECT_WAITS_MAX, HANG_UPS_RETRIED_AT_ONCE, HANG_UPS_RETRIED_LATER};
+use crate::probe::runner::{POLL_INTERVAL, Runner};
+use crate::probe::transport::Delivery;
+use crate::probe::trial::{Role, Trial};
+
+/// The plan for one trial of `disconnect`: when to hang up, and when to retry.
+#[derive(Clone, Copy)]
+enum HangUp {
+    /// Hang up `after` sending the whole request, and retry while its handler may still be running.
+    ThenRetryAtOnce { after: Duration },
+    /// Hang up `after` sending the whole request, and retry once its handler should have ended.
+    ThenRetryLater { after: Duration },
+    /// Hang up after half of the body, and retry once the service has had time to deal with that half.
+    MidBody,
+}
+
+impl HangUp {
+    const fn is_retried_at_once(self) -> bool {
+        matches!(self, Self::ThenRetryAtOnce { .. })
+    }
+}
+
+/// Whether a trial of `disconnect` tested anything.
+#[derive(PartialEq, Eq)]
+enum Coverage {
+    Tested,
+    /// The retry got 429, so the abandoned request may have got 429 too, and never reached the handler.
+    MaybeRateLimited,
+}
+
+impl Runner<'_> {
+    /// Hangs up at several points of a request and retries it, until a trial fails.
+    pub(super) async fn disconnect(&mut self) {
+        for hang_up in self.planned_hang_ups() {
+            // A retry that meets the running handler may be told to wait, which makes the check slow. So after a few
+            // such waits, skip the remaining immediate retries.
+            let waits =
+                self.observations.trials_of(Check::Disconnect).iter().filter(|trial| was_told_to_wait(trial)).count();
+            if hang_up.is_retried_at_once() && waits >= DISCONNECT_WAITS_MAX {
+                continue;
+            }
+
+            let coverage = self.hang_up_and_retry(hang_up).await;
+            if coverage == Coverage::MaybeRateLimited && !self.has_failed_or_is_unknown(Check::Disconnect) {
+                self.hang_up_and_retry(hang_up).await;
+            }
+            if self.has_failed_or_is_unknown(Check::Disconnect) {
+                return;
+            }
+        }
+    }
+
+    fn planned_hang_ups(&self) -> Vec<HangUp> {
+        let latency = self.observations.latency;
+        let at_once =
+            HANG_UPS_RETRIED_AT_ONCE.map(|percent| HangUp::ThenRetryAtOnce { after: latency * percent / 100 });
+        let later = HANG_UPS_RETRIED_LATER.map(|percent| HangUp::ThenRetryLater { after: latency * percent / 100 });
+        let mid_body = self.target.template.can_truncate().then_some(HangUp::MidBody);
+        at_once.into_iter().chain(later).chain(mid_body).collect()
+    }
+
+    async fn hang_up_and_retry(&mut self, hang_up: HangUp) -> Coverage {
+        let latency = self.observations.latency;
+        let request = self.target.template.new_request();
+
+        match hang_up {
+            HangUp::ThenRetryAtOnce { after } => {
+                self.send_once(Role::Abandoned, &request, Delivery::Abandon(after)).await;
+                // Long enough for the service to notice the hang-up, and short enough to overlap its handler.
+                sleep((latency / 8).min(Duration::from_millis(5))).await;
+            }
+            HangUp::ThenRetryLater { after } => {
+                self.send_once(Role::Abandoned, &request, Delivery::Abandon(after)).await;
+                // If the handler is allowed 300 ms, then 220 ms are left after a hang-up at 80 ms.
+                let handler_time_left =
+                    self.observations.handler_time_allowed().saturating_sub(self.trial.first().duration());
+                sleep(handler_time_left + POLL_INTERVAL).await;
+                self.count_now().await;
+            }
+            HangUp::MidBody => {
+                let hang_up_after = POLL_INTERVAL;
+                self.send_once(Role::Truncated, &request, Delivery::Truncate(hang_up_after)).await;
+                // The service may handle the half body, and store the response under the key. Leave time for both.
+                sleep(2 * latency + STORE_WAIT).await;
+                self.count_until_steady().await;
+            }
+        }
+
+        self.retry_until_final(&request).await;
+        if hang_up.is_retried_at_once() {
+            // The abandoned handler may still be running.
+            sleep(latency).await;
+        }
+
+        let retry_was_rate_limited = self.trial.resends_after_429 > 0;
+        let first_took_effect = self.trial.first().raised_count();
+        // If the retry got a result or "already done", one effect must appear. Otherwise there is none to wait for.
+        let expected_effects = u64::from(self.observations.got_final_answer(self.trial.last()));
+        self.finish_trial(Check::Disconnect, expected_effects).await;
+        if retry_was_rate_limited && !first_took_effect { Coverage::MaybeRateLimited } else { Coverage::Tested }
+    }
+}
+
+/// Whether a request of the trial got 429 or a `Retry-After`.
+fn was_told_to_wait(trial: &Trial) -> bool {
+    trial.resends_after_429 > 0 || trial.exchanges.iter().any(|exchange| exchange.retry_after().is_some())
+}
