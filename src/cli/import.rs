@@ -199,7 +199,7 @@ fn no_writes_error(args: &ImportArgs, summary: &Summary) -> Option<String> {
     }
     let has_match = !args.selection.calls.is_empty();
     let has_trace = args.selection.trace.is_some();
-    // An agent may well only read, so an unfiltered transcript without writes is no error.
+    // An agent may well only read, so an unfiltered transcript without writes is accepted.
     if summary.transcripts > 0 && !has_match && !has_trace {
         return None;
     }

@@ -15,6 +15,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::slice;
 
 use retryscope_core::model::SimDuration;
+use retryscope_core::model::scenario::Expect;
 use retryscope_core::model::text::cause;
 use retryscope_outside::internal::lab::client_start_error;
 
@@ -91,27 +92,36 @@ fn show_single_run(options: &LabOptions, lab: &Lab, setup: Setup) -> Result<u8, 
     let is_json = options.format == Some(LabFormat::Json);
     let mut summary = run_printing_events(options, lab, signals, setup, record)?;
 
-    // A client that could not start gets no text summary. JSON is still printed, and the start error is then returned
-    // below, as `lab_error`.
+    // If the client could not start, a text summary has nothing to say. With JSON, the summary precedes the error.
     if !is_json && let Some(error) = client_start_error(&lab.engine) {
         return Err(error.into());
     }
-    // Take this run's error now, because the next step may start another run. If the client gave up, that step
-    // tries it without a fault, and marks the summary as failed if the client cannot complete even then.
+
+    // A rerun uses the same engine, so read this run's error first. The rerun may mark `summary` as failed.
     let lab_error = lab.engine.error();
-    fault_free::confirm_client_can_complete(options, lab, signals, slice::from_mut(&mut summary))?;
+    fault_free::rerun_if_client_gave_up(options, lab, signals, slice::from_mut(&mut summary))?;
     print(&if is_json { summary.json() } else { summary.text(expected.as_ref()) })?;
     if let Some(error) = lab_error {
         return Err(error.into());
     }
-    if let Some(status) = signals.status() {
-        return Ok(status);
+    Ok(exit_status(options, lab, signals, &summary, expected.as_ref()))
+}
+
+fn exit_status(
+    options: &LabOptions,
+    lab: &Lab,
+    signals: &Signals,
+    summary: &RunSummary,
+    expected: Option<&Expect>,
+) -> u8 {
+    if let Some(interrupted_status) = signals.status() {
+        return interrupted_status;
     }
 
     // Without a client command, the verdict sets the exit status only on request, as with `--strict` or `--expect`.
     let has_client = !options.session.client.is_empty();
     let is_judged = has_client || lab.engine.options().demands_verdict();
-    Ok(if is_judged && summary.failure(expected.as_ref()).is_some() { EXIT_FAILED } else { EXIT_OK })
+    if is_judged && summary.failure(expected).is_some() { EXIT_FAILED } else { EXIT_OK }
 }
 
 /// Serves requests until the run ends, and prints each event as it happens.

@@ -51,7 +51,7 @@ pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<
     let mut summary = RunSummary::new(&lab.engine, session.end());
     if screen_status == EXIT_OK && had_finished {
         // If the client gave up, this may run it again without a fault, to check that it works at all.
-        fault_free::confirm_client_can_complete(options, lab, &Signals::capture(), slice::from_mut(&mut summary))?;
+        fault_free::rerun_if_client_gave_up(options, lab, &Signals::capture(), slice::from_mut(&mut summary))?;
     }
     let expected = setup.scenario.expect.as_ref();
     print(&summary.text(expected))?;

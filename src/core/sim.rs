@@ -9,6 +9,11 @@
 //!
 //! A `RunSpec` is a scenario plus any circumstances and pinned or hashed keys. These additions are the run's *rules*,
 //! and a spec without any is a *bare scenario*.
+//!
+//! - The client: `harness` sends and retries, `agent` holds its state, and `crashes` interrupts it.
+//! - A pinned key: `pinning` keeps a `record`, which a `person` resolves after a report of unknown.
+//! - In flight: `network` decides each delivery, and `queue` orders the arrivals.
+//! - The service: `service` handles requests, and `store` holds the ledger and the keys.
 #![warn(missing_docs)]
 
 mod agent;

@@ -1,6 +1,6 @@
 //! Which of this machine's addresses phones are most likely to reach.
 //!
-//! The route to the internet is no guide: a VPN takes it over, and a network without a gateway has none. So the
+//! The route to the internet can mislead: a VPN takes it over, and a network without a gateway has none. So the
 //! addresses of all interfaces are ranked. The ranking is a guess, and the host can pick any other candidate.
 
 use std::net::{IpAddr, SocketAddr};

@@ -1,4 +1,4 @@
-//! The numbers of a quiz's questions. Its questions look alike, so a phone shows "Question 3 of 6".
+//! Numbers the questions of a quiz. They look alike, so a phone shows "Question 3 of 6" to tell them apart.
 
 use retryscope_screen::internal::quiz_rounds;
 use serde::Serialize;

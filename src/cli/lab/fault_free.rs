@@ -16,7 +16,7 @@ use crate::lab::summary::RunSummary;
 /// client does not complete even then, the runs in which it gave up are marked as failed. The extra run is not listed.
 ///
 /// A proxy skips the extra run, which would write to a real service. The runs then keep a warning about that.
-pub(in crate::cli) fn confirm_client_can_complete(
+pub(in crate::cli) fn rerun_if_client_gave_up(
     options: &LabOptions,
     lab: &Lab,
     signals: &Signals,

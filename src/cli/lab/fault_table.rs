@@ -56,7 +56,7 @@ pub(super) fn run(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u
     }
 
     // If the client cannot complete even without a fault, this marks the runs in which it gave up as failed.
-    fault_free::confirm_client_can_complete(options, lab, signals, &mut runs)?;
+    fault_free::rerun_if_client_gave_up(options, lab, signals, &mut runs)?;
     if let Some(status) = signals.status() {
         return Ok(status);
     }

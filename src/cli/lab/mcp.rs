@@ -155,7 +155,7 @@ pub(super) fn watch(options: &LabOptions) -> Result<u8, Failure> {
     loop {
         let printed = log.follow(|trace, run_number| lab.catch_up(trace, run_number));
         let is_over = printed.is_err() || lab.ended().is_some() || signals.status().is_some();
-        // A closed pipe, as with `| head`, ends the loop but is no error.
+        // A closed pipe, as with `| head`, ends the loop without an error.
         written(printed)?;
         if is_over {
             return Ok(signals.status().unwrap_or(EXIT_OK));

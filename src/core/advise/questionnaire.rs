@@ -6,7 +6,8 @@
 //! The user's choices are not stored. An answer counts as *given* if its patch would leave the scenario as it is, so a
 //! preset or a file prefills the answers. A file can also match no answer, as with a retention of 5 minutes.
 //!
-//! The functions here take a `Scenario`, which cannot express a pinned key. [`spec`] has the same for a `RunSpec`.
+//! The functions here take a `Scenario`, which cannot distinguish a pinned key from any other key that all attempts
+//! share. [`spec`] has their counterparts for a `RunSpec`, which can.
 
 mod spec;
 
@@ -60,7 +61,7 @@ pub struct Answer {
     pub(super) set: Value,
 }
 
-/// The questions without the answer that pins the key, because a `Scenario` cannot express it.
+/// The questions without the answer that pins the key, because a `Scenario` cannot distinguish it from a reused key.
 pub fn questions() -> Vec<Question> {
     let mut questions = all_questions();
     for question in &mut questions {
@@ -118,7 +119,7 @@ impl Question {
     pub fn answer_text(&self, scenario: &Scenario) -> String {
         let effect = scenario.task.effect();
 
-        // A listed answer may match the key, but it would not mention that the file changes the arguments in a retry.
+        // A file may change the amount in a retry. The listed answers would hide that change, so check for it first.
         if self.id == CLIENT_KEY
             && let Some(text) = custom_drift_text(&scenario.strategy)
         {
@@ -144,7 +145,7 @@ impl Question {
                 };
                 effect.substitute_nouns(&format!("{}, then {last_resort}", strategy.max_attempts))
             }
-            // Every kind of lookup has a listed answer, except `look-alike-since`.
+            // `Verify::LookAlikeSince` is the only unlisted lookup, so this text describes it.
             LOOKUP => effect.substitute_nouns("looks for a recent matching charge"),
             _ => self.single_field_text(scenario).unwrap_or_else(|| self.refer_to_source(scenario)),
         }

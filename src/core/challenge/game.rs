@@ -7,6 +7,9 @@
 //! the end and shown up to the stop. For example, request 1 is sent at 00:00 with a latency of 2 s. Holding it at 00:01
 //! delays it beyond the end of the run. If released at 00:36, it needs 1 s more, so the delay becomes 37 s. No move
 //! changes an event before its stop.
+//!
+//! `moves` lists and applies the moves, `slot` turns them into faults, and `stops` runs the clock to the next stop.
+//! `deadlines` lists the running timers for the screen, and `search` plays every possible game.
 
 pub(crate) mod deadlines;
 mod moves;
@@ -65,7 +68,7 @@ pub enum Stop {
     Message(MessageId),
     /// This agent's model is about to write the second call for its operation.
     Call(AgentId),
-    /// A timer has fired, an agent has reported, or the service has started or finished its work.
+    /// A chance to move between messages, as after a timeout, a report, an expiry, or the start or end of slow work.
     Timer,
     /// Nothing else happens until the player releases a message.
     Idle,

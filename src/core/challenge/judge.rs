@@ -112,7 +112,7 @@ impl ChallengeSpec {
         if let Some(excess) = self.describe_exceeded_limit(plan.len(), moves) {
             return Some(Grade::unsolved(format!("{feedback} {excess}")));
         }
-        // A fault in `without` is no solution. A fault in `discouraged_faults`, below, only lowers the mark.
+        // A fault in `without` disqualifies the run. A fault in `discouraged_faults`, below, only lowers the mark.
         if self.rules.without.iter().any(|exclusion| exclusion.occurs_in(plan)) {
             let excluded = Exclusion::describe(&self.rules.without);
             return Some(Grade::unsolved(format!("That works too. Now do it without {excluded}.")));

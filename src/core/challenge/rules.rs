@@ -32,7 +32,7 @@ pub struct ChallengeRules {
     pub par: Option<usize>,
     /// The circumstances that a move can add. If the file lists the trick `crash`, this includes `agent-restarts`.
     pub circumstances: Vec<Circumstance>,
-    /// Forbidden faults. A run that uses one is no solution, and a fix is not tested with them.
+    /// Forbidden faults. A run that uses one is disqualified, and a fix is not tested with them.
     pub without: Vec<Exclusion>,
     /// The file's `bestWithout`. A run that uses one can be a solution, but does not get the best grade.
     pub discouraged_faults: Vec<Exclusion>,

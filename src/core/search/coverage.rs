@@ -251,8 +251,8 @@ fn untested_circumstance(kind: CircumstanceKind, spec: &RunSpec, extra: &ExtraRu
         CircumstanceKind::Rejected => Some("rejections"),
         // A person decides about a record, which only a pinned key has.
         CircumstanceKind::PersonDecides => spec.key().pin().map(|_| "a person's decision"),
-        // The first four describe another client or service, and are no gap in the check. The last four are already
-        // listed by `main_gaps`.
+        // The first four describe another client or service, which the check need not cover. The last four are
+        // already listed by `main_gaps`.
         CircumstanceKind::LongerTimeout
         | CircumstanceKind::NoRetry
         | CircumstanceKind::IgnoredKeys

@@ -10,6 +10,9 @@
 //!
 //! For example, an HTTP server passes a client's request to [`Live::request`], and keeps the connection open. It calls
 //! [`Live::advance`] at each [`Live::next_wake`], until [`Live::take_outgoing`] returns the call's response or loss.
+//!
+//! A request enters through `input`. `tasks` finds its task, and `faults` its fault. `clock` advances time, `arrivals`
+//! handles the messages that arrive, and `journal` records the events. `upstream` covers runs with a real service.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -194,7 +197,7 @@ pub struct Live {
     faulted_calls: BTreeSet<u32>,
     /// The payment intents, as in Stripe's API, that are charged or cancelled.
     closed_intents: BTreeMap<String, intents::ClosedIntent>,
-    /// The latest PUT to each resource. Writing the same content again is no new effect.
+    /// The latest PUT to each resource. Writing the same content again adds no effect.
     resources: overwrites::Resources,
     /// Finds a charged task by any of its *names*, such as its key or its customer.
     charged_tasks: BTreeMap<TaskName, TaskId>,

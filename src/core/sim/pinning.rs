@@ -40,7 +40,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         let record = self.load_or_create_record(invocation, is_same_write);
         let Record { key, args: saved_args, state, .. } = *record;
 
-        // A charge of $99 is no retry of a charge of $49, so a person has to decide.
+        // A charge of $99 cannot be a retry of a charge of $49, so a person has to decide.
         if !is_same_write(saved_args) {
             self.log_step(StepKind::Refuses(saved_args));
             return self.report(Report::UnknownEscalate);

@@ -1,4 +1,6 @@
-//! The event log, with an index of its messages. Reading them adds to [`work`], a counter for performance tests.
+//! Stores a run's events in time order, and finds its messages by id or by time.
+//!
+//! This file also holds [`work`], a counter for performance tests. Iterating over the messages adds to that counter.
 
 use std::cell::Cell;
 

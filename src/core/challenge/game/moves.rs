@@ -43,7 +43,7 @@ impl Game {
     pub fn after(&self, made: Move) -> Result<Self, TooManyEvents> {
         let mut game = Self { previous_stop_at: self.now, ..self.clone() };
         match made {
-            Move::Proceed => game.let_through_unchanged(),
+            Move::Proceed => game.record_proceed(),
             Move::Trick(trick) => game.make_trick(trick),
             Move::Release(hand) => {
                 game.played.push(PlayedMove { at: game.now, made, slot: game.hands[hand] });
@@ -177,9 +177,16 @@ impl Game {
         self.hands[..usable_hands].iter().position(Option::is_none)
     }
 
-    /// Delivers the message of this stop, or lets the model repeat its call unchanged. The clock does not move.
-    pub(super) fn let_through_unchanged(&mut self) {
-        self.has_decided_rewording |= matches!(self.stop, Stop::Call(_));
+    /// Records that the player makes no trick at this stop, so that the game does not ask again. The clock stays put.
+    pub(super) fn record_proceed(&mut self) {
+        match self.stop {
+            Stop::Message(_) => self.deliver_stopped_message(),
+            Stop::Call(_) => self.has_decided_rewording = true,
+            Stop::Opening | Stop::Timer | Stop::Idle | Stop::End => {}
+        }
+    }
+
+    pub(super) fn deliver_stopped_message(&mut self) {
         if let Some(slot) = self.slot_at_stop() {
             self.fates.insert(slot, Fate::Delivered);
         }

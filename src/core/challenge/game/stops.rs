@@ -1,4 +1,5 @@
-//! Runs the clock to the next *stop*: an instant at which the player has a choice.
+//! The player of `retryscope challenge` has made a move, such as holding a request. This file runs the clock to the
+//! next *stop*: an instant at which the game waits for another move.
 //!
 //! `self.trace` already holds the whole run, as it goes on if the player makes no further trick. So the next stop is
 //! found by looking ahead in that trace. For example, with a latency of 2 s and a timeout of 30 s:
@@ -10,9 +11,10 @@
 //! | Before the retry | `Call` | The player can let the model reword its call, if the challenge has that trick. |
 //! | After the last event | `Idle` | Nothing else happens until the player releases the request. |
 //!
-//! A held message waits halfway, so it arrives `time_from_halfway()` after its release, which is 1 s here. Except for
-//! `Idle`, a stop that only offers a release is a `Timer` stop, even if no timer has fired.
+//! A held message waits halfway, so it arrives `time_from_halfway()` after its release. If request 1 is released at
+//! 00:30, it arrives at 00:31.
 
+use super::slot::Slot;
 use super::{Game, Stop};
 use crate::challenge::Kind;
 use crate::challenge::rules::Goal;
@@ -44,15 +46,13 @@ impl Game {
 
             self.now = self.now.max(at);
             self.stop = stop;
-            if let Stop::Message(id) = stop
-                && self.is_abandoned_response(self.trace.message(id))
-            {
-                // Deliver it without asking the player.
-                self.let_through_unchanged();
-
-                if !self.needs_stop_for_release() {
+            if self.is_stopped_at_abandoned_response() {
+                // The agent no longer waits for this response, so deliver it without asking the player.
+                self.deliver_stopped_message();
+                if !self.would_miss_chance_to_release() {
                     continue;
                 }
+                // Offer the same moves as after a timeout, which include releasing a held message.
                 self.stop = Stop::Timer;
             }
 
@@ -60,14 +60,29 @@ impl Game {
             if has_choice {
                 return Ok(());
             }
-            // The only move is "proceed", so make it for the player.
-            self.let_through_unchanged();
+            // The only move is `Proceed`, so make it for the player.
+            self.record_proceed();
         }
     }
 
-    /// Whether the game must stop now only so that the player can release a held message. If a further message is
-    /// halfway at this instant, its stop offers the release anyway.
-    fn needs_stop_for_release(&self) -> bool {
+    /// Whether the stopped message is a response for which its agent no longer waits, as after a timeout.
+    fn is_stopped_at_abandoned_response(&self) -> bool {
+        let Stop::Message(id) = self.stop else { return false };
+        let message = self.trace.message(id);
+        let Some(request) = message.answers() else { return false };
+
+        let past = self.trace.during(Time::ZERO, self.now).iter();
+        let mut since_request =
+            past.skip_while(|event| !matches!(event.what, EventKind::Sent(sent) if sent.id == request));
+        since_request.any(|event| {
+            event.agent == message.agent
+                && matches!(event.what, any_event!(TimedOut | LookupTimedOut | Resending | HarnessCrashed | Reported))
+        })
+    }
+
+    /// Whether skipping this stop would cost the player the chance to release a held message at this instant. If
+    /// another message is halfway now, its stop offers the release anyway.
+    fn would_miss_chance_to_release(&self) -> bool {
         let is_holding = self.held().next().is_some();
         let stops_now_anyway = self.next_message_stop().is_some_and(|next| next.at <= self.now);
         is_holding && !stops_now_anyway
@@ -118,7 +133,8 @@ impl Game {
     }
 
     fn next_timer_stop(&self) -> Option<TimedStop> {
-        let at = self.timer_instants().chain(self.release_times_matching_target()).filter(|at| *at > self.now).min()?;
+        let release_times = self.held().filter_map(|held| self.release_time_matching_target(held));
+        let at = self.timer_instants().chain(release_times).filter(|at| *at > self.now).min()?;
         Some(TimedStop { at, stop: Stop::Timer })
     }
 
@@ -131,6 +147,8 @@ impl Game {
         if call.at <= self.now {
             return None;
         }
+        // The screen shows every event up to the stop, so a stop at `call.at` would already show the call's words.
+        // Stop as far ahead of the call as a message stops ahead of its arrival.
         let at = call.at.back(self.time_from_halfway()).max(self.now);
         Some(TimedStop { at, stop: Stop::Call(call.agent) })
     }
@@ -148,43 +166,37 @@ impl Game {
         None
     }
 
-    /// The instants of all timeouts, reports and expiries, and those at which slow work starts or ends.
+    /// The instants at which an agent or the service changes state, so that a move may have a new result. For example,
+    /// a held request charges again if it is released after its key has expired.
     pub(super) fn timer_instants(&self) -> impl Iterator<Item = Time> {
         let is_service_slow = !self.trace.scenario().contract.processing.is_zero();
-        let is_timer = move |event: &&Event| match event.what {
-            any_event!(TimedOut | LookupTimedOut | Resending | Reported | Began) => true,
-            // A slow service's work lasts from `Began` to `Committed`. A fast service commits as the request arrives.
-            EventKind::Committed { .. } => is_service_slow,
-            _ => false,
-        };
-        // Ignore expiries in the last moments of the run: a message released then would not arrive before the end.
-        let expiries = self.trace.expiries(self.trace.end().back(self.latency()));
-        self.trace.events().iter().filter(is_timer).map(|event| event.at).chain(expiries.iter().map(|(at, _)| *at))
+        let events = self.trace.events().iter().filter(move |event| deserves_stop(event, is_service_slow));
+
+        // Ignore expiries in the last moments of the run, when a newly sent message would arrive after the end.
+        let cutoff = self.trace.end().back(self.latency());
+        let key_and_lock_expiries = self.trace.expiries(cutoff).iter().map(|(at, _)| *at);
+        events.map(|event| event.at).chain(key_and_lock_expiries)
     }
 
-    /// Extra stops for a `read` challenge, in which the player reproduces a target run. Suppose that the target delays
-    /// request 1 by 90 s, and the player holds that request. The game then stops when a release gives exactly 90 s.
-    fn release_times_matching_target(&self) -> impl Iterator<Item = Time> {
-        let reproduces_target = self.challenge.challenge().kind == Kind::Read;
+    /// In a `read` challenge, the player reproduces a target run. If request 1 arrives there at 01:30, the player must
+    /// release it at 01:29. The game might otherwise run past that time, so it gets an extra stop.
+    fn release_time_matching_target(&self, held: &Message) -> Option<Time> {
+        if self.challenge.challenge().kind != Kind::Read {
+            return None;
+        }
         let target_plan = &self.challenge.spec().base_scenario().fault.plan;
-        // The player holds one message per hand. A slot names that message, such as `Request(1)`.
-        let hands = if reproduces_target { self.hands.as_slice() } else { &[] };
-        hands.iter().flatten().filter_map(move |slot| {
-            let held = slot.message_in(&self.trace)?;
-            let arrival = held.sent_at + slot.delay_in(target_plan, self.latency())?;
-            Some(arrival.back(self.time_from_halfway()))
-        })
+        let place_in_plan = Slot::of(held, &self.trace)?;
+        let target_arrival = held.sent_at + place_in_plan.delay_in(target_plan, self.latency())?;
+        Some(target_arrival.back(self.time_from_halfway()))
     }
+}
 
-    /// Whether the message is a response for which its agent no longer waits, as after a timeout.
-    fn is_abandoned_response(&self, message: &Message) -> bool {
-        let Some(request) = message.answers() else { return false };
-        let past = self.trace.during(Time::ZERO, self.now).iter();
-        let mut since_request =
-            past.skip_while(|event| !matches!(event.what, EventKind::Sent(sent) if sent.id == request));
-        since_request.any(|event| {
-            event.agent == message.agent
-                && matches!(event.what, any_event!(TimedOut | LookupTimedOut | Resending | HarnessCrashed | Reported))
-        })
+/// Whether an agent stops waiting or reports, or a slow service starts (`Began`) or finishes processing a request.
+const fn deserves_stop(event: &Event, is_service_slow: bool) -> bool {
+    match event.what {
+        any_event!(TimedOut | LookupTimedOut | Resending | Reported | Began) => true,
+        // A fast service commits as the request arrives, and that request has had its own stop.
+        EventKind::Committed { .. } => is_service_slow,
+        _ => false,
     }
 }

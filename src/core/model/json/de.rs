@@ -29,7 +29,7 @@ pub(super) struct Strict<'de> {
 
 impl<'de> Strict<'de> {
     /// Visits fields in the order of their names, instead of the file's order.
-    pub(super) const fn sorted(value: &'de Value) -> Self {
+    pub(super) const fn with_sorted_fields(value: &'de Value) -> Self {
         Self { value, order: &Order::Unrecorded }
     }
 }
@@ -144,7 +144,11 @@ struct Fields<'de> {
 
 impl<'de> Fields<'de> {
     fn new(map: &'de Map<String, Value>, order: &'de Order) -> Self {
-        Self { remaining: order.fields(map).into_iter(), current_name: "", current_value: Strict::sorted(&Value::Null) }
+        Self {
+            remaining: order.fields(map).into_iter(),
+            current_name: "",
+            current_value: Strict::with_sorted_fields(&Value::Null),
+        }
     }
 }
 
@@ -223,7 +227,7 @@ impl<'de> MapAccess<'de> for Variant<'de> {
             VariantData::Absent => &Value::Null,
             VariantData::Nested(data) | VariantData::Inline(data) => data,
         };
-        seed.deserialize(Strict::sorted(data)).map_err(|error| match self.data {
+        seed.deserialize(Strict::with_sorted_fields(data)).map_err(|error| match self.data {
             VariantData::Absent => Error::found("a plain string", "an object"),
             VariantData::Nested(_) => error.under_field(self.name),
             VariantData::Inline(_) => error,

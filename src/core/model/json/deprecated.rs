@@ -62,7 +62,7 @@ pub struct Member<'a> {
     pub value: Node<'a>,
 }
 
-/// Parses I-JSON into a tree.
+/// Parses I-JSON (RFC 7493), a strict subset of JSON, into a tree.
 #[deprecated(note = "use `Document::parse`")]
 pub fn parse(text: &str) -> Result<Node<'_>, Error> {
     Document::parse(text)?;
@@ -111,7 +111,9 @@ impl<'a> Node<'a> {
 macro_rules! forward_to_strict {
     ($($method:ident($($argument:ident: $type:ty),*);)+) => {
         $(fn $method<V: Visitor<'de>>(self, $($argument: $type,)* visitor: V) -> Result<V::Value, Error> {
-            Strict::sorted(&self.value).$method($($argument,)* visitor).map_err(|error| error.or_position(|| self.place()))
+            Strict::with_sorted_fields(&self.value)
+                .$method($($argument,)* visitor)
+                .map_err(|error| error.or_position(|| self.place()))
         })+
     };
 }

@@ -190,7 +190,7 @@ impl AssumptionKind {
     /// Changes a run so that the assumption holds, or so that the client no longer depends on it.
     fn enforce(self, parts: &mut Parts) {
         match self {
-            // These need no trial. Rejected requests are no harm, and the other three are blamed by origin.
+            // These need no trial. Rejected requests are harmless, and the other three are blamed by origin.
             Self::RequestsAccepted | Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies => {}
             Self::SameArguments | Self::ChangeIntended => {
                 remove_circumstance(parts, CircumstanceKind::Rewording);

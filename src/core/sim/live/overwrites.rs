@@ -1,4 +1,4 @@
-//! A PUT that gives a resource the content that it already has is no further effect (RFC 9110, section 9.2.2).
+//! A PUT that gives a resource the content that it already has adds no effect (RFC 9110, section 9.2.2).
 //!
 //! The rule applies when a request is carried out, because a fault may delay or copy it. If a client writes A and then
 //! B, and a delayed copy of A arrives last, that copy undoes B. So it is an effect.

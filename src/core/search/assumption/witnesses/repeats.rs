@@ -67,8 +67,8 @@ pub(super) fn requests_after_person_decides(profile: &Profile) -> Vec<Witness> {
     let late_by =
         |delay| Witness::of(profile).with(Circumstance::PersonDecides(wait)).on_calls_from(1, LateRequest(delay));
 
-    // This delay is chosen to outlast the wait, however long that is. Waiting longer would never help, so it is no fair
-    // test.
+    // This delay is chosen to outlast the wait, however long that is. Waiting longer would never help, so this run
+    // serves only as an illustration.
     let outlasts_any_wait = late_by(longest_run_duration(profile) + wait + ONE_SECOND).for_illustration_only();
     // This is the fair test: it fails only if the person waits too briefly for the delays that `explore` searches.
     let within_search = late_by(LONGEST_SEARCHED_DELAY).with_report_label(Trigger::LateRequests);
