@@ -223,13 +223,12 @@ fn loses_every_response(run: &Trace) -> bool {
     responses().count() > 1 && responses().all(|response| response.arrives_at().is_none())
 }
 
-/// How long the service must keep a key to recognise the first agent's retry. `None` unless two attempts arrive.
+/// How long the service must keep a key to recognise the first agent's retry. `None` unless two of its calls arrive.
 fn time_to_retry(run: &Trace) -> Option<SimDuration> {
-    let is_first_agents_attempt = |message: &&Message| {
+    let is_first_agents_call = |message: &&Message| {
         message.agent == AgentId::default() && matches!(message.payload, Payload::Request { copy_of: None, .. })
     };
-    let mut arrivals: Vec<Time> =
-        run.messages().filter(is_first_agents_attempt).filter_map(Message::arrives_at).collect();
+    let mut arrivals: Vec<Time> = run.messages().filter(is_first_agents_call).filter_map(Message::arrives_at).collect();
     arrivals.sort_unstable();
     let [first, second] = arrivals.first_chunk()?;
     Some(second.since(*first))

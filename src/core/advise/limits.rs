@@ -7,8 +7,8 @@ use crate::search::{Bounds, explore};
 /// Faults are injected into at most this many calls, which keeps the search interactive.
 const CALLS_MAX: u32 = 12;
 
-/// The bounds of the exhaustive search: up to two faults in the first three calls. If an SDK retries, they cover all
-/// calls of one attempt, and an outage.
+/// The bounds of the exhaustive search: up to two faults in the first three calls. If an SDK retries, the bounds also
+/// cover an outage, and up to 12 calls of one attempt.
 pub fn bounds(scenario: &Scenario) -> Bounds {
     let bounds = Bounds { calls: 3, faults: 2, ..Bounds::default() };
     let Some(sdk) = &scenario.strategy.transport else { return bounds };

@@ -74,8 +74,8 @@ const fn result_of(response: Option<Response>, pin: &Pin) -> AttemptResult {
         // harness that sends only once cannot retry after an unclear result, so every rate limit would need a person.
         // It therefore assumes that the 429 had no effect, which holds if the SDK does not retry.
         Some(Response::Refused(Refusal::RateLimited { .. })) if pin.sends_once() => AttemptResult::TryLater,
-        // `KeyNotTaken` means that the service does not accept keys. `Status` is a real service's refusal, of which
-        // only the HTTP status is known.
+        // `KeyNotTaken` means that the service does not accept keys. `Status` is any other refusal, such as the 402
+        // for a declined card.
         Some(Response::Refused(
             Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { .. },
         )) => AttemptResult::Rejected,

@@ -22,7 +22,8 @@ impl Judge<'_> {
         // Each object needs a counted effect. If the responses name orders 1 and 2, one effect is too few.
         let first_success = &self.ledger.deliveries[account.first_success?].response;
         let further_objects = self.deliveries(task).filter(|delivery| {
-            // `New` counts each object once, but may rest on any number in the body. Here an id must differ too.
+            // `New` counts each object once, but may rest on any number in the body. Here the id, or else the
+            // `Location`, must differ too.
             let has_other_id = delivery.response.same_object(first_success) == Some(false);
             delivery.returned_object == ReturnedObject::New && has_other_id
         });

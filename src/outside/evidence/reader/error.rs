@@ -34,7 +34,7 @@ pub(super) fn read(text: &str, context: Context<'_>) -> Rule {
 
     let rule = read_cause(text, context);
     // "Error POSTing to endpoint: try again" looks ordinary, but a proxy has dropped the status, which may be a 5xx.
-    // A quoted 4xx is `RelayedStatus`, while a quoted 5xx is `ServerError`.
+    // A quoted refusal, such as 404, is `RelayedStatus`, while a quoted 5xx is `ServerError`.
     let has_4xx_status = matches!(rule, Rule::RelayedStatus(_));
     if rule.kind() == Kind::OrdinaryError && !has_4xx_status && hidden_cause::omits_http_status(text) {
         return Rule::ErrorWithoutCause;

@@ -56,7 +56,8 @@ impl Bond {
             (Some(TaskName::Field(_)), Key::Absent) if has_only_incidental_changes(call, first) => Self::Firm,
             (Some(TaskName::Field(_)), Key::Absent | Key::New) => Self::OnlyName,
             (Some(TaskName::Customer(_)) | None, Key::Same) => Self::OnlyKey,
-            // Changed requests are grouped only by a key, the `--key` field or the customer, so `None` cannot occur.
+            // Usually only the customer joins these calls. An unnamed call gets here if it matches an earlier retry,
+            // but has neither the key nor the exact payload of the first call.
             (Some(TaskName::Customer(_)) | None, Key::Absent | Key::New) => Self::OnlyCustomer,
         }
     }

@@ -98,9 +98,9 @@ pub(super) enum Problem {
     Violation(Violation),
 
     // The write was not properly tested.
-    /// The lab's time limit expired while the client was waiting for the response to a write.
+    /// The lab stopped the client, as at the time limit or when the user quit, while a write had no response.
     CutOff,
-    /// The lab's time limit expired. The client had its responses, but had not exited.
+    /// The lab stopped a client that had its responses, but had neither exited nor reported.
     StillRunning,
     /// The client gave up before the scenario's latency allowed any response.
     TimeoutBelowLatency,
