@@ -6,6 +6,9 @@
 //! A *trick* is a move that interferes with the run, such as losing a message. A game's *par* is the fewest tricks that
 //! win, which a background search finds. If losing one response is enough, the par is 1, and a win with one trick is
 //! optimal, or *at par*.
+//!
+//! A challenge starts with `open_selected`. Each move, edit or submission may lead to `record_grade`, which updates the
+//! progress. If the player leaves before solving it, `keep_draft` keeps their edits, and `close` keeps their game.
 
 mod feedback;
 mod games;
@@ -55,8 +58,8 @@ pub struct Challenges {
     /// Whether progress is saved to disk.
     pub is_kept: bool,
     pub open: Option<OpenChallenge>,
-    /// The selected row of a fix-it challenge, as an index into its settings.
-    pub(crate) fix_it_row: usize,
+    /// An index into the settings that the open fix-it challenge offers.
+    pub(crate) selected_setting_index: usize,
     /// Whether the field editor replaces the game, or the settings of a fix.
     shows_field_editor: bool,
     /// The game of the open challenge, and of each that was left unsolved, by its index.
@@ -97,8 +100,16 @@ pub struct OpenChallenge {
 }
 
 impl OpenChallenge {
+    pub(super) const fn grade(&self) -> Option<&Grade> {
+        self.judged.as_ref()
+    }
+
+    pub(super) fn winning_grade(&self) -> Option<&Grade> {
+        self.grade().filter(|grade| grade.score.is_some())
+    }
+
     pub(crate) fn is_solved(&self) -> bool {
-        self.judged.as_ref().is_some_and(|grade| grade.score.is_some())
+        self.winning_grade().is_some()
     }
 }
 
@@ -128,7 +139,7 @@ impl Challenges {
             progress,
             is_kept: true,
             open: None,
-            fix_it_row: 0,
+            selected_setting_index: 0,
             shows_field_editor: false,
             games: BTreeMap::new(),
             grading: Grading::default(),
@@ -235,7 +246,7 @@ impl Challenges {
     /// Opens the selected challenge, with any unfinished game.
     pub(crate) fn open_selected(&mut self, spawner: &Spawner) {
         self.open = Some(OpenChallenge::default());
-        self.fix_it_row = 0;
+        self.selected_setting_index = 0;
         self.failure = None;
         self.dismissed_hint = None;
         self.grading = Grading::start(self.selected_level(), &self.grade_cache, spawner);
@@ -290,8 +301,8 @@ impl Challenges {
         self.shows_settings_list() && self.open.as_ref().is_some_and(OpenChallenge::is_solved)
     }
 
-    pub(crate) fn fix_it_setting(&self) -> Setting {
-        Setting::offered_by(self.selected_level())[self.fix_it_row]
+    pub(crate) fn selected_setting(&self) -> Setting {
+        Setting::offered_by(self.selected_level())[self.selected_setting_index]
     }
 
     /// Switches between the challenge's own view and the field editor.

@@ -25,7 +25,7 @@ pub(crate) struct GameState {
 #[derive(Debug)]
 struct Position {
     game: Game,
-    /// `None` at the first stop, and after skipping ahead.
+    /// The move that led here. It is `None` at the first stop, and after skipping ahead.
     reached_by: Option<Move>,
 }
 

@@ -1,4 +1,4 @@
-//! Actions on the What if screen. It starts with a `list` of questions, such as "What if the agent restarts?" Tab
+//! Actions on the "What if" screen. It starts with a `list` of questions, such as "What if the agent restarts?" Tab
 //! replaces that with `faults`: the other things that could happen to one message, such as arriving late.
 
 use retryscope_core::internal::spec::HasSpec as _;
@@ -61,7 +61,7 @@ fn act_on_message(faults: &mut WhatIf, action: Action, grid: &Grid) -> Reply {
 }
 
 /// Tab goes from the list through every message, and then back to the list. It starts at the most relevant message and
-/// wraps around. With three messages, that may be: list, 2, 3, 1, list. Shift-Tab takes the same tour backwards.
+/// wraps around. With three messages, that may be: list, 2, 3, 1, list. Shift-Tab takes the same cycle backwards.
 fn switch_message(
     list: &mut QuestionList,
     open_faults: &mut Option<WhatIf>,
@@ -71,7 +71,7 @@ fn switch_message(
 ) -> Reply {
     let trace = grid.current_run();
     let Some(faults) = open_faults else {
-        // The list is on screen, so the tour starts.
+        // The list is on screen, so the cycle starts.
         let Some(mut faults) = WhatIf::new(trace, asked_at) else {
             return Reply::Message(StatusMessage::News("This run has no messages.".to_owned()));
         };
@@ -84,11 +84,11 @@ fn switch_message(
         return Reply::RunsChanged;
     };
 
-    let is_tour_over = match way {
+    let is_cycle_over = match way {
         StepDirection::Forward => wrapping_step(faults.message, faults.messages.len(), way) == list.tab_cycle_start,
         StepDirection::Back => faults.message == list.tab_cycle_start,
     };
-    if is_tour_over {
+    if is_cycle_over {
         *open_faults = None;
     } else {
         faults.move_selection(trace, Action::Tab(way));

@@ -1,4 +1,4 @@
-//! The What if screen: questions such as "What if the agent restarts?" or, after Tab, other faults for one message.
+//! The "What if" screen: questions such as "What if the agent restarts?" or, after Tab, other faults for one message.
 
 mod messages;
 mod questions;

@@ -1,4 +1,4 @@
-//! Actions on the Why screen, which lists the causes (`links`) of an outcome, and its fix.
+//! Actions on the Why screen, which lists the causes of an outcome, and its fix.
 //!
 //! Up and down select a cause. If the run has several duplicates, left and right choose the one to explain.
 
@@ -12,7 +12,7 @@ pub(crate) fn act(why: &mut Why, action: Action, trace: &Trace) -> Reply {
     match action {
         Action::Move(direction @ (Direction::Up | Direction::Down)) => why.step(trace, direction.way()),
         Action::Move(direction) => why.switch_duplicate(trace, direction.way()),
-        Action::Nth(cause_index) => why.link = cause_index,
+        Action::Nth(cause_index) => why.select_cause(cause_index),
         Action::Open => return why.fixed_run(trace).map_or(Reply::Handled, Reply::PlayRun),
         Action::Why => return Reply::Close,
         _ => return Reply::Ignored,
@@ -24,7 +24,7 @@ pub(crate) fn act(why: &mut Why, action: Action, trace: &Trace) -> Reply {
 /// only asks whether there are several, so duplicates are counted up to 2.
 pub(crate) fn selectable_count(why: &Why, action: Action) -> usize {
     match action {
-        Action::Move(Direction::Up | Direction::Down) => why.links.len(),
+        Action::Move(Direction::Up | Direction::Down) => why.cause_count(),
         _ => why.duplicates().take(2).count(),
     }
 }

@@ -36,9 +36,19 @@ pub struct Why {
     pub wrong: Option<&'static str>,
     #[deprecated(note = "always `None`, because the fix needs no search; see `said`")]
     pub advice: Option<Task<Option<Prevention>>>,
-    /// The fix in three lines: the changes that this run needs, the rest of the recipe (if any), and a closing remark,
-    /// such as "The service already honours keys." `None` if nothing is wrong, or if no fix is known.
+    /// The fix in three lines: the needed changes, the rest of the recipe, and a closing remark. `None` if nothing is
+    /// wrong, or if no fix is known.
     pub said: Option<String>,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct FixParts<'a> {
+    /// The changes that this run needs.
+    pub(super) changes: &'a str,
+    /// Any further changes. This may be empty.
+    pub(super) rest_of_recipe: &'a str,
+    /// For example, "The service already honours keys."
+    pub(super) closing_remark: &'a str,
 }
 
 impl Why {
@@ -59,6 +69,29 @@ impl Why {
         };
         why.explain_charge(trace, last_duplicate.unwrap_or(snapshot.ledger.len().saturating_sub(1)));
         why
+    }
+
+    /// The clock's time when the screen opened or, if there was no duplicate by then, the end of the run.
+    pub(super) const fn explained_until(&self) -> Time {
+        self.opened_at
+    }
+
+    pub(super) fn fix_parts(&self) -> Option<FixParts<'_>> {
+        let lines: Vec<&str> = self.said.as_ref()?.split('\n').collect();
+        let [changes, rest_of_recipe, closing_remark] = lines[..] else { return None };
+        Some(FixParts { changes, rest_of_recipe, closing_remark })
+    }
+
+    pub(super) const fn cause_count(&self) -> usize {
+        self.links.len()
+    }
+
+    pub(super) const fn select_cause(&mut self, index: usize) {
+        self.link = index;
+    }
+
+    pub(super) const fn is_cause_selected(&self, index: usize) -> bool {
+        self.link == index
     }
 
     pub(crate) fn selected_cause(&self) -> Option<&Link> {
@@ -95,7 +128,7 @@ impl Why {
         self.charges.get(self.charge).filter(|charge| charge.nth > 1)
     }
 
-    /// `snapshot` is the run at `opened_at`.
+    /// `snapshot` is the run at [`Self::explained_until`].
     pub(crate) fn explanation(&self, trace: &Trace, snapshot: &Snapshot<'_>) -> Explanation {
         let history = History { trace, snapshot };
         match self.explained_duplicate() {
@@ -110,7 +143,7 @@ impl Why {
     }
 
     fn find_fix(&self, trace: &Trace) -> Option<fix::Fix> {
-        let snapshot = Snapshot::at(trace, self.opened_at);
+        let snapshot = Snapshot::at(trace, self.explained_until());
         // A truthful "failed" is not wrong. It still has a fix if the service refused a missing or unwanted key.
         let needs_fix = self.wrong.is_some() || (snapshot.ended && fails_because_of_key(trace));
         if !needs_fix {
@@ -122,7 +155,7 @@ impl Why {
     /// Finds the causes and the fix for the charge at this index, and leaves no cause selected.
     fn explain_charge(&mut self, trace: &Trace, charge: usize) {
         self.charge = charge;
-        let causes = self.explanation(trace, &Snapshot::at(trace, self.opened_at)).causes;
+        let causes = self.explanation(trace, &Snapshot::at(trace, self.explained_until())).causes;
         let links = causes.into_iter().zip(1..).map(|(cause, number)| Link {
             at: cause.at,
             // `place` is the part of the stage that shows the cause, such as a message's arrow.

@@ -17,7 +17,7 @@ use retryscope_core::internal::recipe;
 use retryscope_core::model::Time;
 use retryscope_core::trace::{OutcomeKind, Snapshot};
 
-use super::state::Why;
+use super::state::{FixParts, Why};
 use crate::explain::causes::Explanation;
 use crate::frame::annotations::Topic;
 use crate::frame::input::ViewInput;
@@ -43,8 +43,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
     let status = titles::contract_label(input, area.width).unwrap_or_default();
     let body = geometry::content_area(chrome::draw_title_and_footer(frame, area, input, &title, &status));
 
-    // This is the clock's time when the screen opened or, if there was no duplicate by then, the end of the run.
-    let explained_until = why.opened_at;
+    let explained_until = why.explained_until();
     let snapshot = Snapshot::at(trace, explained_until);
     let explanation = why.explanation(trace, &snapshot);
     let scene = Scene {
@@ -90,7 +89,6 @@ fn build_text(
     columns: usize,
 ) -> TextBlock {
     let appearance = scene.appearance;
-    let Why { link: selected_cause, said: fix, .. } = why;
     let mut text = TextBlock::default();
     text.add_space();
     text.add(Priority::Required, notices);
@@ -105,27 +103,21 @@ fn build_text(
     } else {
         text.add(Priority::Required, headline::lines(appearance, &question(scene, why), columns));
         text.add_space();
-        add_causes(&mut text, appearance, explanation, *selected_cause, columns);
+        add_causes(&mut text, appearance, explanation, why, columns);
     }
 
-    if let Some(fix) = fix {
+    if let Some(fix) = why.fix_parts() {
         add_fix(&mut text, appearance, fix, columns);
     }
     text.add_space();
     text
 }
 
-fn add_causes(
-    text: &mut TextBlock,
-    appearance: Appearance,
-    explanation: &Explanation,
-    selected: usize,
-    columns: usize,
-) {
+fn add_causes(text: &mut TextBlock, appearance: Appearance, explanation: &Explanation, why: &Why, columns: usize) {
     for (index, cause) in explanation.causes.iter().enumerate() {
         let number =
             LineBuilder::new(appearance).styled_text(format!(" {} ", index + 1), appearance.filled(StyleRole::Late));
-        let (label, role) = if index == selected {
+        let (label, role) = if why.is_cause_selected(index) {
             (number.glyph(StyleRole::HIGHLIGHT, Glyph::Chosen), StyleRole::Title)
         } else {
             (number, StyleRole::Text)
@@ -134,11 +126,8 @@ fn add_causes(
     }
 }
 
-/// `fix` is one string only because its field is released. It always has three lines: the changes that this run needs,
-/// the rest of the recipe, and a closing remark, such as "The service already honours keys."
-fn add_fix(text: &mut TextBlock, appearance: Appearance, fix: &str, columns: usize) {
-    let parts: Vec<&str> = fix.split('\n').collect();
-    let [changes, rest_of_recipe, closing_remark] = parts[..] else { return };
+fn add_fix(text: &mut TextBlock, appearance: Appearance, fix: FixParts<'_>, columns: usize) {
+    let FixParts { changes, rest_of_recipe, closing_remark } = fix;
 
     text.add(Priority::Low, [Line::default()]);
     let label = LineBuilder::new(appearance).text(StyleRole::Good, "Fix");

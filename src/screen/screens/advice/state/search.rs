@@ -50,7 +50,7 @@ impl AdviceState {
         });
     }
 
-    /// Zero until the background search has started.
+    /// The number of runs that the background search has simulated so far.
     pub(crate) fn simulated_runs(&self) -> u64 {
         self.simulated_runs.load(Ordering::Relaxed)
     }

@@ -31,19 +31,19 @@ fn act_on_settings(challenges: &mut Challenges, edit: &mut Edit, action: Action)
     let rows = Setting::offered_by(challenges.selected_level()).len();
     // A click on a value also selects its row.
     if let Action::Value { row, .. } | Action::NextValue(row) = action {
-        challenges.fix_it_row = row.min(rows - 1);
+        challenges.selected_setting_index = row.min(rows - 1);
     }
 
-    let setting = challenges.fix_it_setting();
-    let challenge = challenges.selected_level();
+    let setting = challenges.selected_setting();
+    let level = challenges.selected_level();
     let changed = match action {
         Action::Move(direction @ (Direction::Left | Direction::Right)) => {
-            setting.step(challenge, edit.spec(), direction.way())
+            setting.step(level, edit.spec(), direction.way())
         }
-        Action::Value { index, .. } => setting.choose(challenge, edit.spec(), index),
-        Action::NextValue(_) => setting.cycle(challenge, edit.spec()),
+        Action::Value { index, .. } => setting.choose(level, edit.spec(), index),
+        Action::NextValue(_) => setting.cycle(level, edit.spec()),
         _ => {
-            let has_moved = action.move_selection(&mut challenges.fix_it_row, rows);
+            let has_moved = action.move_selection(&mut challenges.selected_setting_index, rows);
             // The editor handles the remaining actions, such as undo.
             return if has_moved { Reply::Handled } else { editor::act(edit, action) };
         }

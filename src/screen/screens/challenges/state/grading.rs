@@ -1,7 +1,8 @@
 //! The searches of the open challenge, which run in the background: for its par, and for the grade of a submission.
 //!
 //! A *submission* is a player's fix, or their claim that no faults can break the strategy. The *par* is the fewest
-//! tricks that win the challenge.
+//! tricks that win the challenge. [`Grading::start`] begins the search for the par, [`Grading::submit`] begins that for
+//! a grade, and [`Grading::poll`] collects each result once.
 //!
 //! All players in a workshop share a cache, which has one *slot* for each distinct search. If two players submit the
 //! same fix, the first search locks the slot and fills it. The second waits for the lock, and takes that result.

@@ -56,8 +56,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
     view.announce_to_screen_reader(Topic::Goal, &format!("{title}. {}", challenge.ask));
 
     let scene = scene(view);
-    // A grade has a score only if the challenge is solved.
-    if let Some(grade) = open.judged.as_ref().filter(|grade| grade.score.is_some()) {
+    if let Some(grade) = open.winning_grade() {
         return result::win(input, grade).draw(frame, body, view, &scene);
     }
 
@@ -68,7 +67,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
 
     // The heading names the run. It is optional if a rejection above describes that run already, or if a phone would
     // cut it anyway. It then gives its row to a stage that is too short to show the outcome.
-    let shows_rejection = open.judged.is_some();
+    let shows_rejection = open.grade().is_some();
     let is_heading_optional = shows_rejection || area.width < PHONE_BELOW_COLUMNS;
     if is_heading_optional && run_area.height <= rows_to_show_outcome(&scene) {
         return preview::draw_current(frame, run_area, &scene);
@@ -155,7 +154,7 @@ fn notice(input: &ChallengeInput<'_>, open: &OpenChallenge) -> Option<(StyleRole
     if let Some(error) = &input.edit.refused {
         return Some((StyleRole::Lost, error.clone()));
     }
-    if let Some(grade) = &open.judged {
+    if let Some(grade) = open.grade() {
         return Some((StyleRole::Lost, result::rejection(input, grade)));
     }
     messages::grading_progress(input.view, input.challenges)
@@ -164,7 +163,7 @@ fn notice(input: &ChallengeInput<'_>, open: &OpenChallenge) -> Option<(StyleRole
 
 fn meaning_of_selected_value(input: &ChallengeInput<'_>) -> String {
     let run = input.edit.spec();
-    let value = input.challenges.fix_it_setting().value_in(input.challenges.selected_level(), run);
+    let value = input.challenges.selected_setting().value_in(input.challenges.selected_level(), run);
     run.base_scenario().task.effect().substitute_nouns(value.explanation())
 }
 
@@ -175,7 +174,7 @@ fn draw_heading(frame: &mut Frame<'_>, row: Rect, input: &ChallengeInput<'_>, op
     let title = format!("This run: {}", describe_run(input));
     let submit = format!("{} tests your fix", input.view.control_name("Enter", "submit"));
     let has_room = width(&title) + submit.len() + RULE_COLUMNS <= row.width.into();
-    let prompt = if has_room && open.judged.is_none() { &submit } else { "" };
+    let prompt = if has_room && open.grade().is_none() { &submit } else { "" };
     chrome::rule_with_titles(frame, row, input.view.appearance, &title, prompt);
 }
 

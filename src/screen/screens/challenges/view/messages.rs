@@ -42,7 +42,7 @@ pub(super) fn status_line(
     let line = LineBuilder::new(view.appearance);
     let line = if open.is_solved() {
         line.glyph(StyleRole::Good, Glyph::Done).text(StyleRole::Good, " Solved!")
-    } else if open.judged.is_none() && is_fix {
+    } else if open.grade().is_none() && is_fix {
         line.text(StyleRole::WARNING, "Not submitted yet.")
     } else {
         line.text(StyleRole::WARNING, "Not solved yet.")
@@ -53,7 +53,7 @@ pub(super) fn status_line(
 
 /// Passes the status on to a screen reader.
 pub(super) fn announce_status(view: &ViewInput<'_>, open: &OpenChallenge, status: &str) {
-    view.announce_to_screen_reader(if open.judged.is_some() { Topic::Result } else { Topic::Prompt }, status);
+    view.announce_to_screen_reader(if open.grade().is_some() { Topic::Result } else { Topic::Prompt }, status);
 }
 
 /// The progress of a submission that is being graded.
@@ -74,7 +74,7 @@ pub(super) fn hint(challenge: &Challenge, open: &OpenChallenge) -> Option<(Style
 
 /// The feedback on the latest solution, or else the current hint, or else the keys that help.
 pub(super) fn guidance(view: &ViewInput<'_>, challenge: &Challenge, open: &OpenChallenge) -> (StyleRole, String) {
-    let Some(grade) = &open.judged else {
+    let Some(grade) = open.grade() else {
         return hint(challenge, open).unwrap_or_else(|| (StyleRole::Text, key_instructions(view, challenge)));
     };
     if !open.is_solved() {

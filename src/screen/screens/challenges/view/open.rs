@@ -50,7 +50,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
             state,
             title: messages::title(challenges),
             par: challenges.grading.par,
-            grade: open.judged.as_ref(),
+            grade: open.grade(),
             result_to_reproduce: messages::target(challenges.selected_level()),
             notice: messages::grading_progress(view, challenges).or_else(|| messages::hint(challenge, open)),
         };

@@ -24,7 +24,9 @@ const LABEL_PADDING: usize = 2;
 /// Draws as many settings around the selected one as fit.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>) {
     let settings = Setting::offered_by(input.challenges.selected_level());
-    for (row, area) in list::visible_range(input.challenges.fix_it_row, settings.len(), area.height).zip(area.rows()) {
+    for (row, area) in
+        list::visible_range(input.challenges.selected_setting_index, settings.len(), area.height).zip(area.rows())
+    {
         draw_setting(frame, area, input, row, settings[row]);
     }
 }
@@ -32,11 +34,11 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
 /// Draws a setting with all its values, or with only the current one if they do not fit.
 fn draw_setting(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, row: usize, setting: Setting) {
     let appearance = input.view.appearance;
-    let is_selected = setting == input.challenges.fix_it_setting();
-    let challenge = input.challenges.selected_level();
+    let is_selected = setting == input.challenges.selected_setting();
+    let level = input.challenges.selected_level();
     let edited_run = input.edit.spec();
-    let current = setting.value_in(challenge, edited_run);
-    let values = setting.values(challenge, edited_run);
+    let current = setting.value_in(level, edited_run);
+    let values = setting.values(level, edited_run);
     let current_style =
         if is_selected { appearance.filled(StyleRole::HIGHLIGHT) } else { appearance.style(StyleRole::HIGHLIGHT) };
 

@@ -41,7 +41,7 @@ pub(crate) const Y_AXIS: usize = 1;
 pub struct HeatMap {
     /// The x and y parameters, as indices into [`PARAMETERS`].
     pub parameters: [usize; 2],
-    /// Use half-height cells, if the terminal supports colour and Unicode.
+    /// Whether to use half-height cells, if the terminal supports colour and Unicode.
     pub fine: bool,
     /// The background work that fills the map.
     pub task: Task<Map>,
@@ -57,7 +57,7 @@ impl Default for HeatMap {
 }
 
 impl HeatMap {
-    /// Map rows per terminal row.
+    /// The number of map rows in one terminal row.
     pub fn per_row(&self, appearance: Appearance) -> usize {
         if self.fine && !appearance.lacks_colours_or_unicode() { 2 } else { 1 }
     }

@@ -2,6 +2,8 @@
 
 #![expect(clippy::disallowed_methods, reason = "released items take plain scenarios")]
 
+use std::sync::atomic::AtomicBool;
+
 use retryscope_core::model::by_name::Preset;
 use retryscope_core::model::{Contract, Scenario, Strategy};
 use retryscope_core::search::Chances;
@@ -56,15 +58,11 @@ impl Odds {
         self.task.start(Some(rows.clone()), move |publisher| {
             for n in 0..rows.len() {
                 let scenario = Scenario { strategy: rows[n].strategy.clone(), ..base.clone() };
-                let mut odds_if_computable = None;
-                if scenario.check().is_ok() {
-                    // This settles for a less precise result if the work grows too large.
-                    let unless_cancelled =
-                        odds_in_time(&scenario, &Chances::default(), PROBABILITY_MIN, &publisher.stop);
-                    let Some(odds_or_too_long) = unless_cancelled else { return };
-                    odds_if_computable = odds_or_too_long.ok();
-                }
-                rows[n].odds = Some(odds_if_computable);
+                rows[n].odds = match compute_odds(&scenario, &publisher.stop) {
+                    Computation::Done(odds) => Some(Some(odds)),
+                    Computation::InvalidScenario | Computation::RunsTooLong => Some(None),
+                    Computation::Cancelled => return,
+                };
                 publisher.publish(rows.clone(), (n + 1, rows.len()));
             }
         });
@@ -90,5 +88,24 @@ impl Odds {
         let strategy = self.rows().get(self.choice)?.strategy.clone();
         let contract = self.under()?.clone();
         Some(Scenario { strategy, contract, expect: None, about: None, ..of.clone() })
+    }
+}
+
+enum Computation {
+    Done(odds::Odds),
+    InvalidScenario,
+    RunsTooLong,
+    Cancelled,
+}
+
+fn compute_odds(scenario: &Scenario, stop: &AtomicBool) -> Computation {
+    if scenario.check().is_err() {
+        return Computation::InvalidScenario;
+    }
+    // This settles for a less precise result if the work grows too large.
+    match odds_in_time(scenario, &Chances::default(), PROBABILITY_MIN, stop) {
+        Some(Ok(odds)) => Computation::Done(odds),
+        Some(Err(_)) => Computation::RunsTooLong,
+        None => Computation::Cancelled,
     }
 }
