@@ -31,7 +31,7 @@ mod lesson;
 mod runs;
 mod screens;
 mod stage;
-#[expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "this layer has the effects")]
+#[expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "this layer owns all I/O, threads and clocks")]
 mod terminal;
 mod theme;
 pub mod tui;

@@ -53,7 +53,7 @@ pub(crate) fn of(scene: &Scene<'_>) -> Caption {
     }
 
     let is_lesson_page = scene.page_end.is_some();
-    if snapshot.at == Time::ZERO && !is_real_client(scene) && !is_lesson_page {
+    if snapshot.at == Time::ZERO && !scene.is_real_client() && !is_lesson_page {
         let headline = [opening::job(trace), opening::fault(trace)].join(" ").trim_end().to_owned();
         return Caption { role: StyleRole::Title, headline, details: vec![opening::strategy(trace)] };
     }
@@ -112,7 +112,7 @@ fn at_end(scene: &Scene<'_>) -> Caption {
 fn about_mistaken_agent(scene: &Scene<'_>, agent: AgentId) -> Caption {
     let Scene { trace, snapshot, .. } = scene;
     // A live run does not pause at a duplicate, so keep showing the duplicate's cause.
-    let shows_cause = is_real_client(scene) && snapshot.is_duplicate();
+    let shows_cause = scene.is_real_client() && snapshot.is_duplicate();
     let cause = if shows_cause { History { trace, snapshot }.explain().detail } else { String::new() };
     Caption::from_texts(StyleRole::Bad, &[describe_wrong_belief(scene, agent), cause, describe_moment(scene)])
 }
@@ -130,7 +130,7 @@ fn with_duplicating_request(scene: &Scene<'_>, reason: String) -> String {
     let result = if duplicate.nth == 2 { format!("a second {noun}") } else { format!("another {noun}") };
 
     // A missing or different key is to blame only if the service is known to store keys.
-    let keys_decide = !is_real_client(scene) && trace.scenario().contract.stores_keys();
+    let keys_decide = !scene.is_real_client() && trace.scenario().contract.stores_keys();
     match (original.key, duplicate.key) {
         (None, None) if keys_decide => format!("Without an idempotency key, {name} made {result}."),
         (Some(Key::Attempt(..)), Some(Key::Attempt(..))) if keys_decide && original.key != duplicate.key => {
@@ -158,10 +158,6 @@ impl Vocabulary for Scene<'_> {
     }
 }
 
-fn is_real_client(scene: &Scene<'_>) -> bool {
-    scene.trace.observed().is_some()
-}
-
 /// The agent whose wrong belief the caption should point out, such as "one charge" when the ledger holds two.
 ///
 /// In a simulation, a wrong belief is pointed out at the instant when it becomes wrong, and at the end. With a real
@@ -173,7 +169,7 @@ fn mistaken_agent(scene: &Scene<'_>) -> Option<AgentId> {
         // The *gap* is the difference between the agent's belief and the ledger.
         let is_wrong = snapshot.gap_of(agent) == Gap::Wrong;
         let was_wrong = just_before.as_ref().is_some_and(|before| before.gap_of(agent) == Gap::Wrong);
-        is_wrong && (!was_wrong || snapshot.ended || is_real_client(scene))
+        is_wrong && (!was_wrong || snapshot.ended || scene.is_real_client())
     })
 }
 

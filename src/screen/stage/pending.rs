@@ -26,11 +26,11 @@ pub(crate) enum Pending {
 }
 
 impl Pending {
-    /// Like [`Self::in_run`], but a lesson page can also stop between two events of one instant (`event_limit`). The
+    /// Like [`Self::in_run`], but a lesson page can also stop between two events of one instant. The
     /// later event is then still to come, so the count is not final.
     pub(crate) fn in_scene(scene: &Scene<'_>) -> Option<Self> {
         let pending = Self::in_run(scene.trace, &scene.snapshot);
-        if pending.is_none() && scene.event_limit.is_some() { Some(Self::Operation) } else { pending }
+        if pending.is_none() && scene.is_stopped_within_instant() { Some(Self::Operation) } else { pending }
     }
 
     /// `None` if the count is final in `snapshot`, the state of the run at the clock's time.

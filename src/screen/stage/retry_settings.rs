@@ -80,16 +80,16 @@ pub(crate) fn line<'a>(
     }
     let (_, first) = strategies.first()?;
 
-    let differences = differences(noun, first, &strategies);
+    let difference_wordings = wordings_longest_first(noun, first, &strategies);
     let is_timeout_shared = strategies.iter().all(|(_, other)| other.timeout == first.timeout);
     // The usual timeout, which the 16 runs have, needs no mention.
     let shares_unusual_timeout = is_timeout_shared && first.timeout != Policy::recipe().strategy.timeout;
     let wordings = if shares_unusual_timeout {
         // The timeout of a recorded client is not known.
         let subject = if has_recorded_run { "Every simulated timeout" } else { "Every timeout" };
-        with_timeout_sentence(format!("{subject} is {}.", first.timeout.human()), differences)
+        with_timeout_sentence(format!("{subject} is {}.", first.timeout.human()), difference_wordings)
     } else {
-        differences
+        difference_wordings
     };
     if wordings.is_empty() {
         return None;
@@ -99,18 +99,17 @@ pub(crate) fn line<'a>(
     Some(Line::styled(format!(" {text}"), appearance.style(StyleRole::WARNING)))
 }
 
-/// Puts `timeout` before each wording of the `differences`. The wordings without it follow, for a line that is too
-/// short.
-fn with_timeout_sentence(timeout: String, differences: Vec<String>) -> Vec<String> {
-    if differences.is_empty() {
+/// Puts `timeout` before each of the `wordings`. They then follow without it, as fallbacks for a narrow screen.
+fn with_timeout_sentence(timeout: String, wordings: Vec<String>) -> Vec<String> {
+    if wordings.is_empty() {
         return vec![timeout];
     }
-    let with_timeout = differences.iter().map(|wording| format!("{timeout} {wording}")).collect();
-    [with_timeout, differences].concat()
+    let with_timeout = wordings.iter().map(|wording| format!("{timeout} {wording}")).collect();
+    [with_timeout, wordings].concat()
 }
 
-/// The ways to say how numbered strategies differ from the `first`, longest first. Empty if they do not differ.
-fn differences(noun: &str, first: &Strategy, strategies: &[(usize, &Strategy)]) -> Vec<String> {
+/// The ways to say how numbered strategies differ from the `first`. Empty if they do not differ.
+fn wordings_longest_first(noun: &str, first: &Strategy, strategies: &[(usize, &Strategy)]) -> Vec<String> {
     let mut settings = Setting::ALL.to_vec();
     settings.retain(|setting| strategies.iter().any(|(_, other)| setting.differs(first, other)));
     if settings.is_empty() {

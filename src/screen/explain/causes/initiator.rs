@@ -28,7 +28,7 @@ pub(crate) struct Interval<'a> {
     /// The request that starts the interval.
     pub(super) previous: &'a Message,
     /// The request that ends it.
-    pub(super) request: &'a Message,
+    pub(super) retry: &'a Message,
     pub(crate) initiator: Initiator,
     /// A restart that lost the agent's progress.
     pub(super) restart: Option<&'a Event>,
@@ -39,7 +39,7 @@ pub(crate) struct Interval<'a> {
 impl<'a> History<'a> {
     /// The intervals that lead to each later request of the same agent.
     pub(crate) fn intervals_after(self, request: &'a Message) -> impl Iterator<Item = Interval<'a>> {
-        std::iter::successors(self.interval_after(request), move |interval| self.interval_after(interval.request))
+        std::iter::successors(self.interval_after(request), move |interval| self.interval_after(interval.retry))
     }
 
     /// `None` if the agent has sent no request since `previous`.
@@ -50,8 +50,8 @@ impl<'a> History<'a> {
         for event in self.events_after(previous) {
             match event.what {
                 EventKind::Sent(Message { id, payload: Payload::Request { copy_of: None, .. }, .. }) => {
-                    let request = self.trace.message(id);
-                    let initiator = if self.person_decision_between(previous, request).is_some() {
+                    let retry = self.trace.message(id);
+                    let initiator = if self.person_decision_between(previous, retry).is_some() {
                         Initiator::Person
                     } else if let Some(restart) = restart {
                         // A repeated turn has the same events as a crash. Only the harness's steps tell them apart.
@@ -60,7 +60,7 @@ impl<'a> History<'a> {
                     } else {
                         agent_or_sdk
                     };
-                    return Some(Interval { previous, request, initiator, restart, lookup_end });
+                    return Some(Interval { previous, retry, initiator, restart, lookup_end });
                 }
                 EventKind::HarnessResumed { progress_kept: false, .. } => restart = Some(event),
                 EventKind::Resending { .. } => agent_or_sdk = Initiator::Sdk,

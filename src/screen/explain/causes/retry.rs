@@ -128,7 +128,7 @@ impl<'a> History<'a> {
 
     /// Why an agent sent `second` after `first`. Both requests took effect.
     fn explain_retry(self, first: &RepeatedRequest<'a>, second: &Message) -> Repeat {
-        let mut intervals = self.intervals_after(first.request).take_while(|interval| interval.request.id <= second.id);
+        let mut intervals = self.intervals_after(first.request).take_while(|interval| interval.retry.id <= second.id);
         let Some(first_interval) = intervals.next() else { return Repeat::unexplained() };
         let mut repeat = self.explain_interval(first, &first_interval);
 
@@ -161,7 +161,7 @@ impl<'a> History<'a> {
     ///
     /// Without any of them, the repeat was needless.
     fn explain_interval(self, first: &RepeatedRequest<'a>, interval: &Interval<'a>) -> Repeat {
-        let Interval { previous, request: retry, initiator, .. } = *interval;
+        let Interval { previous, retry, initiator, .. } = *interval;
         let agent_id = first.request.agent;
         let agent = agent_name(self.trace, agent_id);
         let first_name = self.trace.message_label(first.request.id);
@@ -213,7 +213,7 @@ impl<'a> History<'a> {
         let agent = agent_name(self.trace, first.request.agent);
         if interval.initiator == Initiator::Sdk {
             let clause = format!("the SDK sent the request again, without telling {agent}");
-            return Some(Cause::of_sender(interval.request, &clause));
+            return Some(Cause::of_sender(interval.retry, &clause));
         }
 
         let clause = if first.key_expired_early {

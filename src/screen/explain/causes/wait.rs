@@ -68,7 +68,8 @@ impl Obstacle {
 impl<'a> History<'a> {
     /// The event that ended the wait for a request: a response, a timeout or a crash.
     pub(super) fn end_of_wait(self, request: &'a Message) -> Option<&'a Event> {
-        // An SDK can send several calls within one attempt. `Resending` means that it has given up on one of them.
+        // An SDK can send several requests within one attempt, each with its own `call` number. `Resending` means that
+        // the SDK has given up on one of them.
         let Payload::Request { attempt: own_attempt, call: own_call, .. } = request.payload else { return None };
         self.events_after(request).find(|event| match event.what {
             EventKind::TimedOut { attempt } | EventKind::Resending { attempt, .. } => attempt == own_attempt,

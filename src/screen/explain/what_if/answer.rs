@@ -1,4 +1,4 @@
-//! The answers of the What if screen: how each changed run ends, in words that a speaker can read aloud.
+//! The answers of the "What if" screen: how each changed run ends, in words that a speaker can read aloud.
 //!
 //! Each answer has a *phrase* for its row of the list, and a *headline* for when it is selected:
 //!

@@ -1,4 +1,4 @@
-//! The facts about a finished run on which the What if screen bases its sentences.
+//! The facts about a finished run on which the "What if" screen bases its sentences.
 //!
 //! A run can have several agents. Here, "the agent" is the first one, `AgentId::default()`, and "the operation" is its
 //! operation. A *copy* is a request that the network has delivered a second time.

@@ -1,4 +1,4 @@
-//! The reason for each answer on the What if screen, whose questions each change a run: "What if the agent restarts?"
+//! The reason for each answer on the "What if" screen. Each question changes a run: "What if the agent restarts?"
 //!
 //! Each question has a function with sentences for its usual outcomes. It returns a sentence only if the changed run
 //! has the facts that the sentence states. For example, "The key prevents a second charge" needs a run with one charge,

@@ -14,7 +14,6 @@ use retryscope_core::model::text::capital;
 use retryscope_core::trace::world::Activity;
 use retryscope_core::trace::{Delivery, EventKind, Payload};
 
-use super::is_real_client;
 use crate::explain::wording::{agent_name, message_name};
 use crate::stage::scene::Scene;
 
@@ -64,7 +63,7 @@ fn describe_turning_point(scene: &Scene<'_>) -> Option<String> {
             }
         }
     }
-    if is_real_client(scene) || trace.agents().len() > 1 {
+    if scene.is_real_client() || trace.agents().len() > 1 {
         return None;
     }
 
@@ -120,7 +119,7 @@ pub(super) fn describe_activity(scene: &Scene<'_>) -> String {
             None => String::new(),
         },
         Activity::Down { until } => format!("{name} has crashed and restarts at {until}."),
-        Activity::Nothing if is_real_client(scene) => trace
+        Activity::Nothing if scene.is_real_client() => trace
             .event_before(snapshot.at)
             .map_or_else(String::new, |previous_at| headline_in(trace, previous_at, scene)),
         Activity::Nothing => String::new(),

@@ -92,11 +92,10 @@ impl Stage<'_> {
     fn entry_label(&self, row: &Row, Cell { at, agent, entry }: Cell<AgentEntry>) -> Option<Label> {
         // `agent 2:`, or nothing in a run with one agent
         let prefix = self.label_with_agent_name(agent);
-        let is_real_client = self.scene.trace.observed().is_some();
 
         Some(match entry {
             // `create_charge`
-            AgentEntry::Call { call, previous } if is_real_client => {
+            AgentEntry::Call { call, previous } if self.scene.is_real_client() => {
                 self.client_call_label(prefix, agent, call.args, previous)
             }
             // `acme $49.00`

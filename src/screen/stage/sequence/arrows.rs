@@ -133,7 +133,7 @@ impl Stage<'_> {
     fn lane_of(&self, arrow: Arrow) -> Option<&Lane> {
         match arrow {
             Arrow::Departure(lane) | Arrow::Landing(lane) => self.diagram.lanes.get(lane),
-            Arrow::Whole(_) => None,
+            Arrow::SingleRow(_) => None,
         }
     }
 

@@ -81,7 +81,7 @@ impl Stage<'_> {
         let gutter = self.columns.gutter();
         let title = if usize::from(gutter.width) > "Timeline".len() { "Timeline" } else { "Time" };
         // `Pane::Ladder` is this axis.
-        let style = if self.scene.is_focused(Pane::Ladder) {
+        let style = if self.scene.is_pane_highlighted(Pane::Ladder) {
             appearance.filled(StyleRole::HIGHLIGHT)
         } else {
             appearance.style(StyleRole::Title)

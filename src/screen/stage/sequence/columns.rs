@@ -186,9 +186,10 @@ impl Columns {
     pub(crate) fn draw(&self, frame: &mut Frame<'_>, scene: &Scene<'_>) {
         let appearance = scene.appearance;
         for (pane, title, area) in [(Pane::Agent, "Agent", self.agent), (Pane::Ledger, "Ledger", self.ledger)] {
-            Border { is_highlighted: scene.is_focused(pane), ..Border::new(appearance, title) }.draw(frame, area);
+            Border { is_highlighted: scene.is_pane_highlighted(pane), ..Border::new(appearance, title) }
+                .draw(frame, area);
         }
-        if scene.is_focused(Pane::Wire) && self.in_flight.width >= TITLE_WIDTH {
+        if scene.is_pane_highlighted(Pane::Wire) && self.in_flight.width >= TITLE_WIDTH {
             let title = format!(" {} In flight ", appearance.glyph(Glyph::Chosen));
             write_centered(frame, self.in_flight, &title, appearance.filled(StyleRole::HIGHLIGHT));
         } else {

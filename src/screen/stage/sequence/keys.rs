@@ -65,8 +65,7 @@ impl Stage<'_> {
             return true;
         }
         // A real client's keys are too long for an arrow.
-        let is_real_client = trace.observed().is_some();
-        if is_real_client {
+        if self.scene.is_real_client() {
             return false;
         }
 

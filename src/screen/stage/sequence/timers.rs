@@ -56,7 +56,7 @@ impl Stage<'_> {
     pub(super) fn draw_wait_bars(&self, frame: &mut Frame<'_>) {
         let latest_row = self.last_reached_row();
         for (index, row) in self.rows_in_view().filter(|(index, row)| *index <= latest_row && row.agent.is_none()) {
-            for agent in self.scene.trace.agents().filter(|agent| row.activities.is_waiting(*agent)) {
+            for agent in self.scene.trace.agents().filter(|agent| row.activities_before.is_waiting(*agent)) {
                 self.draw_bar_cell(frame, index, agent, Stroke::Heavy);
             }
         }
@@ -87,7 +87,7 @@ impl Stage<'_> {
         let scene = self.scene;
         // A lesson page can stop between two events with the same time. One wait has then ended, and the next
         // has not started.
-        let is_mid_instant = scene.event_limit.is_some();
+        let is_mid_instant = scene.is_stopped_within_instant();
         // A preview, as in the editor, already shows the events after the clock, and so how each wait ends.
         let shows_future = scene.revealed_until() != scene.snapshot.at;
         // A key is withheld while the audience guesses which key a departing request carries.

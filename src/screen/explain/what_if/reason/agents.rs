@@ -1,4 +1,4 @@
-//! The reasons for the What if questions about a restarted agent or a second agent.
+//! The reasons for the "What if" questions about a restarted agent or a second agent.
 //!
 //! `original` is the run as it was, and `changed` has the question's change. Each function returns the first
 //! sentence that is true of the runs, or `None`, in which case the caller gives a general explanation. Checks such as

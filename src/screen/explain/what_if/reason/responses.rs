@@ -1,4 +1,4 @@
-//! The reasons for the What if questions about late, lost and failed responses, and how the agent reacts.
+//! The reasons for the "What if" questions about late, lost and failed responses, and how the agent reacts.
 //!
 //! `before` is the original run, and `after` is the run with the question's change. Each function returns the first
 //! sentence that is true of the runs, or `None`, in which case the caller gives a general explanation. Checks such as

@@ -25,7 +25,7 @@ impl Stage<'_> {
             Payload::Response { .. } | Payload::LookupFailed { .. } => {
                 label.with(StyleRole::Lost, self.with_glyph(Glyph::Trouble, names.forms()))
             }
-            // The result of a lookup
+            // A `Finding` is the result of a lookup.
             Payload::Finding { found: Some(charge), more, .. } => {
                 let found = format!("{} {}", names.long, trace.effect_id(charge));
                 label.with(StyleRole::Good, [found]).with_optional(

@@ -55,10 +55,9 @@ impl Stage<'_> {
     fn with_attempt_words(&self, label: Label, number: u32, key: Option<Key>, text: AttemptText) -> Label {
         // A lesson page that compares keys says how each is made. `makes a new key` then replaces `sends it`.
         let how_key_is_made = self.key_source_forms(number, key);
-        // A real client may have no model, and so no harness. Its attempts are numbered instead.
-        let is_real_client = self.scene.trace.observed().is_some();
 
-        let label = if text == AttemptText::Numbered || is_real_client {
+        // A real client may have no model, and so no harness. Its attempts are numbered instead.
+        let label = if text == AttemptText::Numbered || self.scene.is_real_client() {
             let short = if number == 1 { "sends".to_owned() } else { format!("try {number}") };
             label.with(StyleRole::Title, [format!("attempt {number}"), short])
         } else if text == AttemptText::ResendsCall {

@@ -14,10 +14,9 @@ impl Stage<'_> {
     /// `waits 30 s`: what the agent did between two of its entries. `None` until that period is over.
     ///
     /// A charge splits a wait into two in the diagram. The agent cannot see the charge, so both parts share one label.
-    /// A row's `activities` say what the agent is doing as the clock enters that row:
     ///
     /// ```text
-    /// row                  activity              label
+    /// row                  activity before it    label
     /// 00:00  attempt 1
     ///        wait of 10 s  Waiting since 00:00   none: another wait comes before the agent's next entry
     /// 00:10  a charge      Waiting since 00:00
@@ -25,7 +24,7 @@ impl Stage<'_> {
     /// 00:30  timed out     Waiting since 00:00
     /// ```
     pub(super) fn wait_label(&self, index: usize) -> Option<Label> {
-        let (verb, since) = match self.diagram.rows[index].activities.activity {
+        let (verb, since) = match self.diagram.rows[index].activities_before.of_sole_agent {
             Activity::Idle => return None,
             Activity::Waiting { since } => ("waits", since),
             Activity::BackingOff { since } => ("backs off", since),
@@ -52,11 +51,11 @@ impl Stage<'_> {
     /// The time of the agent's next entry or backoff after a row. `None` if there is none, or if another wait comes
     /// first, because that wait then gets the label.
     fn end_of_activity(&self, index: usize) -> Option<Time> {
-        let activity = self.diagram.rows[index].activities.activity;
+        let activity = self.diagram.rows[index].activities_before.of_sole_agent;
         for row in &self.diagram.rows[index + 1..] {
             // A backoff can start without an entry.
-            if let Activity::BackingOff { since } = row.activities.activity
-                && row.activities.activity != activity
+            if let Activity::BackingOff { since } = row.activities_before.of_sole_agent
+                && row.activities_before.of_sole_agent != activity
             {
                 return Some(since);
             }

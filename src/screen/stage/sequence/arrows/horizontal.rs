@@ -5,8 +5,8 @@
 //!
 //! ```text
 //! ┝━━┓ req 1 no key   │   `Arrow::Departure`: from the sender to the lane, with the label beside the line
-//! ├──┃─ req 2 no key ▶│   `Arrow::Whole`: a quick message, with the label inside the line
-//! │  ┃ × response lost┤   `Arrow::Whole`: a lost message stops short of its receiver
+//! ├──┃─ req 2 no key ▶│   `Arrow::SingleRow`: a quick message, with the label inside the line
+//! │  ┃ × response lost┤   `Arrow::SingleRow`: a lost message stops short of its receiver
 //! │  ┗━━ request 1 ━━▶│   `Arrow::Landing`: from the lane to the receiver
 //!  └───── span ──────┘
 //!      └ label_area ─┘    the part of the row to the right of the lanes
@@ -82,7 +82,7 @@ impl Stage<'_> {
         }
 
         let segment = match arrow {
-            Arrow::Whole(_) => self.whole_segment(span, label_area, message),
+            Arrow::SingleRow(_) => self.single_row_segment(span, label_area, message),
             Arrow::Departure(lane) => self.departure_segment(span, message, lane),
             Arrow::Landing(lane) => self.landing_segment(span, message, lane),
         };
@@ -110,7 +110,7 @@ impl Stage<'_> {
         } else {
             self.draw_labelled(frame, label_area, &segment, label);
         }
-        if let (Arrow::Whole(_), Payload::Request { copy_of: Some(original), .. }) = (arrow, message.payload) {
+        if let (Arrow::SingleRow(_), Payload::Request { copy_of: Some(original), .. }) = (arrow, message.payload) {
             self.join_copy_to_original(frame, index, original, &segment);
         }
         true
@@ -128,7 +128,7 @@ impl Stage<'_> {
             Arrow::Departure(_) => true,
             // The message *turns* when it leaves its lane towards the receiver.
             Arrow::Landing(_) => self.has_turned(message, index),
-            Arrow::Whole(_) => {
+            Arrow::SingleRow(_) => {
                 // A response has the row of its arrival, so it moves before the clock reaches that row. A request has
                 // the row of its departure, and appears there before it has moved.
                 let has_moved = starts_crossing_at(self.scene.trace, message) < self.scene.animated_until();
@@ -167,7 +167,7 @@ impl Stage<'_> {
     }
 
     /// The line of a quick or a lost message. It is dashed if the message is *unseen*: only one end was recorded.
-    fn whole_segment(&self, span: Rect, label_area: Rect, message: &Message) -> Segment {
+    fn single_row_segment(&self, span: Rect, label_area: Rect, message: &Message) -> Segment {
         let appearance = self.scene.appearance;
         let trace = self.scene.trace;
         let is_unseen = trace.is_unseen(message.id);
@@ -224,7 +224,7 @@ impl Stage<'_> {
         let appearance = self.scene.appearance;
         let rows_above = &self.diagram.rows[..index];
         let Some(original_row) = rows_above.iter().rposition(|row| row.kind != RowKind::Filler) else { return };
-        if rows_above[original_row].arrow != Some(Arrow::Whole(original)) {
+        if rows_above[original_row].arrow != Some(Arrow::SingleRow(original)) {
             return;
         }
 

@@ -156,12 +156,12 @@ fn is_kept(trace: &Trace, diagram: &Diagram, row: &Row, detail: Detail) -> bool 
     match (row.agent_entry(), row.arrow) {
         // `Call` is the model's tool call, in the row that reads "model rewords".
         (Some(AgentEntry::Call { .. }), _) => detail != Detail::WithoutUnreadOrRewording,
-        // A `Whole` arrow is a quick message, which crosses in one row. If it is a lookup's result (a `Finding`), it
-        // needs no row, because the service's entry has already shown that result.
-        (Some(AgentEntry::Received(id)), Some(Arrow::Whole(_))) => {
+        // A lookup's result (a `Finding`) that arrives quickly needs no row, because the service's entry has already
+        // shown that result.
+        (Some(AgentEntry::Received(id)), Some(Arrow::SingleRow(_))) => {
             !matches!(trace.message(id).payload, Payload::Finding { .. })
         }
-        (None, Some(Arrow::Whole(id))) if diagram.unread_messages.contains(&id) => detail == Detail::Usual,
+        (None, Some(Arrow::SingleRow(id))) if diagram.unread_messages.contains(&id) => detail == Detail::Usual,
         _ => true,
     }
 }
@@ -200,11 +200,10 @@ fn axis_rows(instants: &RowsPerInstant, spacing: Spacing, wait_threshold: SimDur
 
 /// What the agents of a run do after its events at this time.
 ///
-/// A row's `activities` describe the time *before* that row, so the answer is in the next row. With an attempt at 00:00
-/// and its timeout at 00:30, it is the timeout's row that says "waiting".
-fn agents_after(diagram: &Diagram, at: Time) -> AgentActivities {
+/// With an attempt at 00:00 and its timeout at 00:30, it is the timeout's row that says "waiting".
+fn activities_after(diagram: &Diagram, at: Time) -> AgentActivities {
     let next = diagram.rows.get(diagram.rows.partition_point(|row| row.at <= at));
-    next.map_or(diagram.agents_at_end, |row| row.activities)
+    next.map_or(diagram.activities_at_end, |row| row.activities_before)
 }
 
 /// Moves the `shown` rows of a diagram to their places on the axis.
@@ -227,7 +226,7 @@ fn move_onto_axis(mut diagram: Diagram, shown: &[usize], axis: &Diagram, period:
 
     // The rows of the axis do not say whether this run's agents are waiting, so fill that in.
     for row in rows.iter_mut().filter(|row| row.agent.is_none()) {
-        row.activities = agents_after(&diagram, row.at);
+        row.activities_before = activities_after(&diagram, row.at);
     }
 
     // A *lane* is the vertical line of a slow message. An end whose row is not shown becomes `None`, which means that

@@ -108,7 +108,7 @@ pub(in crate::stage::sequence) enum RecordRow {
 pub(in crate::stage::sequence) enum LedgerEntry {
     Event(EventKind),
     /// The effect that a person finds for an operation. `None` if they find nothing.
-    Seen(Option<ChargeId>),
+    FoundByPerson(Option<ChargeId>),
     Expired(Expiry),
     OutageStarts,
     OutageEnds,

@@ -89,7 +89,7 @@ impl Diagram {
     fn with_event_rows_only(input: LayoutInput<'_>, height: usize) -> Option<Self> {
         let events = event_count_until(input.trace, input.until);
         let events_per_stage = EVENTS_PER_ROW * height.max(1);
-        // A long run is laid out for one stage on each side of the clock, so a shorter run would save nothing by that.
+        // A partial layout covers a stage's worth of events on each side of the clock, so it pays off only beyond that.
         if events > 2 * events_per_stage {
             return None;
         }

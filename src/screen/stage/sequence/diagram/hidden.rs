@@ -18,7 +18,7 @@ impl Diagram {
         for row in &mut self.rows {
             if hidden_panes.contains(&Pane::Agent) {
                 row.agent = None;
-                row.activities = AgentActivities::default();
+                row.activities_before = AgentActivities::default();
             }
             if hidden_panes.contains(&Pane::Ledger) {
                 row.ledger = None;
@@ -32,7 +32,7 @@ impl Diagram {
             }
         }
         if hidden_panes.contains(&Pane::Agent) {
-            self.agents_at_end = AgentActivities::default();
+            self.activities_at_end = AgentActivities::default();
         }
         if hidden_panes.contains(&Pane::Wire) {
             self.lanes.clear();

@@ -12,9 +12,6 @@
 //!
 //! An *exchange* is an attempt, a lookup or a call of the model, with the events that follow from it. A *card* is an
 //! idempotency key in large type, which covers `CARD_MARGIN` rows above and below its arrow.
-//!
-//! A row's `activities` say what the agents do in the time before it, such as waiting. An inserted row lies in that
-//! time, so it copies the `activities` of the event below it.
 
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::Payload;
@@ -60,7 +57,7 @@ impl Diagram {
                 spreader.make_room_for_card();
             }
         }
-        let rows = spreader.finish(self.end, self.agents_at_end);
+        let rows = spreader.finish(self.end, self.activities_at_end);
 
         // No inserted row is an event, so the nth old row is now the nth event row.
         let new_indices: Vec<usize> = (0..rows.len()).filter(|index| rows[*index].is_event()).collect();
@@ -80,11 +77,12 @@ impl Diagram {
 }
 
 impl Spreader {
-    /// Adds an event's row, after the wait or the blank rows that lead up to it.
+    /// Adds an event's row, after the wait or the blank rows that lead up to it. Those rows lie in the time
+    /// before the event, so they copy its `activities_before`.
     fn add_event_row(&mut self, row: &Row) {
         // Before the first event, the only rows are those of the top margin.
         let is_first = self.rows.len() == self.spacing.margin;
-        let follows_wait = self.add_wait_if_long(row.at, row.activities);
+        let follows_wait = self.add_wait_if_long(row.at, row.activities_before);
         if !follows_wait && !is_first {
             let blank_rows = match row.gap {
                 Gap::None => 0,
@@ -92,12 +90,12 @@ impl Spreader {
                 Gap::BeforeExchange => self.spacing.before_exchange,
             };
             for _ in 0..blank_rows {
-                self.add_filler(row.activities);
+                self.add_filler(row.activities_before);
             }
         }
         // An arrow must not cross a card.
         if row.arrow.is_some() {
-            self.fill_to_below_card(row.activities);
+            self.fill_to_below_card(row.activities_before);
         }
 
         self.push_below_second_line(row);
@@ -125,14 +123,14 @@ impl Spreader {
             return false;
         }
         for row in self.spacing.rows_for_wait(self.latest, until) {
-            self.push_below_second_line(&Row { activities, ..row });
+            self.push_below_second_line(&Row { activities_before: activities, ..row });
         }
         self.latest = until;
         true
     }
 
     fn add_filler(&mut self, activities: AgentActivities) {
-        self.rows.push(Row { activities, ..Row::empty(self.latest, RowKind::Filler) });
+        self.rows.push(Row { activities_before: activities, ..Row::empty(self.latest, RowKind::Filler) });
     }
 
     /// Adds a row. It goes one further down if the second line of an entry above needs its place.
@@ -147,7 +145,7 @@ impl Spreader {
             collides_in_ledger || collides_in_agent
         });
         if is_taken {
-            self.add_filler(row.activities);
+            self.add_filler(row.activities_before);
         }
         self.rows.push(*row);
     }
@@ -171,7 +169,7 @@ impl Spreader {
         // The blank rows go above the whole exchange, and take the time of the row before them.
         let start = self.exchange_start;
         let at = if start == 0 { self.rows[0].at } else { self.rows[start - 1].until };
-        let filler = Row { activities: self.rows[start].activities, ..Row::empty(at, RowKind::Filler) };
+        let filler = Row { activities_before: self.rows[start].activities_before, ..Row::empty(at, RowKind::Filler) };
         self.rows.splice(start..start, vec![filler; missing_rows]);
         self.below_card = Some(self.rows.len() + CARD_MARGIN);
     }

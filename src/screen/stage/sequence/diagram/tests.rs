@@ -119,7 +119,7 @@ proptest! {
 
             // A message is either a whole arrow in one row, or has a lane.
             let whole = diagram.rows.iter().filter_map(|row| match row.arrow? {
-                Arrow::Whole(id) => Some(id),
+                Arrow::SingleRow(id) => Some(id),
                 Arrow::Departure(_) | Arrow::Landing(_) => None,
             });
             let mut drawn: Vec<MessageId> = whole.chain(diagram.lanes.iter().map(|lane| lane.message)).collect();

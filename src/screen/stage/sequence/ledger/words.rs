@@ -25,12 +25,11 @@ impl Stage<'_> {
         let label = self.empty_label();
         Some(match entry {
             LedgerEntry::Event(event) => self.service_decision_label(event),
-            // `Seen` is a person's look at the ledger, with the effect that they found, if any.
-            LedgerEntry::Seen(Some(id)) => {
+            LedgerEntry::FoundByPerson(Some(id)) => {
                 let id = self.scene.trace.effect_id(id);
                 label.with(StyleRole::Text, [format!("shows {id}"), id])
             }
-            LedgerEntry::Seen(None) => {
+            LedgerEntry::FoundByPerson(None) => {
                 let noun = &self.scene.trace.task_of(agent).effect().noun;
                 label.with(StyleRole::Text, [&*format!("no {noun} yet"), "nothing yet", "nothing", "none"])
             }

@@ -97,8 +97,7 @@ impl Stage<'_> {
         let message = self.diagram.message_in(row).map(|id| self.scene.trace.message(id));
         let lane = match row.arrow {
             Some(Arrow::Departure(lane) | Arrow::Landing(lane)) => Some(&self.diagram.lanes[lane]),
-            // A `Whole` arrow, such as that of a quick response, starts and ends in this row.
-            Some(Arrow::Whole(_)) | None => None,
+            Some(Arrow::SingleRow(_)) | None => None,
         };
         let is_departure = matches!(row.arrow, Some(Arrow::Departure(_)));
 
@@ -163,7 +162,7 @@ impl Stage<'_> {
         else {
             return;
         };
-        if self.scene.trace.agents().any(|agent| row.activities.is_waiting(agent)) {
+        if self.scene.trace.agents().any(|agent| row.activities_before.is_waiting(agent)) {
             let bar = appearance.line_symbol(Stroke::Heavy, UP | DOWN);
             put(frame, (line.x, line.y), bar, 1, appearance.line_style(StyleRole::Unknown));
         }

@@ -1,5 +1,7 @@
 //! Follows each of the model's tool calls until the harness has acted on it, and then adds its rows.
 //!
+//! The model writes a *call*, the harness makes an *attempt* to send it, and a *request* is the resulting message.
+//!
 //! With a pinned key, the harness may send a call, resend the saved one, or send nothing. The rows depend on which, so
 //! the call is *pending* until then. The trace lists the harness's actions as *steps*, beside its events:
 //!
@@ -105,8 +107,10 @@ impl Builder<'_> {
     /// Adds a person's look at the ledger, and their decision.
     fn add_person_decision(&mut self, step: &HarnessStep, found: Option<ChargeId>) {
         let HarnessStep { at, agent, .. } = *step;
-        self.rows
-            .push_person_looking(Cell { at, agent, entry: AgentEntry::PersonLooks(found) }, LedgerEntry::Seen(found));
+        self.rows.push_person_looking(
+            Cell { at, agent, entry: AgentEntry::PersonLooks(found) },
+            LedgerEntry::FoundByPerson(found),
+        );
         let runs_again = steps::runs_again(self.trace, agent, at);
         self.rows.push_agent(Cell { at, agent, entry: AgentEntry::PersonDecides { step: *step, runs_again } });
     }

@@ -10,10 +10,10 @@
 //! | A slow message | A departure and a landing | `open_lanes` |
 //! | A lost message | One row, when it is sent | |
 //!
-//! For example, attempt 1 sends a quick request at 00:00, which is due at 00:02. Its row gets an `Arrow::Whole`. If the
-//! arrival is the next event, that row is extended to 00:02, and can also hold the charge. But if the agent times out
-//! at 00:01, the arrival must appear below the timeout's row. So `push` turns the arrow into an `Arrow::Departure`, and
-//! `land` adds a third row with the `Arrow::Landing`.
+//! For example, attempt 1 sends a quick request at 00:00, which is due at 00:02. Its row gets an `Arrow::SingleRow`. If
+//! the arrival is the next event, that row is extended to 00:02, and can also hold the charge. But if the agent times
+//! out at 00:01, the arrival must appear below the timeout's row. So `push` turns the arrow into an `Arrow::Departure`,
+//! and `land` adds a third row with the `Arrow::Landing`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -75,10 +75,10 @@ impl<'a> Rows<'a> {
             awaiting_row.filter_map(|id| Some((self.trace.message(id).arrives_at()?, id))).collect();
         arrivals.sort_unstable();
         for (at, id) in arrivals {
-            let row = Row { arrow: Some(Arrow::Whole(id)), ..Row::empty(at.max(self.latest_time), RowKind::Event) };
+            let row = Row { arrow: Some(Arrow::SingleRow(id)), ..Row::empty(at.max(self.latest_time), RowKind::Event) };
             self.push(&row, Gap::BeforeEvent);
         }
-        Diagram { end, agents_at_end: self.activities, ..self.diagram }
+        Diagram { end, activities_at_end: self.activities, ..self.diagram }
     }
 
     // ── The Agent and Ledger columns ──
@@ -112,8 +112,8 @@ impl<'a> Rows<'a> {
     }
 
     /// Adds a row in which a person reads the ledger.
-    pub(super) fn push_person_looking(&mut self, cell: Cell<AgentEntry>, seen: LedgerEntry) {
-        let ledger = Some(Cell { at: cell.at, agent: cell.agent, entry: seen });
+    pub(super) fn push_person_looking(&mut self, cell: Cell<AgentEntry>, finding: LedgerEntry) {
+        let ledger = Some(Cell { at: cell.at, agent: cell.agent, entry: finding });
         self.push(&Row { agent: Some(cell), ledger, ..Row::empty(cell.at, RowKind::Event) }, Gap::BeforeEvent);
     }
 
@@ -154,7 +154,7 @@ impl<'a> Rows<'a> {
             self.activities.waiting |= AgentActivities::bit(agent);
         }
         if self.trace.agents().len() == 1 {
-            self.activities.activity = activity;
+            self.activities.of_sole_agent = activity;
         }
     }
 
@@ -168,12 +168,12 @@ impl<'a> Rows<'a> {
             }
             Some(_) => {
                 self.crossing_last_row = Some(message.id);
-                self.set_last_arrow(Arrow::Whole(message.id));
+                self.set_last_arrow(Arrow::SingleRow(message.id));
             }
-            // `Whole` means drawn in one row. A lost message stays so, because it has no arrival to wait for.
+            // A lost message never gets a lane, because it has no arrival to wait for.
             None => {
                 self.crossing_last_row = None;
-                self.set_last_arrow(Arrow::Whole(message.id));
+                self.set_last_arrow(Arrow::SingleRow(message.id));
             }
         }
     }
@@ -231,7 +231,7 @@ impl<'a> Rows<'a> {
 
         self.awaiting_row.remove(&message.id);
         let lane = self.open_lanes.get(&message.id).copied();
-        let arrow = lane.map_or(Arrow::Whole(message.id), Arrow::Landing);
+        let arrow = lane.map_or(Arrow::SingleRow(message.id), Arrow::Landing);
         self.push(&Row { agent: received, arrow: Some(arrow), ..Row::empty(at, RowKind::Event) }, Gap::BeforeEvent);
         if let Some(lane) = lane {
             self.open_lanes.remove(&message.id);
@@ -251,7 +251,7 @@ impl<'a> Rows<'a> {
     }
 
     fn push_lost(&mut self, message: &Message) {
-        let row = Row { arrow: Some(Arrow::Whole(message.id)), ..Row::empty(message.sent_at, RowKind::Event) };
+        let row = Row { arrow: Some(Arrow::SingleRow(message.id)), ..Row::empty(message.sent_at, RowKind::Event) };
         self.push(&row, Gap::BeforeEvent);
     }
 
@@ -275,9 +275,9 @@ impl<'a> Rows<'a> {
     /// The message that reaches its receiver in the last row.
     fn last_arrival(&self) -> Option<MessageId> {
         match self.diagram.rows.last()?.arrow? {
-            Arrow::Whole(id) if self.crossing_last_row.is_none() => Some(id),
+            Arrow::SingleRow(id) if self.crossing_last_row.is_none() => Some(id),
             Arrow::Landing(lane) => Some(self.diagram.lanes[lane].message),
-            Arrow::Whole(_) | Arrow::Departure(_) => None,
+            Arrow::SingleRow(_) | Arrow::Departure(_) => None,
         }
     }
 
@@ -296,7 +296,7 @@ impl<'a> Rows<'a> {
         if let Some(id) = self.crossing_last_row.take() {
             self.depart_from_last_row(self.trace.message(id));
         }
-        self.diagram.rows.push(Row { gap, activities: self.activities, ..*row });
+        self.diagram.rows.push(Row { gap, activities_before: self.activities, ..*row });
         self.latest_time = row.at;
     }
 
