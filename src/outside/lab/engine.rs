@@ -62,7 +62,7 @@ pub use self::invalid::InvalidRequests;
 pub(super) use self::judgement::{Judgement, NEVER_RETRIED, TRY_RESET};
 pub(super) use self::puts::UrlWrite;
 pub(super) use self::repeats::RepeatedEffect;
-pub(super) use self::retry::{DefectKind, RetryBody, RetryDefect};
+pub(super) use self::retry::{DefectKind, RetryDefect, RetryDifference};
 pub(super) use self::shortfall::Shortfall;
 use self::state::State;
 use self::suite::Suite;
@@ -90,6 +90,17 @@ pub struct CallHooks {
     pub cut: Option<Box<dyn FnOnce() + Send>>,
     /// Forwards the request upstream, once per delivery.
     pub work: Option<Box<dyn Fn(Dispatch) + Send>>,
+}
+
+// `in_hand` is a released name, so these methods give it a clearer one.
+impl CallHooks {
+    const fn has_arrival_hook(&self) -> bool {
+        self.in_hand.is_some()
+    }
+
+    fn take_arrival_hook(&mut self) -> Option<Box<dyn FnOnce() + Send>> {
+        self.in_hand.take()
+    }
 }
 
 /// Identifies a call across runs.
@@ -150,7 +161,7 @@ struct Shared {
     options: Options,
     state: Mutex<State>,
     suite: Mutex<Suite>,
-    /// Wakes the clock task when an event is due before `State::alarm`, the time until which that task sleeps.
+    /// Wakes `run_clock` early, if an event is due before `State::clock_wakes_at`.
     rescheduled: Notify,
 }
 
@@ -191,7 +202,7 @@ impl Engine {
 
         // If the change has scheduled an event before `run_clock` would wake, wake it now.
         if let Some(next_event) = state.live.next_wake()
-            && state.alarm.is_none_or(|alarm| next_event < alarm)
+            && state.clock_wakes_at.is_none_or(|wakes_at| next_event < wakes_at)
         {
             self.0.rescheduled.notify_one();
         }
@@ -223,11 +234,11 @@ impl Engine {
         let (run, lookup) = self.update(|state| {
             state.start_clock();
             let lookup = state.live.look(AgentId::default(), &query)?;
-            state.current.lookups.insert(lookup, respond);
+            state.current.lookup_responders.insert(lookup, respond);
             Ok((state.run, lookup))
         })?;
         let on_drop = |state: &mut State| {
-            state.current.lookups.remove(&lookup);
+            state.current.lookup_responders.remove(&lookup);
             state.live.hang_up_lookup(lookup);
         };
         let _guard = DisconnectGuard { engine: self, run, on_drop };
@@ -346,8 +357,8 @@ impl Engine {
     /// Takes the next number for the Stripe mock's `request-id` header. Numbers start at 1, and continue across runs.
     pub fn number_request(&self) -> u64 {
         let mut state = self.lock();
-        state.requests += 1;
-        state.requests
+        state.request_ids_issued += 1;
+        state.request_ids_issued
     }
 
     /// The Unix time of the run's first request, in seconds.
@@ -365,9 +376,9 @@ impl Engine {
     pub async fn run_clock(&self) {
         loop {
             let wait = self.update(|state| {
-                state.alarm = state.live.next_wake();
+                state.clock_wakes_at = state.live.next_wake();
                 // The clock truncates to milliseconds, so wake at the end of the one that is due.
-                state.alarm.map(|at| Duration::from_millis(at.since(state.live.now()).as_ms() + 1))
+                state.clock_wakes_at.map(|at| Duration::from_millis(at.since(state.live.now()).as_ms() + 1))
             });
             let rescheduled = self.0.rescheduled.notified();
             match wait {

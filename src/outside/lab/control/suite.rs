@@ -23,7 +23,7 @@ use crate::lab::report::suite::{OVERLAP, is_unread, run_failure, unread_failure}
 /// Begins a test that intends `expect` effects.
 pub(super) fn reset(engine: &Engine, fault: Option<Fault>, expect: Option<NonZeroU32>) -> Value {
     let traffic = traffic(engine);
-    engine.suite().overlap.note_reset(traffic);
+    engine.suite().overlap.record_reset(traffic);
     engine.suite().expect = expect;
     start_run(engine, fault)
 }
@@ -72,7 +72,7 @@ pub(super) fn inject_fault(engine: &Engine, fault: Fault) -> Result<Value, Contr
     }
 
     activate_suite(engine);
-    engine.suite().overlap.note_fault_added();
+    engine.suite().overlap.record_fault_added();
     engine.arm(&fault);
     Ok(json!({ "fault": fault.name }))
 }
@@ -82,7 +82,7 @@ pub(super) fn result(engine: &Engine) -> Value {
     activate_suite(engine);
     let run_number = engine.run();
     let traffic = traffic(engine);
-    let is_overlapping = engine.suite().overlap.note_result(traffic);
+    let is_overlapping = engine.suite().overlap.record_result(traffic);
 
     let mut summary = engine.settle();
     // The test asks about its own run, so the result of the whole suite must not replace that.

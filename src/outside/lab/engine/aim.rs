@@ -20,11 +20,11 @@ use crate::evidence::{Fingerprint, Identity, Ledger, Prelude};
 /// What tells the lab which requests write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum WriteDetection {
-    /// The mock payment API: every call is a write.
+    /// Every call to the mock payment API is a write.
     PaymentApiRoutes,
     /// A write raises the count.
     Count,
-    /// Nothing does, unless the user names the writes with `--match`.
+    /// The lab knows only the writes that the user names with `--match`.
     OnlyMatchOption,
 }
 
@@ -42,8 +42,7 @@ pub(super) struct Aim {
 /// The call that took the fault last.
 #[derive(Clone, Copy, Debug)]
 struct Target {
-    /// Counted from 0.
-    call: usize,
+    call_index: usize,
     /// Whether the user's `--match` names this request as a write.
     is_declared_write: bool,
     /// Whether the client has received a success since. Before that, a new kind of request may be a reworded retry.
@@ -79,7 +78,7 @@ impl Aim {
 
         if is_target {
             let is_declared_write = call.is_declared_write();
-            self.target = Some(Target { call: live.calls(), is_declared_write, has_recovered: false });
+            self.target = Some(Target { call_index: live.calls(), is_declared_write, has_recovered: false });
         }
         if self.target.is_some() {
             self.seen_kinds.insert(kind);
@@ -97,7 +96,7 @@ impl Target {
     /// Whether the fault should move on (step 3): the client is past this request, and nothing shows that it wrote.
     fn may_have_only_read(self, detection: WriteDetection, ledger: &Ledger) -> bool {
         if detection == WriteDetection::Count {
-            !ledger.has_proven_write() && (self.has_recovered || ledger.succeeded_without_effect(self.call))
+            !ledger.has_proven_write() && (self.has_recovered || ledger.succeeded_without_effect(self.call_index))
         } else {
             self.has_recovered && !self.is_declared_write
         }

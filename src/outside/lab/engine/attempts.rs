@@ -5,7 +5,10 @@
 //! 3. Request 3 repeats request 1 in full. That clears the suspicion, unless request 2 was certainly a retry.
 //! 4. Request 3 succeeds. Request 1 is now *resolved*, and no later request is compared with it.
 //!
-//! Endpoints report these events through `handle`, which calls the `add` and `end` methods here. `matching` compares
+//! A *request* is anything that the client sends, and an *attempt* is a request seen as a first try or a retry. A
+//! *call* is a request that the engine has accepted as a write.
+//!
+//! Endpoints report each request through `handle`, which calls the `add` and `end` methods here. `matching` compares
 //! the requests. When the run is judged, `suspicions` decides which of the remaining suspicions fail it.
 
 mod entry;
@@ -21,7 +24,7 @@ pub(crate) use self::handle::Attempt;
 pub(super) use self::suspicions::RunEffects;
 use self::suspicions::{Suspicion, Suspicions};
 use super::key::KeyPlace;
-use super::retry::{Certainty, PathChange, RetryBody, SentRequest, TaskHints};
+use super::retry::{Certainty, PathChange, RetryDifference, SentRequest, TaskHints};
 
 /// The recent requests of one run, oldest first.
 #[derive(Default)]
@@ -30,7 +33,7 @@ pub(super) struct Attempts {
     last_id: u64,
     /// The greatest difference from a first attempt, among the retries that lack nothing. `Changed` is greater than
     /// `Same`.
-    greatest_difference: Option<RetryBody>,
+    greatest_difference: Option<RetryDifference>,
     pub suspicions: Suspicions,
     /// The first retry that went to another path.
     pub path_change: Option<PathChange>,
@@ -42,15 +45,15 @@ pub(super) struct Attempts {
 impl Attempts {
     /// How the retries differed from their first attempts. `None` if no retry has been seen. A weak suspicion counts as
     /// a defect only if the run's `effects` support it.
-    pub(super) fn retry_difference(&self, effects: RunEffects<'_>) -> Option<RetryBody> {
+    pub(super) fn retry_difference(&self, effects: RunEffects<'_>) -> Option<RetryDifference> {
         match self.suspicions.reported(effects) {
-            Some(suspicion) => Some(RetryBody::Defective(suspicion.defect.clone())),
+            Some(suspicion) => Some(RetryDifference::Defective(suspicion.defect.clone())),
             None => self.greatest_difference.clone(),
         }
     }
 
-    /// Links a new *call*, a write that the engine has accepted, to its request. That is the latest request, because
-    /// the server has one thread, and submits a write as soon as it has read the body.
+    /// Links a new call to its request. That is the latest request, because the server has one thread, and
+    /// submits a write as soon as it has read the body.
     pub(super) fn assign_call(&mut self, call: usize) {
         let Some(entry) = self.entries.last_mut() else { return };
         // An MCP call has no entry here, and must not be linked to an older HTTP request.

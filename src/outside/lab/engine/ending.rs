@@ -21,7 +21,8 @@ const INTERRUPT_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 impl Engine {
-    /// Ends `run`, if it is the current run, once everything in flight has landed.
+    /// Ends `run`, if it is the current run. New calls are refused at once, and the run is judged once everything in
+    /// flight has landed.
     pub fn finish(&self, run: u32) {
         self.update_run(run, |state| state.current.is_closed = true);
         let Some(end_time) = self.drain(run) else { return };
@@ -56,7 +57,7 @@ impl Engine {
         let (done, finished) = channel();
         let run = self.run();
         match &self.lock().upstream {
-            Some(link) => _ = link.count_requests.send(done),
+            Some(upstream) => _ = upstream.count_requests.send(done),
             // Closing the channel ends the wait below.
             None => drop(done),
         }
@@ -71,7 +72,7 @@ impl Engine {
     /// A count is final once it has stayed unchanged for a *quiet period*. That period grows with the lag, which is the
     /// longest time that an effect has taken to appear in the count. So this timeout can grow during the wait.
     fn final_count_timeout(&self) -> Duration {
-        let lag = self.lock().upstream.as_ref().map_or(Duration::ZERO, |link| link.lag);
+        let lag = self.lock().upstream.as_ref().map_or(Duration::ZERO, |upstream| upstream.lag);
         let quiet_period_max = self.options().settle.unwrap_or(UNANSWERED_QUIET_PERIOD).max(lag * 2);
         let time_to_settle = settle_limit(quiet_period_max);
         time_to_settle + IN_FLIGHT_TIMEOUT
@@ -118,7 +119,7 @@ impl Engine {
 
     /// Returns whether the upstream responded to everything in time.
     fn await_responses(&self, run: u32) -> bool {
-        let limit = self.lock().upstream.as_ref().map_or(Duration::ZERO, |link| link.in_flight_timeout);
+        let limit = self.lock().upstream.as_ref().map_or(Duration::ZERO, |upstream| upstream.in_flight_timeout);
         let in_flight =
             || self.inspect_run(|current, live, _| if current == run { live.upstream_in_flight() } else { 0 });
         let has_responded = self.wait_until(|| limit, || in_flight() == 0);

@@ -32,7 +32,7 @@ impl State {
         let last = u32::try_from(self.live.calls()).unwrap_or(u32::MAX);
         let fault = self.live.trace().scenario().fault.plan.call(last);
         self.setup.lost == LossMode::Hold
-            && self.current.abandoned.contains(&last)
+            && self.current.abandoned_calls.contains(&last)
             && fault.is_some_and(|fault| fault.response == MessageDelivery::Lost)
     }
 }

@@ -22,7 +22,7 @@ pub(super) use self::ledger_facts::Evidence;
 pub(in crate::lab) use self::warnings::{NEVER_RETRIED, TRY_RESET};
 use super::key::{KeyPlace, KeyPlaces, Protocol};
 use super::state::State;
-use super::{Baseline, Engine, RepeatedEffect, RetryBody, Shortfall, Violation};
+use super::{Baseline, Engine, RepeatedEffect, RetryDifference, Shortfall, Violation};
 use crate::evidence::{Assessment, Expectation};
 
 /// An assessment with its explanations.
@@ -67,7 +67,7 @@ pub(crate) struct Judgement {
     /// Whether any request repeated a task or followed a failure.
     pub may_have_retry: bool,
     /// `None` if no retry over HTTP was seen.
-    pub retry_body: Option<RetryBody>,
+    pub retry_body: Option<RetryDifference>,
     /// Whether a retry went to another path.
     pub has_path_change: bool,
     /// Whether a retry was so unlike its first attempt that the ledger may have missed it, or taken it for a new task.

@@ -36,7 +36,7 @@ pub(super) use self::request::{SentRequest, TaskCount, TaskHints};
 
 /// How a retry relates to the first attempt. A later variant matters more.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum RetryBody {
+pub(crate) enum RetryDifference {
     /// The retry differs at most in its multipart boundary, compression, order of fields and idempotency key.
     Same,
     /// Some values differ. The list names a few of their fields, and is empty if the body has no fields.
@@ -48,7 +48,7 @@ pub(crate) enum RetryBody {
 /// What a later request is to a failed one.
 pub(super) enum Comparison {
     /// A retry that has lost nothing, so it is `Same` or `Changed`, and never `Defective`.
-    Complete(RetryBody),
+    Complete(RetryDifference),
     /// The request lacks something. It is either a defective retry or another task.
     Incomplete(RetryDefect, Certainty),
 }
@@ -80,13 +80,13 @@ impl SentRequest {
         }
 
         if !query.has_change && !body.differences.has_change {
-            return Some(Comparison::Complete(RetryBody::Same));
+            return Some(Comparison::Complete(RetryDifference::Same));
         }
         let is_retry = pairing.is_same_task() || self.resembles(later, hints);
         if !is_retry {
             return None;
         }
-        Some(Comparison::Complete(RetryBody::Changed(defect::changed_names(&body.differences, &query))))
+        Some(Comparison::Complete(RetryDifference::Changed(defect::changed_names(&body.differences, &query))))
     }
 
     /// The defect of `later` that explains any others. For example, an empty body also lacks the key that was in it.

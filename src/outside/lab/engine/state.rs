@@ -1,7 +1,12 @@
 //! The engine's mutable state, and how a reset starts the next run.
 //!
-//! A *call* is one write request. `requests` admits it, and `waiter` holds its client until `responses` or `losses`
-//! passes the result back.
+//! A *call* is one write request. It goes through these steps:
+//!
+//! 1. `requests` hands the call to the simulator, and stores its client as a `Waiter`.
+//! 2. The simulator emits what becomes of the call. `Engine::update` passes that on through `responses`, which calls
+//!    `losses` if a fault has lost the response.
+//! 3. The waiter is removed when its client gets a response or a connection reset, or disconnects. A delayed request
+//!    can still reach the service after that.
 
 mod losses;
 mod requests;
@@ -43,12 +48,11 @@ pub(super) struct State {
     pub current: RunState,
     /// Replaces the wall clock if set.
     pub manual_time: Option<Time>,
-    /// When the clock task wakes next.
-    pub alarm: Option<Time>,
+    /// When `Engine::run_clock` wakes next. `None` while no event is scheduled.
+    pub clock_wakes_at: Option<Time>,
     /// The number of the current run.
     pub run: u32,
-    /// How many request IDs have been given out, in all runs.
-    pub requests: u64,
+    pub request_ids_issued: u64,
     /// The real service behind the proxy. `None` if a mock responds.
     pub upstream: Option<UpstreamLink>,
     /// Whether the user has asked the program to exit.
@@ -91,7 +95,7 @@ pub(super) struct RunState {
     // For passing requests and responses along.
     /// The clients that wait for a response, by call.
     waiters: BTreeMap<u32, Waiter>,
-    pub lookups: BTreeMap<MessageId, oneshot::Sender<LookupResponse>>,
+    pub lookup_responders: BTreeMap<MessageId, oneshot::Sender<LookupResponse>>,
     /// The forwarding hooks of calls that may still be delivered.
     pub forwarders: BTreeMap<u32, Box<dyn Fn(Dispatch) + Send>>,
     /// The forwarded requests, indexed by the ledger's delivery id.
@@ -127,7 +131,7 @@ pub(super) struct RunState {
     /// a second effect, which the report has to explain.
     pub puts_with_query: BTreeMap<u32, Fingerprint>,
     /// The calls whose client stopped waiting before a response.
-    pub abandoned: BTreeSet<u32>,
+    pub abandoned_calls: BTreeSet<u32>,
     /// The latest call whose client gave up before the scenario's latency allowed any response.
     pub abandoned_within_latency: Option<u32>,
     /// The latest call that was answered with an error.
@@ -144,9 +148,9 @@ impl State {
             evidence: Some(Evidence::default()),
             current: RunState::default(),
             manual_time: None,
-            alarm: None,
+            clock_wakes_at: None,
             run: 0,
-            requests: 0,
+            request_ids_issued: 0,
             upstream: None,
             is_interrupted: false,
             armed_substitute: None,
@@ -160,6 +164,8 @@ impl State {
         state
     }
 
+    /// Starts the next run by replacing `current`, `evidence` and `live`. That drops the waiters, and so resets their
+    /// clients' connections. Without a new `setup`, the old one is used again.
     pub(super) fn reset(&mut self, setup: Option<Setup>) {
         if let Some(setup) = setup {
             self.setup = Arc::new(setup);
@@ -167,22 +173,27 @@ impl State {
         self.run += 1;
         self.has_earlier_write |= self.live.calls() > 0;
         self.current = RunState::default();
-        if let Some(link) = &mut self.upstream {
+        if let Some(upstream) = &mut self.upstream {
             // `lag` is the longest time that an effect took to appear in the count. It is only an upper bound, so one
             // long pause must not slow down every later run.
-            link.lag = link.lag.min(UNANSWERED_QUIET_PERIOD);
+            upstream.lag = upstream.lag.min(UNANSWERED_QUIET_PERIOD);
         }
         self.evidence = self.evidence.take().map(|evidence| Evidence::new(evidence.ledger.next_run()));
-
-        // A fault that the user has armed, and that no call has met yet, carries over to the new run.
-        let live =
-            Live::new(with_overlapping_copies(&self.setup.scenario), self.setup.when, EVENTS_KEPT).armed_as(&self.live);
-        self.live = match &self.upstream {
-            None => live,
-            Some(_) if self.evidence.is_some() => live.with_upstream(),
-            Some(link) => super::deprecated::with_heuristics(live, link.counting == Counting::Total),
-        };
+        self.live = self.simulator_for_next_run();
         self.expect_stated(None);
+    }
+
+    fn simulator_for_next_run(&self) -> Live {
+        let live = Live::new(with_overlapping_copies(&self.setup.scenario), self.setup.when, EVENTS_KEPT);
+        // A fault that the user has armed, and that no call has met yet, carries over to the new run.
+        let live = live.armed_as(&self.live);
+
+        let Some(upstream) = &self.upstream else { return live };
+        let is_deprecated_mode = self.evidence.is_none();
+        if is_deprecated_mode {
+            return super::deprecated::with_heuristics(live, upstream.counting == Counting::Total);
+        }
+        live.with_upstream()
     }
 
     pub(super) fn ledger(&mut self) -> Option<&mut Ledger> {

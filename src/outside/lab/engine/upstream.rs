@@ -134,7 +134,7 @@ impl Engine {
     /// still gave up or resent it, the lab has interfered with the test.
     pub(crate) fn record_slow_count(&self, Dispatch { run, call, .. }: Dispatch, delay: Duration) {
         self.update_run(run, |state| {
-            let is_abandoned = state.current.abandoned.contains(&call);
+            let is_abandoned = state.current.abandoned_calls.contains(&call);
             let is_faulted = state.live.faulted_calls().any(|faulted| faulted == call);
             if let Some(ledger) = state.ledger()
                 && !is_faulted

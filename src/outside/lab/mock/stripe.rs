@@ -43,8 +43,8 @@ pub(super) struct Stripe {
 }
 
 enum PostOutcome {
-    /// The POST only changed the [`Account`], and this object is the response.
-    Done(Value),
+    /// The POST was replayed, or only changed the [`Account`].
+    Respond(BufferedResponse),
     /// The POST is a valid payment, which still has to go through the engine.
     Pay(Payment),
 }
@@ -102,53 +102,59 @@ impl Stripe {
     ) -> Result<BufferedResponse, StripeError> {
         let setup = self.engine.setup();
         let contract = &setup.scenario.contract;
-        let headers = request.headers();
-        let caller = Caller::from_headers(headers)?;
-
+        let caller = Caller::from_headers(request.headers())?;
         let (key, key_place) = take_key_and_place(contract, request, &mut params)?;
-        // Stripe keeps its users apart, so the caller becomes a part of both the key and the parameters.
+
+        // A platform can act for several merchants, by the header `Stripe-Account`. The same request for two merchants
+        // is not a repeat, so the merchant becomes a part of both the key and the parameters.
         let key = key.map(|key| caller.scoped_key(key));
-        caller.add_own_id_to(&mut params);
+        caller.add_account_id_to(&mut params);
 
-        // If the contract stores no keys, the account treats the request as having none.
         let key_to_store = if contract.stores_keys() { key.as_deref() } else { None };
-        // The account is locked only within this block, because a fault may delay the payment.
-        let payment = {
-            let mut account = self.account();
-            // The engine replays the payments that reached it. The account replays every other POST.
-            if let Some(mut response) = account.stored_response(key_to_store, path, &params)? {
-                mark_replayed(&mut response);
-                return Ok(response);
+        match self.replay_or_apply_post(path, &params, key_to_store, &caller)? {
+            PostOutcome::Respond(response) => Ok(response),
+            PostOutcome::Pay(payment) => {
+                // The report says where the client puts its keys.
+                if key.is_some() {
+                    self.engine.record_key_place(key_place);
+                }
+                self.pay(payment, key, request.headers(), &params).await
             }
-            match apply_post(&mut account, path, &params) {
-                Ok(PostOutcome::Pay(payment)) => {
-                    // Remember who used this idempotency key, to warn if it comes again with other credentials.
-                    account.record_payment_key(key_to_store, &caller);
-                    payment
-                }
-                Ok(PostOutcome::Done(object)) => {
-                    let response = http::json(StatusCode::OK, &account.expand(object, &params));
-                    account.record_write(key_to_store, path, &params, response.clone());
-                    return Ok(response);
-                }
-                Err(error) => {
-                    // Stripe stores a decline under its key, but not a validation error.
-                    if error.is_decline()
-                        && let Some(response) = error.response()
-                    {
-                        account.record_write(key_to_store, path, &params, response);
-                    }
-                    return Err(error);
-                }
-            }
-        };
-
-        if key.is_some() {
-            self.engine.record_key_place(key_place);
         }
-        self.pay(payment, key, headers, &params).await
     }
 
+    /// The part of a POST that runs under the account's lock. Paying comes afterwards, because a fault may delay it.
+    fn replay_or_apply_post(
+        &self,
+        path: &[&str],
+        params: &Params,
+        key: Option<&str>,
+        caller: &Caller<'_>,
+    ) -> Result<PostOutcome, StripeError> {
+        let mut account = self.account();
+        if let Some(mut response) = account.stored_response(key, path, params)? {
+            mark_replayed(&mut response);
+            return Ok(PostOutcome::Respond(response));
+        }
+
+        let outcome = apply_post(&mut account, path, params);
+        match &outcome {
+            Ok(PostOutcome::Respond(response)) => account.record_write(key, path, params, response.clone()),
+            // The engine replays payments, so the account stores no response. It only watches for misuse of the key.
+            Ok(PostOutcome::Pay(_)) => account.record_payment_key(key, caller),
+            Err(error) => {
+                // Stripe stores a card's decline under its key, but not a validation error.
+                if error.is_decline()
+                    && let Some(response) = error.response()
+                {
+                    account.record_write(key, path, params, response);
+                }
+            }
+        }
+        outcome
+    }
+
+    /// Applies Stripe's `expand` parameter, which asks for a whole object in place of its id.
     fn expanded_response(&self, object: Value, params: &Params) -> BufferedResponse {
         http::json(StatusCode::OK, &self.account().expand(object, params))
     }
@@ -206,6 +212,6 @@ fn apply_post(account: &mut Account, path: &[&str], params: &Params) -> Result<P
         ["payment_methods"] => account.create_payment_method(params),
         ["payment_methods", id, "attach"] => account.attach_payment_method(id, params),
         _ => Err(StripeError::unknown_url(&Method::POST, path)),
-    };
-    object.map(PostOutcome::Done)
+    }?;
+    Ok(PostOutcome::Respond(http::json(StatusCode::OK, &account.expand(object, params))))
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Serialize, Serializer};
 
 use crate::lab::engine::key::Protocol;
-use crate::lab::engine::{Judgement, RetryBody, RetryDefect};
+use crate::lab::engine::{Judgement, RetryDefect, RetryDifference};
 
 #[derive(Clone, Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -16,7 +16,7 @@ pub(super) struct RequestFacts {
     repeated_ids: Vec<String>,
     /// `None` if no retry over HTTP was seen.
     #[serde(serialize_with = "serialize_retry_body")]
-    retry_body: Option<RetryBody>,
+    retry_body: Option<RetryDifference>,
 }
 
 impl RequestFacts {
@@ -41,7 +41,7 @@ impl RequestFacts {
 
     /// The defect of a retry that was not a complete repeat, for example because its body was empty. It fails the run.
     pub(super) const fn retry_defect(&self) -> Option<&RetryDefect> {
-        let Some(RetryBody::Defective(defect)) = &self.retry_body else { return None };
+        let Some(RetryDifference::Defective(defect)) = &self.retry_body else { return None };
         Some(defect)
     }
 
@@ -56,10 +56,12 @@ impl RequestFacts {
         }
         if let Some(body) = &self.retry_body {
             let comparison = match body {
-                RetryBody::Same => "the same as in the first attempt",
-                RetryBody::Changed(fields) if fields.is_empty() => "differs from the first attempt's",
-                RetryBody::Changed(fields) => &format!("differs from the first attempt's in {}", fields.join(", ")),
-                RetryBody::Defective(_) => "not a complete repeat of the first attempt (see the warning)",
+                RetryDifference::Same => "the same as in the first attempt",
+                RetryDifference::Changed(fields) if fields.is_empty() => "differs from the first attempt's",
+                RetryDifference::Changed(fields) => {
+                    &format!("differs from the first attempt's in {}", fields.join(", "))
+                }
+                RetryDifference::Defective(_) => "not a complete repeat of the first attempt (see the warning)",
             };
             lines.push(format!("Retry body: {comparison}"));
         }
@@ -68,11 +70,11 @@ impl RequestFacts {
 }
 
 #[expect(clippy::ref_option, reason = "serde passes a reference")]
-fn serialize_retry_body<S: Serializer>(body: &Option<RetryBody>, serializer: S) -> Result<S::Ok, S::Error> {
+fn serialize_retry_body<S: Serializer>(body: &Option<RetryDifference>, serializer: S) -> Result<S::Ok, S::Error> {
     let name = body.as_ref().map(|body| match body {
-        RetryBody::Same => "same",
-        RetryBody::Changed(_) => "changed",
-        RetryBody::Defective(_) => "lost",
+        RetryDifference::Same => "same",
+        RetryDifference::Changed(_) => "changed",
+        RetryDifference::Defective(_) => "lost",
     });
     name.serialize(serializer)
 }

@@ -27,8 +27,14 @@ pub(crate) struct Attempt {
 }
 
 enum Stage {
-    Receiving { request: Box<SentRequest>, bytes: usize },
-    Received { id: u64 },
+    Receiving {
+        request: Box<SentRequest>,
+        bytes: usize,
+    },
+    Received {
+        id: u64,
+    },
+    /// The endpoint has excluded the request, or a new run began before its body arrived.
     Ignored,
 }
 

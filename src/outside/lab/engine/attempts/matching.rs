@@ -8,7 +8,7 @@
 use super::Attempts;
 use super::entry::{Ending, Entry, KEPT_MAX};
 use super::suspicions::Suspicion;
-use crate::lab::engine::retry::{Certainty, Comparison, DefectKind, RetryBody, RetryDefect, TaskHints};
+use crate::lab::engine::retry::{Certainty, Comparison, DefectKind, RetryDefect, RetryDifference, TaskHints};
 
 impl Attempts {
     /// Runs when `later` arrives, and again if an earlier write fails after that.
@@ -43,7 +43,7 @@ impl Attempts {
         }
     }
 
-    fn add_complete_retry(&mut self, first: usize, later: usize, difference: RetryBody, hints: &TaskHints<'_>) {
+    fn add_complete_retry(&mut self, first: usize, later: usize, difference: RetryDifference, hints: &TaskHints<'_>) {
         // The report shows the greatest difference of any retry, and the first example of a changed path and of a
         // repeated ID, such as `X-Request-Id`, that may be a key under an unknown name.
         if self.greatest_difference.as_ref().is_none_or(|greatest| difference > *greatest) {

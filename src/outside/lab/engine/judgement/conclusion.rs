@@ -13,7 +13,7 @@ use super::ledger_facts::LedgerFacts;
 use super::warnings::{REPEAT_EXPECTED, hidden_duplicate_warning};
 use crate::evidence::Assessment;
 use crate::lab::config::options::Options;
-use crate::lab::engine::RetryBody;
+use crate::lab::engine::RetryDifference;
 use crate::lab::engine::attempts::Attempts;
 use crate::lab::engine::state::State;
 
@@ -68,7 +68,7 @@ impl LedgerFacts {
 
         // A defective retry lacks something that its first attempt had, such as its body. It fails the run.
         let has_defective_retry =
-            matches!(attempts.retry_difference(self.effects(live)), Some(RetryBody::Defective(_)));
+            matches!(attempts.retry_difference(self.effects(live)), Some(RetryDifference::Defective(_)));
 
         // If the events do not show why the run failed, the trace must not read as a pass. The same holds if there
         // is a doubt: a reason why the verdict is unknown, such as effects that were not counted.

@@ -12,14 +12,14 @@ use super::ledger_facts::LedgerFacts;
 use crate::lab::config::options::Options;
 use crate::lab::engine::key::Protocol;
 use crate::lab::engine::state::State;
-use crate::lab::engine::{RetryBody, Shortfall};
+use crate::lab::engine::{RetryDifference, Shortfall};
 
 impl State {
     pub(super) fn judge(&self, ledger: LedgerFacts, options: &Options) -> Judgement {
         let run = &self.current;
         let protocol = if run.has_tool_call { Protocol::Mcp } else { Protocol::Http };
         let retry_body = run.attempts.retry_difference(ledger.effects(&self.live));
-        let has_defective_retry = matches!(retry_body, Some(RetryBody::Defective(_)));
+        let has_defective_retry = matches!(retry_body, Some(RetryDifference::Defective(_)));
         let has_path_change = run.attempts.path_change.is_some();
 
         // The ledger may not recognise a retry that is defective, or that went to another path. The client then seems

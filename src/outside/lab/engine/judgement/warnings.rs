@@ -13,7 +13,7 @@ use crate::lab::config::options::Options;
 use crate::lab::engine::doubts::doubt_warning;
 use crate::lab::engine::key::Protocol;
 use crate::lab::engine::repeats::RepeatedEffect;
-use crate::lab::engine::retry::{PathChange, RetryBody};
+use crate::lab::engine::retry::{PathChange, RetryDifference};
 use crate::lab::engine::state::State;
 use crate::lab::engine::{Setup, Shortfall};
 
@@ -51,7 +51,7 @@ impl State {
         }
         warnings.extend(self.overwrite_warning());
         warnings.extend(self.current.attempts.path_change.as_ref().map(PathChange::warning));
-        if let Some(RetryBody::Defective(defect)) = &judgement.retry_body {
+        if let Some(RetryDifference::Defective(defect)) = &judgement.retry_body {
             warnings.push(format!("{}.", capital(&defect.reason())));
         }
         judgement.warnings.extend(warnings);

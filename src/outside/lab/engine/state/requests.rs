@@ -118,8 +118,8 @@ impl State {
             declare_next_write(&mut self.live, write);
         }
 
-        // The hook `in_hand` sends an MCP client a progress notification when its request reaches the service.
-        let wants_progress = hooks.in_hand.is_some();
+        // This hook sends an MCP client a progress notification when its request reaches the service.
+        let wants_progress = hooks.has_arrival_hook();
         let number = self.live.request(AgentId::default(), call.key.as_deref(), call.args, wants_progress)?;
 
         // `PUT /files/a?append=1` may add to the file, so the mock counts the repeat of any PUT with a query as a
@@ -145,7 +145,7 @@ impl State {
     fn write_detection(&self) -> WriteDetection {
         if self.is_payment_mock() {
             WriteDetection::PaymentApiRoutes
-        } else if self.upstream.as_ref().is_some_and(|link| link.counting == Counting::Total) {
+        } else if self.upstream.as_ref().is_some_and(|upstream| upstream.counting == Counting::Total) {
             WriteDetection::Count
         } else {
             WriteDetection::OnlyMatchOption

@@ -11,13 +11,13 @@ use crate::lab::engine::delays::is_delayed;
 use crate::lab::engine::{CallHooks, Dispatch, LossMode, ledger_index};
 
 impl State {
-    /// Acts on everything that the simulator has emitted.
+    /// Acts on everything that the simulator has emitted. `Engine::update` calls this after each change.
     pub(in crate::lab::engine) fn deliver_outgoing(&mut self) {
         while let Some(outgoing) = self.live.take_outgoing() {
             match outgoing {
                 Outgoing::Answer { call, answer, .. } => self.respond(call, answer),
                 Outgoing::Found { lookup, found, .. } => {
-                    let Some(client) = self.current.lookups.remove(&lookup) else { continue };
+                    let Some(client) = self.current.lookup_responders.remove(&lookup) else { continue };
                     let response = found.map(|matches| {
                         let first_page = matches.first.into_iter().filter_map(|id| self.charge(id)).collect();
                         (matches.count, first_page)
@@ -26,7 +26,7 @@ impl State {
                 }
                 // The request has reached the service.
                 Outgoing::InHand { call } => {
-                    if let Some(on_arrival) = self.hooks(call).and_then(|hooks| hooks.in_hand.take()) {
+                    if let Some(on_arrival) = self.hooks(call).and_then(CallHooks::take_arrival_hook) {
                         on_arrival();
                     }
                 }
@@ -35,7 +35,7 @@ impl State {
                 Outgoing::LookupLost { .. } if self.setup.lost == LossMode::Hold => {}
                 Outgoing::LookupLost { lookup } => {
                     self.live.reset_lookup_connection(lookup);
-                    self.current.lookups.remove(&lookup);
+                    self.current.lookup_responders.remove(&lookup);
                 }
                 // A proxy forwards the request to the real service once per delivery, until the call is over.
                 Outgoing::Work { call, request } => {

@@ -79,7 +79,7 @@ impl State {
     pub(in crate::lab::engine) fn disconnect(&mut self, call: u32) {
         self.record_if_abandoned_within_latency(call);
         if self.current.waiters.remove(&call).is_some() {
-            self.current.abandoned.insert(call);
+            self.current.abandoned_calls.insert(call);
         }
         self.end_call_without_success(call);
         self.live.hang_up(call);

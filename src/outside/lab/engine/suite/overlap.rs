@@ -12,7 +12,7 @@ use retryscope_core::trace::{EventKind, Payload, Response};
 
 #[derive(Clone, Default)]
 pub(in crate::lab) struct Overlap {
-    /// The number of resets that no result has followed.
+    /// A test is *open* from its reset until it reads its result.
     open_tests: u32,
     /// Whether the current run began while another test was open.
     began_during_open_test: bool,
@@ -59,7 +59,7 @@ impl Overlap {
         self.is_detected
     }
 
-    pub(in crate::lab) fn note_reset(&mut self, traffic: Traffic) {
+    pub(in crate::lab) fn record_reset(&mut self, traffic: Traffic) {
         self.began_during_open_test = self.open_tests > 0;
         let interrupts_client = matches!(traffic, Traffic::Waiting | Traffic::MayRetry);
         if self.began_during_open_test && interrupts_client {
@@ -71,12 +71,12 @@ impl Overlap {
     }
 
     /// A test that adds another fault to its run may read the result again.
-    pub(in crate::lab) const fn note_fault_added(&mut self) {
+    pub(in crate::lab) const fn record_fault_added(&mut self) {
         self.was_result_read = false;
     }
 
     /// Records that a test reads the result. Returns whether that result may belong to another test.
-    pub(in crate::lab) fn note_result(&mut self, traffic: Traffic) -> bool {
+    pub(in crate::lab) fn record_result(&mut self, traffic: Traffic) -> bool {
         let is_read_too_early = matches!(traffic, Traffic::None | Traffic::Waiting);
         let is_suspect = self.was_result_read || is_read_too_early;
         if self.began_during_open_test && self.open_tests > 0 && is_suspect {

@@ -52,8 +52,7 @@ pub(super) struct Session {
     pub(super) id: String,
     pub(super) ended: Notify,
     initialized: AtomicBool,
-    /// By request id.
-    calls: Mutex<BTreeMap<String, Weak<InFlightCall>>>,
+    calls_by_request_id: Mutex<BTreeMap<String, Weak<InFlightCall>>>,
     /// The resumable streams, oldest first.
     streams: Mutex<VecDeque<Arc<ResponseStream>>>,
 }
@@ -81,9 +80,9 @@ impl Session {
         self.initialized.store(true, Ordering::Relaxed);
     }
 
-    /// The error is the response to send.
+    /// Registers a call, so that the client can cancel it. If the call is refused, `Err` has the response to send.
     pub(super) fn begin_call(&self, id: &Value) -> Result<Arc<InFlightCall>, Value> {
-        let mut calls = self.calls.lock();
+        let mut calls = self.calls_by_request_id.lock();
         calls.retain(|_, call| call.strong_count() > 0);
         if calls.len() >= CALLS_MAX {
             return Err(too_many_calls(id));
@@ -98,7 +97,9 @@ impl Session {
 
     /// Records a cancellation and stops waiting for the call. Its effect is not undone.
     pub(super) fn cancel(&self, id: &Value, engine: &Engine) {
-        let Some(call) = self.calls.lock().remove(&id.to_string()).and_then(|call| call.upgrade()) else { return };
+        let Some(call) = self.calls_by_request_id.lock().remove(&id.to_string()).and_then(|call| call.upgrade()) else {
+            return;
+        };
         if let Some(ticket) = call.ticket.get() {
             engine.cancel(*ticket);
         }
@@ -142,7 +143,7 @@ impl Session {
 
     pub(super) fn end(&self) {
         self.streams.lock().clear();
-        let calls = std::mem::take(&mut *self.calls.lock());
+        let calls = std::mem::take(&mut *self.calls_by_request_id.lock());
         calls.values().filter_map(Weak::upgrade).for_each(|call| call.cancelled.notify_one());
         self.ended.notify_one();
     }

@@ -107,6 +107,7 @@ impl Account {
         response: BufferedResponse,
     ) {
         self.stored_bytes += response.body().size_hint().lower() + json!(params.fields).to_string().len() as u64;
+        // A payment's key stays with the engine. A response stored here would be replayed in place of the engine's.
         if let Some(key) = key
             && !self.is_payment_key(key)
         {

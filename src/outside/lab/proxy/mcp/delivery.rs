@@ -34,8 +34,7 @@ const END_OF_RUN_GRACE: Duration = Duration::from_secs(1);
 #[derive(Debug)]
 pub(super) struct TrackedCall {
     engine: Engine,
-    /// The JSON-RPC request id that the client chose.
-    client_id: Value,
+    client_request_id: Value,
     /// The engine's id for the call. Set when the engine accepts the call.
     pub(super) ticket: Arc<OnceLock<Ticket>>,
     is_cancelled: watch::Sender<bool>,
@@ -45,10 +44,10 @@ pub(super) struct TrackedCall {
 }
 
 impl TrackedCall {
-    pub(super) fn new(engine: Engine, client_id: Value) -> Self {
+    pub(super) fn new(engine: Engine, client_request_id: Value) -> Self {
         Self {
             engine,
-            client_id,
+            client_request_id,
             ticket: Arc::default(),
             is_cancelled: watch::Sender::default(),
             was_delivered: AtomicBool::default(),
@@ -101,7 +100,7 @@ impl Delivery {
     /// A cancellation names the client's id, so the cancellable delivery keeps that id. Any other gets a fresh one,
     /// because servers confuse requests that share an id.
     pub(super) fn request_id(&self) -> Value {
-        if self.is_cancellable { self.call.client_id.clone() } else { pending::fresh_id() }
+        if self.is_cancellable { self.call.client_request_id.clone() } else { pending::fresh_id() }
     }
 
     /// Takes all three steps. `dispatch` identifies this delivery to the engine. The server's response goes to

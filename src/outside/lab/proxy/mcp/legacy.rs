@@ -67,6 +67,8 @@ pub(in crate::lab::proxy) fn watch_legacy_stream(proxy: &Arc<McpProxy>, request:
     })
 }
 
+/// Serves one stream from start to end: waits for its endpoint, registers the stream so that POSTs can find it, routes
+/// its events until either side closes, and unregisters it.
 async fn relay(proxy: Arc<McpProxy>, uri: Uri, mut reader: EventReader<ReplyBody>, client: EventSender) {
     let endpoint_event = tokio::select! {
         event = find_endpoint_or_pass_through(&mut reader, &client) => event,

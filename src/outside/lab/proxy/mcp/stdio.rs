@@ -3,6 +3,9 @@
 //! Each line is one JSON-RPC message. One task relays the client's lines, and another the server's. A call of a
 //! selected tool is *intercepted* instead: the engine decides when and how often the server gets it, and what the
 //! client gets back.
+//!
+//! The client is disconnected if it closes its output, if the server exits, or if a fault breaks the connection. That
+//! ends the run. The proxy keeps the server's input open until the final count of effects, and then closes it.
 
 use std::ffi::OsString;
 use std::sync::atomic::AtomicBool;
@@ -43,7 +46,7 @@ const HALF_CLOSE_GRACE: Duration = Duration::from_millis(500);
 pub struct ServerProcess {
     process: Process,
     pipes: Pipes,
-    patterns: Vec<String>,
+    tool_patterns: Vec<String>,
 }
 
 impl ServerProcess {
@@ -53,14 +56,14 @@ impl ServerProcess {
     /// intercepted.
     pub fn start(command: &[OsString], patterns: Vec<String>) -> Result<Self, String> {
         let (process, pipes) = start_server(command).map_err(|error| error.to_string())?;
-        Ok(Self { process, pipes, patterns })
+        Ok(Self { process, pipes, tool_patterns: patterns })
     }
 }
 
 #[derive(Debug)]
 pub(in crate::lab) struct StdioProxy {
     interceptor: Interceptor,
-    patterns: Vec<String>,
+    tool_patterns: Vec<String>,
     /// `None` once the server's input is closed.
     server: Mutex<Option<Sender<String>>>,
     /// `None` once the client has gone.
@@ -73,14 +76,14 @@ pub(in crate::lab) struct StdioProxy {
 impl StdioProxy {
     /// Attaches to the engine. The future relays messages until the run ends, and then shuts the server down.
     pub(in crate::lab) fn start(client: Pipes, server: ServerProcess, engine: Engine) -> impl Future<Output = ()> {
-        let ServerProcess { mut process, pipes: server, patterns } = server;
+        let ServerProcess { mut process, pipes: server, tool_patterns } = server;
         // The proxy owns the meter, which counts the server's effects by calling `--count-tool` through that same
         // proxy.
         let proxy = Arc::new_cyclic(|proxy| {
             let meter = Meter::new(engine.clone(), effect_counter(&engine, proxy.clone()), SHUTDOWN_TIMEOUT);
             Self {
                 interceptor: Interceptor::new(engine, meter),
-                patterns,
+                tool_patterns,
                 server: Mutex::new(Some(server.outgoing)),
                 client: watch::Sender::new(Some(client.outgoing)),
                 pending: PendingRequests::default(),
@@ -144,10 +147,10 @@ impl StdioProxy {
     }
 
     fn should_intercept(&self, tool: &str) -> bool {
-        if self.patterns.is_empty() {
+        if self.tool_patterns.is_empty() {
             return !self.interceptor.is_read_only(tool);
         }
-        self.patterns.iter().any(|pattern| matches_pattern(pattern, tool))
+        self.tool_patterns.iter().any(|pattern| matches_pattern(pattern, tool))
     }
 
     async fn intercept(self: Arc<Self>, request: Arc<Message>) {
