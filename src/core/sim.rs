@@ -294,8 +294,7 @@ impl<'a, R: Recorder> Run<'a, R> {
             self.schedule_circumstance_crashes();
         }
 
-        // The number of messages that the horizon cuts off.
-        let mut never_landed = 0;
+        let mut messages_past_horizon = 0;
         while self.event_count <= EVENTS_MAX {
             let next_timer_at = self.agent.wakes_at.min(self.parked_timer.at);
             // At one instant, messages are delivered before timers fire.
@@ -304,7 +303,7 @@ impl<'a, R: Recorder> Run<'a, R> {
             {
                 // After the horizon no message arrives, but work in progress still finishes.
                 if self.is_past_horizon(due.at) && !due.is_service_work() {
-                    never_landed += self.state.queue.drop_messages();
+                    messages_past_horizon += self.state.queue.drop_messages();
                     continue;
                 }
                 let due = *due;
@@ -325,10 +324,10 @@ impl<'a, R: Recorder> Run<'a, R> {
         }
 
         // The run has waited for those messages, so it ends at the horizon and not at its last event.
-        if never_landed > 0 {
+        if messages_past_horizon > 0 {
             self.now = self.now.max(self.reported_at + self.scenario.horizon);
         }
-        self.log_event(AgentId(0), EventKind::Ended { never_landed });
+        self.log_event(AgentId(0), EventKind::Ended { never_landed: messages_past_horizon });
         if self.event_count > EVENTS_MAX { Err(TooManyEvents) } else { Ok(()) }
     }
 

@@ -378,11 +378,11 @@ impl Live {
         let seed = self.scenario.seed;
         let state = &mut self.state;
         let journal = &mut self.journal;
-        let mut run = Run::new(&participants, &self.interner.classes, faults, seed, state, journal);
-        run.now = self.now;
-        run.message_count = self.message_count;
-        let result = action(&mut run);
-        self.message_count = run.message_count;
+        let mut simulator = Run::new(&participants, &self.interner.classes, faults, seed, state, journal);
+        simulator.now = self.now;
+        simulator.message_count = self.message_count;
+        let result = action(&mut simulator);
+        self.message_count = simulator.message_count;
 
         // If this step charged `acme`, later calls for `acme` must find the same task.
         if self.charges().len() > charges_before {
@@ -398,20 +398,24 @@ impl Live {
     /// After a step, tells the server if a client waits in vain. A lost response is kept in case the client reconnects.
     fn announce_if_call_lost(&mut self, call: u32) {
         let Some(open) = self.open_calls.get_mut(&call) else { return };
-        if let Some(lost_in_this_step) = self.journal.lost_response {
+        if let Some(lost_in_this_step) = self.journal.step_losses.response {
             open.lost_response = Some(lost_in_this_step);
         }
         // Whether the step lost the request or a response, a copy in flight can still bring a response.
-        if self.journal.has_lost_message && !self.is_in_flight(call) {
+        if self.journal.step_losses.has_lost_message && !self.is_in_flight(call) {
             self.outgoing.push_back(Outgoing::Lost { call });
         }
+    }
+
+    fn next_message_id(&self) -> MessageId {
+        MessageId::from_index(self.message_count)
     }
 
     fn log_event(&mut self, agent: AgentId, what: EventKind) {
         self.journal.record(Event { at: self.now, agent, what });
     }
 
-    /// [`KEYS_MAX`] is checked in `input.rs` instead, because it only stops a request with a new key.
+    /// [`KEYS_MAX`] is checked in [`Live::accepts`] instead, because it only stops a request with a new key.
     fn is_full(&self) -> bool {
         self.state.calls.len() + self.state.lookups.len() >= CALLS_MAX
             || self.state.queue.len() + self.upstream_in_flight() >= UNDER_WAY_MAX

@@ -50,7 +50,7 @@ pub(super) struct SentCall {
     pub(super) call: u32,
     pub(super) key: Option<Key>,
     pub(super) args: ArgsId,
-    /// The index of its entry in the fault plan. Out of range if it has none.
+    /// The index of its entry in the fault plan, for `FaultPlan::call_at_index`. It is out of range if there is none.
     pub(super) fault_index: u32,
 }
 

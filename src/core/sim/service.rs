@@ -10,8 +10,11 @@
 //! Without a key, or with a new one, request 2 would commit a second charge. `store.rs` decides that from the
 //! service's contract, and this file carries the decision out. Requests come first, then lookups, then injected faults.
 //!
-//! `request` is one message. Its copies share a `call` number, and the key and arguments in `sent`. The run's `rules`
-//! hold its circumstances, if it has any.
+//! A request first goes through `admit`, which may refuse it, replay a response, or make it wait. Otherwise it goes on
+//! to `commit`, `store_result` and `send_response`.
+//!
+//! `request` is one message. If the network copies it, the copies share a `call` number, and the key and arguments in
+//! `sent`. The run's `rules` hold its circumstances, if it has any.
 
 use super::Run;
 use super::queue::{LookupQuery, LookupResult, Scheduled, ScheduledEvent, SentCall};
@@ -24,6 +27,15 @@ use crate::trace::{ChargeId, EventKind, Key, MessageId, Recorder, Refusal, Respo
 /// The response of a service that rejects every request, as for a declined card.
 const PAYMENT_REQUIRED: Refusal = Refusal::Status { status: 402 };
 
+#[derive(PartialEq, Eq)]
+enum Admission {
+    CommitNow,
+    /// The request was answered without a charge, or the service is down.
+    TurnedAway,
+    /// The request waits for its processing time, or behind an earlier request with its key.
+    Waiting,
+}
+
 impl<R: Recorder> Run<'_, R> {
     /// Handles a request: checks its key, commits its charge, and responds.
     ///
@@ -33,7 +45,7 @@ impl<R: Recorder> Run<'_, R> {
     pub(super) fn serve(&mut self, agent: AgentId, request: MessageId, call: u32, has_finished_processing: bool) {
         let sent = self.sent_call(call);
         let outcome = self.planned_outcome(sent);
-        let commits_now = has_finished_processing || self.admit(agent, request, sent, outcome);
+        let commits_now = has_finished_processing || self.admit(agent, request, sent, outcome) == Admission::CommitNow;
         if !commits_now {
             return;
         }
@@ -49,24 +61,29 @@ impl<R: Recorder> Run<'_, R> {
         }
     }
 
-    /// Returns whether a request is to be committed now. If not, this has answered it, held it or begun to process it.
+    /// Checks the service's availability and the request's key, and handles every case but an immediate commit.
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
-    fn admit(&mut self, agent: AgentId, request: MessageId, sent: SentCall, outcome: ServiceOutcome) -> bool {
+    fn admit(&mut self, agent: AgentId, request: MessageId, sent: SentCall, outcome: ServiceOutcome) -> Admission {
         let call = sent.call;
         if self.reject_if_unavailable(agent, request, sent, outcome) {
-            return false;
+            return Admission::TurnedAway;
         }
         if self.rules.is_some_and(|rules| rules.rejects_requests) {
             self.refuse(agent, request, call, PAYMENT_REQUIRED);
-            return false;
+            return Admission::TurnedAway;
         }
 
         // Requests have the same fingerprint if they have the same tool and arguments.
         let fingerprint = self.args_classes.of(sent.args).fingerprint;
         match self.state.store.decide(&self.scenario.contract, self.now, sent.key, fingerprint) {
-            StoreDecision::Run if self.scenario.contract.processing == SimDuration::ZERO => return true,
-            StoreDecision::Run => self.begin_processing(agent, request, call),
+            StoreDecision::Run if self.scenario.contract.processing == SimDuration::ZERO => {
+                return Admission::CommitNow;
+            }
+            StoreDecision::Run => {
+                self.begin_processing(agent, request, call);
+                return Admission::Waiting;
+            }
             StoreDecision::Replay(charge) => {
                 self.log_event(agent, EventKind::Replayed { charge, request });
                 self.send_replay_or_error(agent, request, call, Response::Success { charge, replayed: true });
@@ -83,9 +100,10 @@ impl<R: Recorder> Run<'_, R> {
                     self.state.queue.push(ScheduledEvent { at, agent, message: request, what });
                 }
                 self.log_event(agent, EventKind::Held { request, until });
+                return Admission::Waiting;
             }
         }
-        false
+        Admission::TurnedAway
     }
 
     /// Adds a request's charge to the ledger.
@@ -149,7 +167,7 @@ impl<R: Recorder> Run<'_, R> {
         self.send_replay_or_error(agent, request, call, Response::Refused(refusal));
     }
 
-    /// Sends any response other than a new charge, which has its own inlined fast path.
+    /// `send_response` is always inlined. The rarer responses share this one copy of it, to keep `serve` small.
     #[inline(never)]
     fn send_replay_or_error(&mut self, agent: AgentId, request: MessageId, call: u32, answer: Response) {
         self.send_response(agent, request, self.sent_call(call), answer);

@@ -1,4 +1,5 @@
-//! The mutable state of a run, kept small so that it can be checkpointed often.
+//! The screen can show a run at any instant. This is the state at one instant: what each agent waits for, what is in
+//! flight, and how many charges exist. It is kept small so that it can be checkpointed often.
 //!
 //! It follows from applying the events in order. For example, `AttemptStarted` opens an attempt. `TimedOut` closes it,
 //! and changes the agent's *belief*, which is what it can conclude from what it has seen, to `Unknown`.
@@ -93,19 +94,11 @@ impl State {
         match event.what {
             // This charge was in the ledger before the run.
             EventKind::Stood { .. } => self.ledger_len += 1,
-            EventKind::Committed { task, nth, .. } => {
-                self.ledger_len += 1;
-                self.new_charges += 1;
-                // Only a real client's run states `nth`: the charge's number within its task, so 2 is a duplicate.
-                match nth {
-                    None => self.charges_by_task[task.index()] += 1,
-                    Some(nth) => self.charges_by_task[0] = self.charges_by_task[0].max(nth),
-                }
-            }
-            EventKind::Sent(message) => self.send(&message),
+            EventKind::Committed { task, nth, .. } => self.count_charge(task, nth),
+            EventKind::Sent(message) => self.on_sent(&message),
             EventKind::Arrived(message) => {
                 self.remove_arrived(message);
-                self.receive(agent, log.message(message), on_end);
+                self.on_arrived(agent, log.message(message), on_end);
             }
             EventKind::ArrivedToNobody(message) => self.remove_arrived(message),
             EventKind::AttemptStarted { attempt, .. } => {
@@ -153,7 +146,23 @@ impl State {
         }
     }
 
-    fn send(&mut self, message: &Message) {
+    /// Only a real client's run states `number_in_task`. It is 1 for a task's first charge, and 2 for a duplicate.
+    fn count_charge(&mut self, task: TaskId, number_in_task: Option<u32>) {
+        self.ledger_len += 1;
+        self.new_charges += 1;
+        match number_in_task {
+            None => self.charges_by_task[task.index()] += 1,
+            // A real client's tasks may not fit in the array. The highest count is enough to show a duplicate.
+            Some(number) => self.charges_by_task[0] = self.charges_by_task[0].max(number),
+        }
+    }
+
+    /// `count_charge` keeps the count of only one task of a real client, so any other task is missing from the sum.
+    fn has_real_client_charged_several_tasks(&self) -> bool {
+        (self.charges_by_task.iter().sum::<u32>() as usize) < self.new_charges
+    }
+
+    fn on_sent(&mut self, message: &Message) {
         let agent = &mut self.agents[message.agent.index()];
         match message.payload {
             Payload::Lookup { .. } => {
@@ -181,7 +190,7 @@ impl State {
     }
 
     /// Ends the attempt or lookup that a message answers, if it answers one.
-    fn receive(&mut self, agent: AgentId, message: &Message, on_end: impl FnMut(EndedWait)) {
+    fn on_arrived(&mut self, agent: AgentId, message: &Message, on_end: impl FnMut(EndedWait)) {
         match message.payload {
             Payload::Response { attempt, answer, .. } => {
                 self.end_attempt(agent, attempt, AttemptEnd::Answered(answer), on_end);
@@ -282,12 +291,11 @@ impl State {
 
     /// Records that an agent learned of a charge. If it has seen another one before, it knows of a duplicate.
     fn learn_charge(&mut self, agent: AgentId, charge: ChargeId) {
-        // If a real client works on several tasks, two different charges need not be a duplicate. `charges_by_task`
-        // counts only one task of such a client, so its sum then falls short of `new_charges`.
-        let are_all_tasks_counted = self.charges_by_task.iter().sum::<u32>() as usize >= self.new_charges;
+        // If a real client works on several tasks, two different charges need not be a duplicate.
+        let may_be_other_task = self.has_real_client_charged_several_tasks();
         let agent = &mut self.agents[agent.index()];
         let previous = agent.last_charge_seen.replace(charge);
-        if are_all_tasks_counted && previous.is_some_and(|previous| previous != charge) {
+        if !may_be_other_task && previous.is_some_and(|previous| previous != charge) {
             agent.learn(Belief::Several);
         }
     }

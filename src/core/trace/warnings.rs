@@ -16,6 +16,24 @@ use crate::model::{AgentId, Time};
 
 const WHOLE_FAULT: &str = "The fault";
 
+/// The call or lookup for which a fault is planned, by its number.
+#[derive(Clone, Copy)]
+enum Target {
+    Call(u32),
+    Lookup(u32),
+}
+
+impl Target {
+    /// Whether a message is the target's request, or a copy of that request.
+    const fn has_request(self, message: &Message) -> bool {
+        match (self, message.payload) {
+            (Self::Call(n), Payload::Request { call, .. }) => call == n,
+            (Self::Lookup(n), Payload::Lookup { number, .. }) => number == n,
+            _ => false,
+        }
+    }
+}
+
 impl Trace {
     /// Warns about unused faults, and about a charge whose arguments differ from its task's.
     pub fn run_warnings(&self) -> Vec<String> {
@@ -47,6 +65,8 @@ impl Trace {
         warnings
     }
 
+    /// Follows the call from its request to its response, and warns of the first part of the fault that had no chance.
+    /// For example, a fault loses both messages. The lost request gets no response, so only part of it is injected.
     fn unused_call_fault(&self, fault: &CallFault) -> Option<String> {
         if *fault == CallFault::none(fault.call) {
             return None;
@@ -54,8 +74,8 @@ impl Trace {
         let n = fault.call.get();
         let warning = |subject: &str, why: &str| format!("{subject} on call {n} is never injected: {why}.");
 
-        let is_target = |message: &Message| matches!(message.payload, Payload::Request { call, .. } if call == n);
-        if !self.messages().any(is_target) {
+        let target = Target::Call(n);
+        if !self.messages().any(|message| target.has_request(message)) {
             // Copies do not count as calls.
             let calls = self.messages().filter(|sent| matches!(sent.payload, Payload::Request { copy_of: None, .. }));
             return Some(warning(WHOLE_FAULT, &format!("the run makes {}", counted(calls.count(), "call"))));
@@ -65,14 +85,15 @@ impl Trace {
         let has_service_fault = fault.service != ServiceOutcome::Works;
         let has_response_fault = fault.response != MessageDelivery::Delivered;
 
-        // `knows_ledger` means that the service's side was observed. Otherwise it may have failed unnoticed.
-        if has_service_fault && self.knows_ledger() && !self.has_service_error(is_target) {
-            let why = if self.reaches_running_service(is_target) {
+        // A service that was not observed may have failed unnoticed.
+        let is_service_observed = self.knows_ledger();
+        if has_service_fault && is_service_observed && !self.has_service_error(target) {
+            let why = if self.reaches_running_service(target) {
                 "the service never processes it"
             } else {
                 "its request never reaches a running service"
             };
-            let is_partly_injected = has_request_fault || (has_response_fault && self.is_answered(is_target));
+            let is_partly_injected = has_request_fault || (has_response_fault && self.is_answered(target));
             return Some(warning(warning_subject(is_partly_injected), why));
         }
 
@@ -81,13 +102,13 @@ impl Trace {
             // The trace logs a connection error as a response, but the response's fault does not apply to it.
             let gets_connection_error =
                 matches!(fault.request, RequestDelivery::Refused | RequestDelivery::Once(MessageDelivery::Reset));
-            if gets_connection_error || !self.is_answered(is_target) {
+            if gets_connection_error || !self.is_answered(target) {
                 let is_partly_injected = has_request_fault || has_service_fault;
                 return Some(warning(warning_subject(is_partly_injected), "there is no response to it"));
             }
         }
 
-        // A queue redelivers a leased request only if no response comes in time. Otherwise the lease changed nothing.
+        // A message broker redelivers a *leased* request if no response comes in time. Otherwise the fault is unused.
         let is_only_leased =
             matches!(fault.request, RequestDelivery::Leased { .. }) && !has_service_fault && !has_response_fault;
         let is_redelivery =
@@ -105,8 +126,8 @@ impl Trace {
         let n = fault.lookup.get();
         let warning = |subject: &str, why: &str| format!("{subject} on lookup {n} is never injected: {why}.");
 
-        let is_target = |message: &Message| matches!(message.payload, Payload::Lookup { number, .. } if number == n);
-        if !self.messages().any(is_target) {
+        let target = Target::Lookup(n);
+        if !self.messages().any(|message| target.has_request(message)) {
             let lookups = self.messages().filter(|sent| matches!(sent.payload, Payload::Lookup { .. }));
             return Some(warning(WHOLE_FAULT, &format!("the run makes {}", counted(lookups.count(), "lookup"))));
         }
@@ -115,12 +136,12 @@ impl Trace {
         let has_service_fault = fault.service != LookupOutcome::Works;
         let has_response_fault = fault.response != MessageDelivery::Delivered;
 
-        if has_service_fault && !self.reaches_running_service(is_target) {
-            let is_partly_injected = has_request_fault || (has_response_fault && self.is_answered(is_target));
+        if has_service_fault && !self.reaches_running_service(target) {
+            let is_partly_injected = has_request_fault || (has_response_fault && self.is_answered(target));
             return Some(warning(warning_subject(is_partly_injected), "it never reaches a running service"));
         }
         // A reset lookup is answered by a connection error, to which the response's fault does not apply.
-        if has_response_fault && (fault.request == MessageDelivery::Reset || !self.is_answered(is_target)) {
+        if has_response_fault && (fault.request == MessageDelivery::Reset || !self.is_answered(target)) {
             let is_partly_injected = has_request_fault || has_service_fault;
             return Some(warning(warning_subject(is_partly_injected), "there is no response to it"));
         }
@@ -217,28 +238,28 @@ impl Trace {
         self.scenario().fault.plan.outage(at).is_none()
     }
 
-    fn reaches_running_service(&self, is_target: impl Fn(&Message) -> bool) -> bool {
+    fn reaches_running_service(&self, target: Target) -> bool {
         self.events().iter().any(|event| match event.what {
-            EventKind::Arrived(id) => is_target(self.message(id)) && self.is_service_running(event.at),
+            EventKind::Arrived(id) => target.has_request(self.message(id)) && self.is_service_running(event.at),
             _ => false,
         })
     }
 
-    /// Whether a service fault other than an outage hits a matching request.
-    fn has_service_error(&self, is_target: impl Fn(&Message) -> bool) -> bool {
+    /// Whether a service fault other than an outage hits the target's request.
+    fn has_service_error(&self, target: Target) -> bool {
         self.events().iter().any(|event| match event.what {
             EventKind::Failed { request, replayed: false } | EventKind::ServiceCrashed { request, .. } => {
-                is_target(self.message(request))
+                target.has_request(self.message(request))
             }
             EventKind::Refused { refusal: Refusal::Unavailable | Refusal::RateLimited { .. }, request } => {
-                self.is_service_running(event.at) && is_target(self.message(request))
+                self.is_service_running(event.at) && target.has_request(self.message(request))
             }
             _ => false,
         })
     }
 
-    fn is_answered(&self, is_target: impl Fn(&Message) -> bool) -> bool {
-        self.messages().filter_map(Message::answers).any(|request| is_target(self.message(request)))
+    fn is_answered(&self, target: Target) -> bool {
+        self.messages().filter_map(Message::answers).any(|request| target.has_request(self.message(request)))
     }
 }
 

@@ -28,7 +28,7 @@ impl Live {
             && open.wants_progress
         {
             open.wants_progress = false;
-            self.notify(call, Notice::Progress);
+            self.log_notice(call, Notice::Progress);
         }
     }
 
@@ -36,7 +36,7 @@ impl Live {
         // Under some faults, the network delivers a request again and again until a response acknowledges it.
         self.run_step(call, |simulator| simulator.acknowledge(call, answer));
 
-        let was_awaited = self.close(call, answer).is_some();
+        let was_awaited = self.close_call(call, answer).is_some();
         if was_awaited {
             self.log_event(agent, EventKind::Arrived(message));
             self.outgoing.push_back(Outgoing::Answer { at: self.now, call, answer });
@@ -44,6 +44,6 @@ impl Live {
             self.log_event(agent, EventKind::ArrivedToNobody(message));
         }
         // A server that proxies a real service may have to forward a late copy, so it needs to know when none is left.
-        self.tell_proxy_if_call_over(call);
+        self.announce_if_call_over(call);
     }
 }

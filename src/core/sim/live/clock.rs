@@ -98,7 +98,7 @@ impl Live {
             Scheduled::Lookup(number) => self.on_lookup(number, due),
             Scheduled::LookupResult { to, result } => self.on_lookup_result(due.agent, due.message, to, result),
             // A redelivery involves no client, so the simulator handles it alone.
-            Scheduled::LeaseEnds { call, .. } => self.run_step(call, |run| run.dispatch(due)),
+            Scheduled::LeaseEnds { call, .. } => self.run_step(call, |simulator| simulator.dispatch(due)),
             Scheduled::PersonLooks => unreachable!("only a simulated harness asks a person"),
         }
     }

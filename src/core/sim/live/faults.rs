@@ -5,10 +5,11 @@
 //! The trace shows the faults that were really *injected*. For example, the plan `lost-ack` loses the response to
 //! call 1. Under the schedule `Every(3)`, calls 3 and 6 get that entry instead, so the trace lists those two calls.
 
+use super::Live;
 use crate::model::draw::{self, Stream};
 use crate::model::fault::{Call, CallFault, Outage};
 use crate::model::number::find_or_push;
-use crate::model::{Fault, FaultPlan, Scenario, SimDuration, Text};
+use crate::model::{Fault, FaultPlan, Scenario, SimDuration, Text, Time};
 
 /// A sent call stores its fault as an index into the plan. This index is beyond every plan.
 const NO_FAULT: u32 = u32::MAX;
@@ -45,11 +46,62 @@ pub(super) struct Faults {
     schedule: FaultSchedule,
     plan_start: PlanStart,
     /// A fault whose first entry overrides the plan for the next call.
-    pub(super) armed: Option<Fault>,
+    armed: Option<Fault>,
     /// The faults for the trace, by real call number. Under `AsPlanned`, it starts as the scenario's whole plan.
     injected: Fault,
     /// Whether the trace needs a new copy of `injected`.
     is_trace_stale: bool,
+}
+
+impl Live {
+    /// Decides which entry of the fault plan applies to a call. Returns its index, or [`NO_FAULT`].
+    pub(super) fn choose_fault(&mut self, call: u32) -> u32 {
+        let index = self.faults.choose_for_call(call, self.scenario.seed);
+        // The trace lists the injected faults. An armed or a random fault joins that list only now.
+        if let Some(injected_so_far) = self.faults.take_change() {
+            self.journal.trace.set_fault(injected_so_far);
+        }
+        if let Some(entry) = self.faults.plan().call_at_index(index) {
+            let injects_something = *entry != CallFault::none(entry.call);
+            if injects_something {
+                self.faulted_calls.insert(call);
+            }
+        }
+        index
+    }
+
+    /// Applies the first entry of `fault` to the next call.
+    pub fn arm(&mut self, fault: Fault) {
+        self.faults.armed = Some(fault);
+    }
+
+    /// Cancels an armed fault.
+    pub fn disarm(&mut self) {
+        self.faults.armed = None;
+    }
+
+    /// Whether an armed fault is still waiting for its call.
+    pub fn is_armed(&self) -> bool {
+        self.faults.armed.as_ref().is_some_and(|fault| !fault.plan.is_empty())
+    }
+
+    /// Carries over the fault that is armed in `other`.
+    #[must_use]
+    pub fn armed_as(mut self, other: &Self) -> Self {
+        self.faults.armed.clone_from(&other.faults.armed);
+        self
+    }
+
+    /// Applies none of the scenario's faults until [`Live::restart_faults`]. Call it before the first request.
+    pub fn suspend_faults(&mut self) {
+        self.faults.suspend();
+    }
+
+    /// Applies the scenario's faults again, with the next call as their call 1 and the present as their time 0.
+    pub fn restart_faults(&mut self) {
+        let calls = u32::try_from(self.calls()).unwrap_or(u32::MAX);
+        self.faults.restart(&self.scenario.fault.plan.outages, calls, self.now.since(Time::ZERO));
+    }
 }
 
 impl Faults {
@@ -75,7 +127,7 @@ impl Faults {
 
     /// Stops the plan's outages, and its scheduled call faults, until `restart`. The lab does this if a client
     /// starts with a call that writes nothing, such as a login, so that "call 1" can be the first write.
-    pub(super) fn suspend(&mut self) {
+    fn suspend(&mut self) {
         self.plan_start = PlanStart::Suspended;
         self.plan.outages.clear();
         self.injected.plan.outages.clear();
@@ -85,7 +137,7 @@ impl Faults {
 
     /// Applies the plan as if the run had started after `calls` calls and `elapsed` time. `outages` are the
     /// scenario's, which `suspend` has dropped.
-    pub(super) fn restart(&mut self, outages: &[Outage], calls: u32, elapsed: SimDuration) {
+    fn restart(&mut self, outages: &[Outage], calls: u32, elapsed: SimDuration) {
         self.plan_start = PlanStart::AfterCalls(calls);
         let free_entries = Fault::LONGEST_PLAN.saturating_sub(self.injected.plan.len());
         for outage in outages.iter().take(free_entries) {
@@ -101,7 +153,7 @@ impl Faults {
     }
 
     /// The injected faults, if they have changed since they were last taken.
-    pub(super) fn take_change(&mut self) -> Option<Fault> {
+    fn take_change(&mut self) -> Option<Fault> {
         if !self.is_trace_stale {
             return None;
         }
@@ -110,7 +162,7 @@ impl Faults {
     }
 
     /// Chooses a call's fault, and returns the index of its entry in the plan, or [`NO_FAULT`].
-    pub(super) fn choose_for_call(&mut self, call: u32, seed: u32) -> u32 {
+    fn choose_for_call(&mut self, call: u32, seed: u32) -> u32 {
         let index = match self.armed.take() {
             Some(fault) => self.inject_armed(&fault, call),
             None => self.inject_scheduled(call, seed),

@@ -58,18 +58,18 @@ impl Live {
         // A request that finishes processing has passed the key check earlier, and would commit now.
         let would_charge = matches!(due.what, Scheduled::ProcessingEnds(_)) || decision == StoreDecision::Run;
         if !would_charge {
-            return self.run_step(call, |run| run.dispatch(due));
+            return self.run_step(call, |simulator| simulator.dispatch(due));
         }
 
-        self.run_step(call, |run| {
+        self.run_step(call, |simulator| {
             match due.what {
                 // Release the key that the request reserved when its processing began.
-                Scheduled::ProcessingEnds(_) => run.state.store.release_key(request.key, due.message),
+                Scheduled::ProcessingEnds(_) => simulator.state.store.release_key(request.key, due.message),
                 // This path skips `dispatch`, which normally logs the arrival.
-                Scheduled::Request(_) => run.log_event(due.agent, EventKind::Arrived(due.message)),
+                Scheduled::Request(_) => simulator.log_event(due.agent, EventKind::Arrived(due.message)),
                 _ => {}
             }
-            run.refuse(due.agent, due.message, call, Refusal::Status { status: 400 });
+            simulator.refuse(due.agent, due.message, call, Refusal::Status { status: 400 });
         });
     }
 }

@@ -1,7 +1,12 @@
 //! Records a *live* run, which has real clients. The trace is bounded, but the ledger counts every charge.
 //!
-//! A *step* is one use of the simulator by the live run. The simulator knows neither a real client's tasks nor its
-//! queries, so the live run puts them here before a step, and the journal writes them into that step's events.
+//! The live run uses the simulator one *step* at a time. The simulator knows nothing of real clients, and reports what
+//! happens as events, so the journal translates in both directions. Suppose that call 2 reaches the service:
+//!
+//! 1. The live run tells `begin_step` that this is call 2, and that it belongs to task 0.
+//! 2. The simulator commits a charge. `record` adds the task to that event, and the charge to the ledger.
+//! 3. The simulator loses the response. `record` notes that in `step_losses`.
+//! 4. The live run reads `step_losses`, and so learns that its client may be waiting in vain.
 
 use crate::model::task::Args;
 use crate::model::{SimDuration, TaskId, Time};
@@ -58,21 +63,24 @@ pub(super) struct Journal {
     /// The latest arrival time of any request sent so far. It may be in the future.
     pub(super) latest_request_arrival: Time,
     pub(super) longest_request_delay: SimDuration,
+    pub(super) step_losses: StepLosses,
 
-    // The live run sets these before a step.
+    // The live run sets these before a step that needs them, and `record` uses them to complete the events.
     call: u32,
     task: TaskId,
     /// Whether the step's charge is known only from a real service's replay, as for a key from before the run.
     pub(super) is_earlier_charge: bool,
-    /// The result of the client's own query. With `None`, the events keep the simulator's result.
-    pub(super) latest_lookup: Option<LookupSummary>,
+    /// Replaces the simulator's result of a lookup, which is only the oldest match. `None` if the client has left.
+    pub(super) client_lookup_result: Option<LookupSummary>,
+}
 
-    // The live run reads these after a step.
-    /// Whether the step lost a message, or left a request without a response for good. The live run then tells its
-    /// caller that no answer will come, unless another message of that call is still in flight.
+/// What the latest step has lost.
+#[derive(Debug, Default)]
+pub(super) struct StepLosses {
+    /// Whether a message was lost, or reached a service that will never respond to it.
     pub(super) has_lost_message: bool,
     /// The lost message, if it was a response.
-    pub(super) lost_response: Option<Payload>,
+    pub(super) response: Option<Payload>,
 }
 
 impl Journal {
@@ -86,21 +94,19 @@ impl Journal {
             charges_per_task: Vec::new(),
             latest_request_arrival: Time::ZERO,
             longest_request_delay: SimDuration::ZERO,
+            step_losses: StepLosses::default(),
             call: 0,
             task: TaskId::default(),
             is_earlier_charge: false,
-            latest_lookup: None,
-            has_lost_message: false,
-            lost_response: None,
+            client_lookup_result: None,
         }
     }
 
     /// Starts a step. Any charge in it belongs to this call and task.
-    pub(super) const fn begin_step(&mut self, call: u32, task: TaskId) {
+    pub(super) fn begin_step(&mut self, call: u32, task: TaskId) {
         self.call = call;
         self.task = task;
-        self.has_lost_message = false;
-        self.lost_response = None;
+        self.step_losses = StepLosses::default();
     }
 
     /// Counts a charge of the step's task, and returns how many that task now has.
@@ -116,7 +122,7 @@ impl Journal {
     /// Makes a lookup's result message show the matches of the client's own query.
     fn fill_in_lookup_result(&self, message: &mut Message) {
         if let Payload::Finding { found, more, .. } = &mut message.payload
-            && let Some(lookup) = self.latest_lookup
+            && let Some(lookup) = self.client_lookup_result
         {
             *found = lookup.first_match;
             *more = lookup.has_several_matches;
@@ -132,10 +138,10 @@ impl Journal {
             // No client waits for a copy, so its loss does not count.
             (_, Delivery::Arrives(_)) | (Payload::Request { copy_of: Some(_), .. }, Delivery::Lost) => {}
             (Payload::Response { .. }, Delivery::Lost) => {
-                self.has_lost_message = true;
-                self.lost_response = Some(message.payload);
+                self.step_losses.has_lost_message = true;
+                self.step_losses.response = Some(message.payload);
             }
-            (_, Delivery::Lost) => self.has_lost_message = true,
+            (_, Delivery::Lost) => self.step_losses.has_lost_message = true,
         }
     }
 }
@@ -155,7 +161,7 @@ impl Recorder for Journal {
                 self.ledger.push(Entry { charge: *charge, at: event.at, call: self.call, key: *key, task: *task });
             }
             EventKind::Read { found, .. } => {
-                if let Some(lookup) = self.latest_lookup {
+                if let Some(lookup) = self.client_lookup_result {
                     *found = lookup.first_match;
                 }
             }
@@ -165,7 +171,7 @@ impl Recorder for Journal {
             }
             // No response will come: the service has crashed, is down, or holds the request forever.
             EventKind::ServiceCrashed { .. } | EventKind::Unheard { .. } | EventKind::Held { until: None, .. } => {
-                self.has_lost_message = true;
+                self.step_losses.has_lost_message = true;
             }
             _ => {}
         }

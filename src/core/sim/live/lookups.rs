@@ -18,7 +18,7 @@ impl Live {
         let lookup_query = self.interner.lookup_for(query);
         let attempt = self.attempts[agent.index()];
         // `run_step` lends the simulator to the closure. Only writes have call numbers, hence `NO_CALL`.
-        let lookup = self.run_step(NO_CALL, |run| run.send_lookup(agent, attempt, lookup_query));
+        let lookup = self.run_step(NO_CALL, |simulator| simulator.send_lookup(agent, attempt, lookup_query));
         self.open_lookups.insert(lookup, OpenLookup { agent, query: query.clone(), found: Found::default() });
         self.announce_if_lookup_lost(lookup);
         self.process_until(self.now);
@@ -29,14 +29,15 @@ impl Live {
     /// lags".
     pub(super) fn on_lookup(&mut self, lookup_number: u32, due: ScheduledEvent) {
         // A lookup that lags by 5 s sees only the charges that are at least 5 s old.
-        let visible_count =
-            self.run_step(NO_CALL, |run| run.state.store.visible_count(run.now, run.lookup_lag(lookup_number)));
+        let visible_count = self.run_step(NO_CALL, |simulator| {
+            simulator.state.store.visible_count(simulator.now, simulator.lookup_lag(lookup_number))
+        });
         let summary = self.save_matches(due.message, visible_count);
 
         // The simulator finds only the oldest match, whereas the client gets a list. The trace must show what the
-        // client gets, so the journal records `latest_lookup` in place of the simulator's result.
-        self.journal.latest_lookup = summary;
-        self.run_step(NO_CALL, |run| run.dispatch(due));
+        // client gets, so the journal records `client_lookup_result` in place of the simulator's result.
+        self.journal.client_lookup_result = summary;
+        self.run_step(NO_CALL, |simulator| simulator.dispatch(due));
         self.announce_if_lookup_lost(due.message);
     }
 
@@ -88,9 +89,9 @@ impl Live {
         self.outgoing.push_back(Outgoing::Found { at: self.now, lookup, found });
     }
 
-    /// Call this right after the lookup's step, because the next step clears `has_lost_message`.
+    /// Call this right after the lookup's step, because the next step clears `step_losses`.
     fn announce_if_lookup_lost(&mut self, lookup: MessageId) {
-        if self.journal.has_lost_message && self.open_lookups.contains_key(&lookup) {
+        if self.journal.step_losses.has_lost_message && self.open_lookups.contains_key(&lookup) {
             self.outgoing.push_back(Outgoing::LookupLost { lookup });
         }
     }
@@ -105,7 +106,7 @@ impl Live {
     /// Resets a lookup's connection.
     pub fn reset_lookup_connection(&mut self, lookup: MessageId) {
         if let Some(OpenLookup { agent, .. }) = self.open_lookups.remove(&lookup) {
-            self.send_at_once(agent, Payload::LookupFailed { to: lookup });
+            self.log_instant_message(agent, Payload::LookupFailed { to: lookup });
         }
     }
 }

@@ -56,7 +56,7 @@ impl Live {
         // request, it leaves the value there.
         let repeated_effect = self.resources.effect_repeated_by(call);
         self.state.repeated_effect = repeated_effect;
-        self.run_step(call, |run| run.dispatch(due));
+        self.run_step(call, |simulator| simulator.dispatch(due));
         let unused_effect = self.state.repeated_effect.take();
         if repeated_effect.is_some() && unused_effect.is_none() {
             self.resources.identical_overwrites += 1;

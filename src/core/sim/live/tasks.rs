@@ -25,6 +25,18 @@ pub(super) enum TaskName {
 }
 
 impl Live {
+    /// Assigns the next call to a task. Without this, the mock service treats each customer as one task.
+    pub fn assign_next_call(&mut self, task: usize) {
+        // The list has one entry for each call, so first fill in the earlier calls that were not assigned.
+        self.assigned_tasks.resize(self.calls(), None);
+        self.assigned_tasks.push(Some(task));
+    }
+
+    /// Sets the maximum number of tasks. With 1, a charge of a second customer counts as a duplicate of the first.
+    pub const fn limit_tasks(&mut self, tasks: Option<usize>) {
+        self.tasks_max = tasks;
+    }
+
     /// The task that gets the charge, if this call causes one now.
     pub(super) fn task_of_next_charge(&self, call: u32) -> TaskId {
         self.task_if_charged(call).unwrap_or_else(|| self.task_of_unrelated_charge())
@@ -51,6 +63,17 @@ impl Live {
         let requested: BTreeSet<TaskName> = calls.flat_map(|call| self.task_names(call)).collect();
         let uncharged = requested.iter().filter(|name| !self.charged_tasks.contains_key(name));
         self.mark_missing(uncharged.count());
+    }
+
+    /// Records how many tasks never took effect. Call it once, after the last charge.
+    pub fn mark_missing(&mut self, missing: usize) {
+        let tasks = self.journal.charges_per_task.len() + missing;
+        // With a single task, the empty ledger shows already that it is missing.
+        if missing > 0 && tasks > 1 {
+            self.warn(&format!("{missing} of {tasks} tasks never took effect."));
+            self.journal.charges_per_task.resize(tasks, 0);
+            self.journal.trace.amend(|observed| observed.tasks_missing = missing);
+        }
     }
 
     /// The task of a call, if that task has a charge.

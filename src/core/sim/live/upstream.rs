@@ -76,14 +76,14 @@ impl Live {
     /// Forwards a request that has arrived, unless a fault intercepts it.
     pub(super) fn forward(&mut self, agent: AgentId, request: MessageId, call: u32) {
         let sent = self.sent_call(call);
-        let is_forwarded = self.run_step(call, |run| {
-            run.log_event(agent, EventKind::Arrived(request));
-            let outcome = run.planned_outcome(sent);
-            if run.reject_if_unavailable(agent, request, sent, outcome) {
+        let is_forwarded = self.run_step(call, |simulator| {
+            simulator.log_event(agent, EventKind::Arrived(request));
+            let outcome = simulator.planned_outcome(sent);
+            if simulator.reject_if_unavailable(agent, request, sent, outcome) {
                 return false;
             }
             if outcome == ServiceOutcome::ErrorBefore {
-                run.log_and_respond(agent, request, sent, SERVER_ERROR);
+                simulator.log_and_respond(agent, request, sent, SERVER_ERROR);
                 return false;
             }
             true
@@ -95,7 +95,7 @@ impl Live {
             self.heuristics.remember_first_request(request, call);
             self.outgoing.push_back(Outgoing::Work { call, request });
         }
-        self.tell_proxy_if_call_over(call);
+        self.announce_if_call_over(call);
     }
 
     /// Records an effect that a forwarded request made or, with `earlier`, only revealed. For example, a replayed
@@ -114,7 +114,7 @@ impl Live {
         let sent = self.sent_call(call);
         // The simulator's `commit` knows nothing of earlier effects, so the journal adds this to the `Committed` event.
         self.journal.is_earlier_charge = earlier;
-        self.run_step_for_task(call, task, |run| run.commit(AgentId::default(), request, sent));
+        self.run_step_for_task(call, task, |simulator| simulator.commit(AgentId::default(), request, sent));
         if let Some(entry) = self.journal.ledger.last() {
             self.upstream_charges.insert((entry.task, entry.key), entry.charge);
         }
@@ -142,23 +142,23 @@ impl Live {
     pub(super) fn send_upstream_response(&mut self, request: MessageId, call: u32, response: Response) -> bool {
         let agent = AgentId::default();
         let sent = self.sent_call(call);
-        let is_sent = self.run_step(call, |run| match run.planned_outcome(sent) {
+        let is_sent = self.run_step(call, |simulator| match simulator.planned_outcome(sent) {
             ServiceOutcome::Crash => {
-                run.log_event(agent, EventKind::ServiceCrashed { request, key_recorded: false });
+                simulator.log_event(agent, EventKind::ServiceCrashed { request, key_recorded: false });
                 false
             }
             ServiceOutcome::ErrorAfter => {
-                run.log_and_respond(agent, request, sent, SERVER_ERROR);
+                simulator.log_and_respond(agent, request, sent, SERVER_ERROR);
                 false
             }
             _ => {
-                run.log_and_respond(agent, request, sent, response);
+                simulator.log_and_respond(agent, request, sent, response);
                 true
             }
         });
         // Without latency, the response arrives at once.
         self.process_until(self.now);
-        self.tell_proxy_if_call_over(call);
+        self.announce_if_call_over(call);
         is_sent
     }
 
@@ -181,8 +181,8 @@ impl Live {
         self.state.queue.has_event_for_call(call) || self.forwarded_calls().any(|forwarded| forwarded == call)
     }
 
-    /// A call is over once its client has stopped waiting, and none of its messages is in flight.
-    pub(super) fn tell_proxy_if_call_over(&mut self, call: u32) {
+    /// Queues [`Outgoing::Over`] once a call's client has stopped waiting, and none of its messages is in flight.
+    pub(super) fn announce_if_call_over(&mut self, call: u32) {
         if self.upstream.is_none() {
             return;
         }

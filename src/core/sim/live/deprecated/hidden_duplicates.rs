@@ -95,7 +95,7 @@ impl Live {
     }
 
     /// Collects the input of `mind_new_words`, which guesses whether two tasks are really one.
-    pub(in crate::sim::live) fn remember_ending(&mut self, call: u32, answer: Response) {
+    pub(in crate::sim::live) fn remember_for_deprecated_api(&mut self, call: u32, answer: Response) {
         let caller_assigns_tasks = !self.assigned_tasks.is_empty();
         if !caller_assigns_tasks {
             let has_succeeded = matches!(answer, Response::Success { .. });
