@@ -42,13 +42,14 @@ impl Moment {
 impl<'de> Deserialize<'de> for Moment {
     /// `start`, `end`, a time, or `{"event": .., "nth": ..}`.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        const OTHERWISE: &str = r#"a time such as 37s or 00:37, or an event such as {"event": "committed", "nth": 2}"#;
+        const OTHER_FORMS: &str =
+            r#"a time such as 37s or 00:37, or an event such as {"event": "committed", "nth": 2}"#;
         let parse_word = |word: &str| match word {
             "start" => Some(Self::Start),
             "end" => Some(Self::End),
             time => time.parse().ok().map(Self::Time),
         };
-        json::preset_or::<D, Self, NthEvent>(deserializer, &["start", "end"], OTHERWISE, parse_word)
+        json::preset_or::<D, Self, NthEvent>(deserializer, &["start", "end"], OTHER_FORMS, parse_word)
     }
 }
 

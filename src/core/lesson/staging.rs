@@ -304,13 +304,13 @@ impl From<Listing> for Code {
 impl<'de> Deserialize<'de> for Code {
     /// `harness`, `service` or a [`Listing`].
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        const OTHERWISE: &str = r#"your own code, such as {"lines": ["retry(call)"]}"#;
+        const OTHER_FORMS: &str = r#"your own code, such as {"lines": ["retry(call)"]}"#;
         let parse_word = |word: &str| match word {
             "harness" => Some(Self::Harness),
             "service" => Some(Self::Service),
             _ => None,
         };
-        json::preset_or::<D, Self, Listing>(deserializer, &["harness", "service"], OTHERWISE, parse_word)
+        json::preset_or::<D, Self, Listing>(deserializer, &["harness", "service"], OTHER_FORMS, parse_word)
     }
 }
 

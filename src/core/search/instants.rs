@@ -48,6 +48,15 @@ impl TimeRange {
     }
 }
 
+/// What happens if the message arrives later than the time that is being tried.
+#[derive(Clone, Copy)]
+enum LookAhead {
+    /// Even 1 ms later, the order of events is different.
+    ChangesAtOnce,
+    /// The order is sure to stay the same up to and including this time.
+    SameUntil(Time),
+}
+
 /// Finds critical delays. Reuse one value to avoid allocations.
 #[derive(Debug, Default)]
 pub struct Sweep {
@@ -55,7 +64,7 @@ pub struct Sweep {
     current_run: Vec<Event>,
     /// The run for an arrival 1 ms later.
     shifted_run: Vec<Event>,
-    /// The run for the previous range.
+    /// The run for the arrival time that was tried before.
     previous_run: Vec<Event>,
     current_times_ms: Vec<u64>,
     shifted_times_ms: Vec<u64>,
@@ -78,47 +87,59 @@ impl Sweep {
         let mut ranges: Vec<TimeRange> = Vec::new();
         self.previous_run.clear();
         let mut at = from;
-        // Whether the latest shift by 1 ms changed the order of events. The flag carries over to the next iteration: if
-        // 30.000 s and 30.001 s differ, one range ends at 30.000 s, and the next starts with the run for 30.001 s.
-        let mut shift_changed_order = false;
+        let mut can_reuse_shifted_run = false;
         for _ in 0..CROSSINGS_MAX {
             if at > until {
                 return (ranges, true);
             }
 
-            let extends_previous_range = if shift_changed_order {
-                // The previous iteration has already simulated `at`, as its shifted run.
+            if can_reuse_shifted_run {
                 std::mem::swap(&mut self.current_run, &mut self.shifted_run);
-                false
             } else {
                 self.current_run.clear();
                 run(at, &mut self.current_run);
-                // A crossing need not change the events. For example, the fixed time can be a cancelled timer.
-                same_shape(&self.previous_run, &self.current_run)
-            };
-
-            // Find the last millisecond that is sure to have the same order of events as `at`.
-            if at < until {
-                self.shifted_run.clear();
-                run(at + SimDuration::ms(1), &mut self.shifted_run);
-                shift_changed_order = !same_shape(&self.current_run, &self.shifted_run);
             }
-            let last = if at == until || shift_changed_order {
-                at
-            } else if let Some(distance) = self.ms_to_next_crossing(participants, plan) {
-                until.min(at + SimDuration::ms(distance - 1))
-            } else {
-                until
-            };
 
+            let ahead = self.look_ahead(participants, plan, (at, until), &mut run);
+            let last = match ahead {
+                LookAhead::ChangesAtOnce => at,
+                LookAhead::SameUntil(last) => last,
+            };
             match ranges.last_mut() {
-                Some(previous) if extends_previous_range => previous.last = last,
+                // Crossing a deadline such as a cancelled timer changes no event, so the previous range continues.
+                Some(previous) if same_shape(&self.previous_run, &self.current_run) => previous.last = last,
                 _ => ranges.push(TimeRange { first: at, last }),
             }
+
             std::mem::swap(&mut self.previous_run, &mut self.current_run);
             at = last + SimDuration::ms(1);
+            // If 30.000 s and 30.001 s differ, the next time to try is 30.001 s, which `look_ahead` has just simulated.
+            can_reuse_shifted_run = matches!(ahead, LookAhead::ChangesAtOnce);
         }
         (ranges, false)
+    }
+
+    /// Compares `current_run`, in which the message arrives at `at`, with an arrival 1 ms later.
+    fn look_ahead(
+        &mut self,
+        participants: &Participants<'_>,
+        plan: &FaultPlan,
+        (at, until): (Time, Time),
+        run: &mut impl FnMut(Time, &mut Vec<Event>),
+    ) -> LookAhead {
+        if at == until {
+            return LookAhead::SameUntil(until);
+        }
+
+        self.shifted_run.clear();
+        run(at + SimDuration::ms(1), &mut self.shifted_run);
+        if !same_shape(&self.current_run, &self.shifted_run) {
+            return LookAhead::ChangesAtOnce;
+        }
+        match self.ms_to_next_crossing(participants, plan) {
+            Some(distance) => LookAhead::SameUntil(until.min(at + SimDuration::ms(distance - 1))),
+            None => LookAhead::SameUntil(until),
+        }
     }
 
     /// The shortest distance from a moving time to a later fixed time.

@@ -11,7 +11,8 @@
 //!    └─ and arrives after the retry
 //! ```
 //!
-//! Here, a *call* is one request with its response, and an *outage* is a period in which the service is down.
+//! Here, a *call* is one request with its response. An attempt has several calls if an SDK resends it. An *outage* is a
+//! period in which the service is down.
 //!
 //! | Decision | Is made when | Children |
 //! |---|---|---|

@@ -25,10 +25,11 @@ static PINNED_KEY: LazyLock<Policy> =
 static HASHED_KEY: LazyLock<Policy> =
     LazyLock::new(|| file::built_in_policy(include_str!("../../assets/presets/hashed-key.json")));
 
-/// The position of `pinned-intent-key` among the built-in strategies. It follows the talk's first three.
+/// The position of `pinned-intent-key` in `strategies.json`. It follows the talk's first three strategies.
 const PINNED_INTENT_KEY_INDEX: usize = 3;
 
-/// The built-in strategies, with the two policies above inserted before `pinned-intent-key`.
+/// Every preset, in display order. `Strategy::all()` lists only those of `strategies.json`, whose keys a `Strategy` can
+/// describe. The two policies above are inserted into that list, before `pinned-intent-key`.
 static PRESETS: LazyLock<Vec<Policy>> = LazyLock::new(|| {
     let mut all: Vec<Policy> = Strategy::all().into_iter().map(Policy::of).collect();
     all.insert(PINNED_INTENT_KEY_INDEX, PINNED_KEY.clone());
@@ -41,7 +42,7 @@ fn find_preset(strategy: &Strategy) -> Option<&'static Policy> {
 }
 
 impl Preset for Policy {
-    /// The end of the error for an unknown name: "allowed: naive-retry, … or {OTHERWISE}".
+    /// The end of the error for an unknown name: "allowed: naive-retry, … or an object".
     const OTHERWISE: &'static str = Strategy::OTHERWISE;
 
     fn known() -> &'static [Self] {

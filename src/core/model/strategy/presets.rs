@@ -1,7 +1,10 @@
-//! The built-in strategies.
+//! Loads the built-in strategies of `strategies.json`.
 //!
-//! An entry of `strategies.json` is a strategy as a user writes it. It may also have a `title`, which screens show in
-//! place of its name. The lesson does not explain "intent", so `pinned-intent-key` has the title "pinned key".
+//! `pinned-key` and `hashed-key` are not in that file, because a [`Strategy`] cannot describe their keys.
+//! `spec/presets.rs` adds them.
+//!
+//! An entry is a strategy as a user writes it. It may also have a `title`, which screens show in place of its name.
+//! For example, `pinned-intent-key` is the older form of `pinned-key`, and has the title "pinned key".
 
 use std::sync::LazyLock;
 
@@ -28,7 +31,7 @@ fn take_title(entry: &mut Map<String, Value>) -> Option<String> {
 }
 
 impl Preset for Strategy {
-    /// Follows the names of the presets in an error: "allowed: a, b or …".
+    /// A file can also write a strategy in full, so an unknown name gets "allowed: naive-retry, … or an object".
     const OTHERWISE: &'static str = "an object";
 
     fn known() -> &'static [Self] {

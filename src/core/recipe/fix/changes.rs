@@ -1,4 +1,4 @@
-//! The changes that `check`, `explore`, `advise` and the Why screen recommend for a scenario file.
+//! The changes that `check`, `explore`, `advise` and the "Why" screen recommend for a scenario file.
 //!
 //! They follow from the file's client and service, so they are the same whichever run has failed. The changes come in
 //! the order in which they can be made:
@@ -55,8 +55,11 @@ impl FixLine {
 impl Changes {
     /// The parts of the recipe that the client lacks, and the changes to the service that still matter after those.
     pub fn of(run: &RunSpec) -> Self {
-        let mut changes =
-            Self { run: run.clone(), client: client::recipe(run), service: service::missing_guarantees(run).collect() };
+        let mut changes = Self {
+            run: run.clone(),
+            client: client::recipe_for_own_fault(run),
+            service: service::missing_guarantees(run).collect(),
+        };
         let client_only = changes.spec_with_client_changes();
         let all: Vec<FixChange> = changes.all().collect();
 

@@ -1,8 +1,7 @@
-//! Chooses the changes that bring a retry policy in line with the recipe.
+//! The user's client has charged twice or reported falsely. Which parts of the recipe should it be told to adopt?
 //!
-//! The method is to list candidate changes, make each in turn, and keep those that altered the policy. For example,
-//! `DropLookupByArguments` removes a lookup, so it is kept for `verify-then-retry`, but not for `naive-retry`, which
-//! has none.
+//! Every part is a candidate. [`without_no_ops`] makes each change in turn on a copy of the run, and keeps those that
+//! alter it. So "Drop the lookup" is advised for `verify-then-retry`, but not for `naive-retry`, which has no lookup.
 //!
 //! The candidates depend on the key's *lifetime*: how long the harness may resend it. With a timeout of 30 s:
 //!
@@ -27,7 +26,7 @@ pub(crate) use change::ClientChange;
 const LONG_TIMEOUT: SimDuration = SimDuration::secs(120);
 
 /// The changes to advise for this run's own fault: each part of the recipe that an agent lacks.
-pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
+pub(crate) fn recipe_for_own_fault(run: &RunSpec) -> Vec<ClientChange> {
     let timeout_change = needed_timeout(run).map(ClientChange::RaiseTimeout);
     // Compute the lifetime with the raised timeout, because resends must end at least one timeout before the service
     // forgets the key.
@@ -40,6 +39,8 @@ pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
     };
     changes.extend(timeout_change);
 
+    // After an "unknown", a person may look in the ledger while a request is still in flight, find nothing, and have
+    // the operation run again. So they have to wait for the changed client's slowest request.
     if run.person_waits().is_some() {
         let changed_run = with_changes(run, &changes);
         changes.extend(person::wait_for_own_fault(&changed_run).map(ClientChange::LetPersonWait));
@@ -49,8 +50,9 @@ pub(crate) fn recipe(run: &RunSpec) -> Vec<ClientChange> {
 
 /// The changes with which the client survives all the faults that `explore` tries, and not only this run's fault.
 pub(super) fn recipe_for_all_faults(run: &RunSpec) -> Vec<ClientChange> {
-    let mut changes = recipe(run);
-    // `explore` makes the first request fail, after which a changed retry could charge another amount.
+    let mut changes = recipe_for_own_fault(run);
+    // `explore` also tries a first call that cannot connect. Nothing has taken effect then, so even a pinned key lets
+    // the retry charge $99 instead of $49. The client itself has to keep the amount.
     changes.extend(without_no_ops(run, vec![ClientChange::KeepArguments]));
 
     // `explore` also chooses its own delays, so the person's wait has to fit those instead.
@@ -90,40 +92,36 @@ fn recipe_for_resending(run: &RunSpec, lifetime: Option<SimDuration>) -> Vec<Cli
     use ClientChange::{
         EscalateAtEnd, ExcludeWordingFromMaterial, PinKey, RepeatKeyInSdk, ShortenLifetime, StopRetryingRefusal,
     };
-    let mut changes = vec![PinKey];
-    changes.extend(lifetime.map(ShortenLifetime));
-    changes.extend([ExcludeWordingFromMaterial, RepeatKeyInSdk]);
+    let mut candidates = vec![PinKey];
+    candidates.extend(lifetime.map(ShortenLifetime));
+    candidates.extend([ExcludeWordingFromMaterial, RepeatKeyInSdk]);
 
-    let pinned = with_changes(run, &changes);
-    changes.extend(changes_for_honest_reports(&pinned));
+    let pinned_run = with_changes(run, &candidates);
+    candidates.extend(changes_for_honest_reports(&pinned_run));
     // Resending a refused request is useless but harmless, so safety does not need this change. It is included in the
     // advice for a client that has to adopt a stable key anyway, and other clients are spared the extra step.
     if !sends_stable_keys(run) {
-        changes.push(StopRetryingRefusal);
+        candidates.push(StopRetryingRefusal);
     }
-    changes.push(EscalateAtEnd);
-    without_no_ops(run, changes)
+    candidates.push(EscalateAtEnd);
+    without_no_ops(run, candidates)
 }
 
 /// The recipe for a service that takes no keys, or forgets them too soon.
 pub(super) fn recipe_for_sending_once(run: &RunSpec) -> Vec<ClientChange> {
-    let changes = [vec![ClientChange::SendOnce], safeguards_for_sending_once(run), vec![ClientChange::EscalateAtEnd]];
-    without_no_ops(run, changes.concat())
-}
-
-/// The changes without which a client that sends once could still repeat a request, or report falsely.
-fn safeguards_for_sending_once(run: &RunSpec) -> Vec<ClientChange> {
-    use ClientChange::{DropLookupByKey, TurnOffSdk};
-    let mut changes = vec![TurnOffSdk, DropLookupByKey];
-    let pinned = run.with(|parts| ClientChange::SendOnce.apply(parts));
-    changes.extend(changes_for_honest_reports(&pinned));
-    without_no_ops(run, changes)
+    use ClientChange::{DropLookupByKey, EscalateAtEnd, SendOnce, TurnOffSdk};
+    // `SendOnce` restrains only the harness. An SDK would still resend, and a lookup cannot rely on stored keys.
+    let mut candidates = vec![SendOnce, TurnOffSdk, DropLookupByKey];
+    candidates.extend(changes_for_honest_reports(&with_changes(run, &[SendOnce])));
+    candidates.push(EscalateAtEnd);
+    without_no_ops(run, candidates)
 }
 
 /// The changes that remove every source of a false report, except the report after the last attempt.
-fn changes_for_honest_reports(pinned: &RunSpec) -> Vec<ClientChange> {
+/// The run must already have its pinned key, whose lifetime decides whether a retry can replace a guessed report.
+fn changes_for_honest_reports(pinned_run: &RunSpec) -> Vec<ClientChange> {
     let mut changes = vec![ClientChange::DropArgumentCache, ClientChange::DropLookupByArguments];
-    changes.extend(GuessedReportFix::all_for(pinned).map(ClientChange::StopGuessing));
+    changes.extend(GuessedReportFix::all_for(pinned_run).map(ClientChange::StopGuessing));
     changes.extend([ClientChange::EscalateFailedLookup, ClientChange::StopCallingRefusalCompleted]);
     changes
 }

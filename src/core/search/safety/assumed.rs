@@ -1,13 +1,12 @@
-//! What a check has found out about each assumption of a policy, such as "no other operation has the same arguments".
+//! `explore` has checked a retry policy. Which of the policy's assumptions should the report blame?
 //!
-//! An assumption *fails* if it explains a forbidden outcome in one of these runs:
+//! For example, a hashed key assumes that every retry has the same arguments. The check tests that with a *witness*: a
+//! run built to break the assumption, here by rewording the retry. That run charges twice, so the assumption has
+//! *failed*, and the report says "It wrongly assumes that …".
 //!
-//! 1. The *example*, which is the failing run that the check shows.
-//! 2. The run under the fault that the user's scenario file states.
-//! 3. A *witness*, which is a run built so that the assumption does not hold. For the assumption above, a witness adds
-//!    a second operation with the same arguments.
-//!
-//! All other assumptions are *relied on*, and the verdict states them: "Safe, if every retry arrives within 24 h."
+//! An assumption also fails if it explains the failing run that the report shows, or a failure under the fault that the
+//! user's scenario file states. All other assumptions are *relied on*, and the verdict states them: "Safe, if every
+//! retry arrives within 24 h."
 //!
 //! [`ExtraRuns`] holds the list of assumptions and their simulated witnesses. Each `index` here refers to that list.
 //! `forbid` lists the outcomes that fail the check, such as a duplicate.
@@ -28,7 +27,7 @@ use crate::trace::OutcomeKind;
 pub(crate) const DUPLICATE_OR_FALSE_REPORT: [Forbid; 3] =
     [Forbid::Duplicate, Forbid::Kind(OutcomeKind::FalseSuccess), Forbid::Kind(OutcomeKind::FalseFailure)];
 
-const PINNED_KEY_NEEDS_LESS: &str =
+const PINNED_KEY_RECOMMENDATION: &str =
     "The strategy `pinned-key` needs no such assumption about arguments, because it saves and resends the first ones.";
 
 /// The harm of a failing run, as the end of the sentence "It can …".
@@ -42,7 +41,7 @@ pub fn harm_of(failure: &Failure) -> &'static str {
 /// The assumptions of a policy, grouped by what its check has found.
 #[derive(Clone, Debug, Default)]
 pub struct Assumptions {
-    /// Those that a run has broken, beginning with the cause of the example. Empty if the check passes.
+    /// Those that a run has broken, beginning with the cause of the shown failure. Empty if the check passes.
     pub failed: Vec<FailedAssumption>,
     /// Those that no run has broken. The policy is safe only while they hold.
     pub relied_on: Vec<Assumption>,
@@ -66,14 +65,13 @@ impl Assumptions {
     /// A sentence that recommends `pinned-key`, if the policy reuses its key but does not save the first arguments.
     /// Such a policy is safe only while no retry changes them.
     pub fn alternative(&self) -> Option<String> {
-        self.relied_on.iter().any(Assumption::is_for_lack_of_record).then(|| PINNED_KEY_NEEDS_LESS.to_owned())
+        self.relied_on.iter().any(Assumption::is_for_lack_of_record).then(|| PINNED_KEY_RECOMMENDATION.to_owned())
     }
 
-    /// Whether the client never takes effect, even without a fault. `RequestsAccepted` is listed only if it is already
-    /// known to be false, as for a client that sends no key although keys are required.
+    /// Whether the service refuses the client even without a fault, as when a required key is missing.
     pub fn never_works(&self) -> bool {
-        // Such a client does no harm, so a lenient check passes it (see `failure_if_never_works`). After a pass, every
-        // assumption is in `relied_on`, even this false one.
+        // Only such a client is given the assumption `RequestsAccepted`. It can be in either list: a check that forbids
+        // only duplicates passes this client, and after a pass, every assumption counts as relied on.
         let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.relied_on);
         all.any(|assumption| assumption.kind == AssumptionKind::RequestsAccepted)
     }
@@ -81,31 +79,32 @@ impl Assumptions {
 
 impl ExtraRuns {
     /// Divides the policy's assumptions into those that failed and those that are relied on.
-    /// A check that has passed has no `example`, and relies on all of them.
+    /// A check that has passed has no `shown_failure`, and relies on all of them.
     pub(crate) fn judge_assumptions(
         &self,
         file_spec: &RunSpec,
         forbid: &[Forbid],
-        example: Option<&Failure>,
+        shown_failure: Option<&Failure>,
     ) -> Assumptions {
-        let Some(example) = example else {
+        let Some(shown_failure) = shown_failure else {
             return Assumptions { failed: Vec::new(), relied_on: self.assumptions.clone() };
         };
         let file_failure = failure_under_file_fault(file_spec, forbid);
         let file_causes = file_failure.as_ref().map(|failure| self.causes_of(failure)).unwrap_or_default();
 
-        // First list the assumptions that explain the example, and then those that explain the file's run.
+        // The report leads with the assumptions that explain the shown failure, and then those of the file's run.
         let mut judged = Assumptions::default();
         let mut listed_indices = BTreeSet::new();
-        for Cause { index, assumption } in self.causes_of(example).iter().chain(&file_causes) {
+        for Cause { index, assumption } in self.causes_of(shown_failure).iter().chain(&file_causes) {
             if !listed_indices.insert(*index) {
                 continue;
             }
-            // As evidence, prefer the user's own run, and then a witness, which was built for this one assumption. The
-            // example is the last resort.
+            // As evidence, prefer the user's own run, and then a witness, which was built for this one assumption.
             let explains_file_run = file_causes.iter().any(|cause| cause.index == *index);
-            let evidence = if explains_file_run { file_failure.clone() } else { self.failing_witness(*index, forbid) };
-            let failure = evidence.unwrap_or_else(|| example.clone());
+            let failure = match &file_failure {
+                Some(file_failure) if explains_file_run => file_failure.clone(),
+                _ => self.failing_witness(*index, forbid).unwrap_or_else(|| shown_failure.clone()),
+            };
             judged.failed.push(FailedAssumption { assumption: assumption.clone(), failure });
         }
 
@@ -129,7 +128,11 @@ impl ExtraRuns {
     }
 
     /// A witness that fails for the same reason as the run under the file's fault.
-    pub(in crate::search) fn failure_like_file_fault(&self, file_spec: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
+    pub(in crate::search) fn witness_for_file_failure(
+        &self,
+        file_spec: &RunSpec,
+        forbid: &[Forbid],
+    ) -> Option<Failure> {
         let causes = self.causes_of(&failure_under_file_fault(file_spec, forbid)?);
         causes.into_iter().find_map(|cause| self.failing_witness(cause.index, forbid))
     }
@@ -151,6 +154,7 @@ impl ExtraRuns {
     /// The first witness of the assumption with this index that fails the check.
     fn failing_witness(&self, index: usize, forbid: &[Forbid]) -> Option<Failure> {
         let kind = self.assumptions[index].kind;
+        // A refused client causes no duplicate or false report, so `failure_of` would overlook it.
         if kind == AssumptionKind::RequestsAccepted {
             return self.failure_if_never_works(forbid);
         }

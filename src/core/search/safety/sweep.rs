@@ -75,8 +75,9 @@ impl ExtraRuns {
             // Show the failure with the lowest rank: preferably one that the client can prevent, and then the more
             // harmful one. On a tie, the earlier failure stays.
             let forbidden = run.outcomes.iter().copied().filter(|kind| is_forbidden(*kind));
-            let harm = forbidden.map(|kind| (Rank::of(scenario, plan, kind), kind)).min_by_key(|(rank, _)| *rank);
-            if let Some((rank, kind)) = harm
+            let lowest_ranked =
+                forbidden.map(|kind| (Rank::of(scenario, plan, kind), kind)).min_by_key(|(rank, _)| *rank);
+            if let Some((rank, kind)) = lowest_ranked
                 && shown_rank.is_none_or(|shown| rank < shown)
             {
                 shown_rank = Some(rank);
@@ -85,7 +86,7 @@ impl ExtraRuns {
 
             if *trigger == Trigger::Exhaustion && is_beyond_search(plan, bounds) {
                 result.count_plan(exhaustion::MessageCount::of(&run.trace).calls, |kind| run.outcomes.contains(&kind));
-                result.wrongs += u64::from(harm.is_some());
+                result.wrongs += u64::from(lowest_ranked.is_some());
             }
         }
     }
