@@ -22,7 +22,7 @@ mod tests;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use layouts::azerty_digit;
-use table::ALTERNATIVES;
+use table::GLOBAL_ALIASES;
 
 pub(crate) use action::Action;
 pub use action::{ControlFlow, Direction, Tab};
@@ -65,9 +65,9 @@ impl Binding {
         self.keys.split_once(' ').map_or(self.keys, |(main, _)| main)
     }
 
-    /// The other keys of this row, and the alternative for its main key.
+    /// The other keys with this action: those in this row, and the global alias of its main key.
     pub(crate) fn aliases(&self) -> impl Iterator<Item = &'static str> + use<> {
-        self.keys.split(' ').skip(1).chain(alternative(self.main_key()))
+        self.keys.split(' ').skip(1).chain(global_alias(self.main_key()))
     }
 
     fn has_key(&self, name: &str) -> bool {
@@ -119,7 +119,7 @@ pub(crate) fn digit(event: &KeyEvent) -> Option<char> {
 /// so that Caps Lock does no harm.
 fn table_name(event: &KeyEvent) -> Option<String> {
     let name = digit(event).map(String::from).or_else(|| pressed_name(event))?;
-    if let Some((replaced, _)) = ALTERNATIVES.iter().find(|(_, alternative)| *alternative == name) {
+    if let Some((replaced, _)) = GLOBAL_ALIASES.iter().find(|(_, alias)| *alias == name) {
         return Some((*replaced).to_owned());
     }
     Some(match name.as_bytes() {
@@ -129,9 +129,9 @@ fn table_name(event: &KeyEvent) -> Option<String> {
     })
 }
 
-/// The key that replaces this one on a keyboard that lacks it, such as Ctrl-A for Home.
-fn alternative(key: &str) -> Option<&'static str> {
-    ALTERNATIVES.iter().find(|(replaced, _)| *replaced == key).map(|(_, alternative)| *alternative)
+/// The alias that a key has on every screen, for keyboards that lack the key, such as Ctrl-A for Home.
+fn global_alias(key: &str) -> Option<&'static str> {
+    GLOBAL_ALIASES.iter().find(|(replaced, _)| *replaced == key).map(|(_, alias)| *alias)
 }
 
 /// The name of the pressed key on a Latin layout.
@@ -211,7 +211,7 @@ pub fn label(key: &'static str, ascii: bool) -> &'static str {
 /// The display name of a key that was pressed.
 pub(crate) fn display_name(event: &KeyEvent, ascii: bool) -> Option<String> {
     let name = pressed_name(event)?;
-    // `label` needs a `'static` name, so find the same name in the table.
+    // The released `label` accepts only a `&'static str`, so pass it the table's copy of the name.
     let mut bound_keys = BINDINGS.iter().flat_map(|binding| binding.aliases().chain([binding.main_key()]));
     match bound_keys.find(|key| *key == name) {
         Some(key) => Some(label(key, ascii).to_owned()),

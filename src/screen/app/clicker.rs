@@ -4,7 +4,7 @@
 //!
 //! - a popup over the page, such as the help;
 //! - the page's run, which the speaker may have opened by pressing Esc accidentally;
-//! - a *side screen*, such as Why, that was opened from the page.
+//! - a *side screen*, such as "Why", that was opened from the page.
 
 use crossterm::event::KeyCode;
 use retryscope_core::model::Time;
@@ -72,7 +72,7 @@ impl App {
         match (self.view(), key) {
             (View::WhatIf, KeyCode::Left) => self.clock_time() == Time::ZERO,
             (View::WhatIf, KeyCode::Right) => self.clock_time() >= self.end_on_screen(),
-            // Why explains one duplicate at a time, and the arrows choose which.
+            // The "Why" screen explains one duplicate at a time, and the arrows choose which.
             (View::Why, KeyCode::Left) => why.is_none_or(Why::is_on_first_duplicate),
             // `→` wraps around, so it has a use whenever there is a second duplicate.
             (View::Why, KeyCode::Right) => why.is_none_or(|why| why.duplicates().nth(1).is_none()),

@@ -43,6 +43,7 @@ impl App {
         self.place.view() == View::Page
     }
 
+    /// The lesson or the quiz whose page is the open screen.
     pub(super) fn lesson_if_on_page(&self) -> Option<&LessonState> {
         self.is_on_page().then_some(&self.lesson_or_quiz)
     }

@@ -51,7 +51,7 @@ impl App {
 
     /// Whether there is an observed run, even if the user has switched to a simulated one.
     pub(super) const fn has_observed_run(&self) -> bool {
-        self.place.grid.seen.is_some()
+        self.place.grid.has_recorded_run()
     }
 
     /// The caption of a live run that has no events yet.
@@ -63,7 +63,7 @@ impl App {
         self.trace().end().max(self.live.as_ref().map_or(Time::ZERO, |live| live.now))
     }
 
-    /// Copies the lab's new events into the observed run, `grid.seen`. The clock moves to the present, unless the user
+    /// Copies the lab's new events into the observed run. The clock moves to the present, unless the user
     /// has paused this run.
     pub(super) fn catch_up_with_lab(&mut self) {
         let (Some(live), Some(observed)) = (&mut self.live, &mut self.place.grid.seen) else { return };
@@ -94,7 +94,7 @@ impl App {
         }
 
         if is_new_run {
-            // Close any screen that the user has opened, such as Why, because it is about the previous run.
+            // Close any screen that the user has opened, such as "Why", because it is about the previous run.
             self.unwind_to(0);
         }
         if moves_clock {

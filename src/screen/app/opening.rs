@@ -2,7 +2,7 @@
 //!
 //! The open screens, or *places*, form a stack. A place has a `View`, which names the screen, a clock, and a *grid* of
 //! runs: every strategy under every fault. A new place usually starts on the run that the user is looking at, the
-//! *focused* run. For example, Why explains the run under the summary's cursor.
+//! *focused* run. For example, the "Why" screen explains the run under the summary's cursor.
 
 mod focus;
 mod levels;
@@ -34,7 +34,7 @@ impl App {
 
     /// The depth of an open place with this view of the grid's current run, unless returning there discards edits.
     fn depth_of_reusable_place(&self, view: View, grid: &Grid) -> Option<usize> {
-        // These screens have one state for the whole app. Others, such as Why, can be open twice, about two runs.
+        // These screens have one state for the whole app. Others, such as "Why", can be open twice, about two runs.
         let is_same_for_any_run = matches!(view, View::Incidents | View::Levels | View::Search | View::Advice);
         let depth = self.places().rposition(|open| {
             open.view() == view && (is_same_for_any_run || open.grid.current_spec() == grid.current_spec())
@@ -62,7 +62,7 @@ impl App {
         self.pause_at(Time::ZERO);
     }
 
-    /// Opens the run under the cursor of Compare or the summary.
+    /// Opens the run under the cursor of the "Compare" screen or the summary.
     pub(super) fn open_selected_run(&mut self) {
         // A run from the summary starts at zero, unless the user returns to the run that they left midway.
         let Grid { choice: cursor, chosen: last_opened, .. } = self.grid();

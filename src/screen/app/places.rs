@@ -1,14 +1,16 @@
-//! The stack of places, which is the only record of where the user is.
+//! The stack of open screens, through which Esc returns to each screen as the user left it.
 //!
-//! A *place* is an open screen: a [`View`], which names the kind of screen, with its runs and its clock. Opening a
-//! screen pushes a place, and closing it restores the place below. The command line chooses the root, which is never
-//! popped. For example, a speaker who leaves a lesson page for its run, and then opens Why, has the stack
-//! `Page, Run, Why`.
+//! A *place* is one open screen, with its own runs and clock. The top place is `self.place`, and `self.stack` holds
+//! only the places that it covers. The command line chooses the first place, the *root*, which is never popped.
 //!
-//! Only [`App::push`], [`App::pop`], [`App::replace_top`] and [`App::unwind_to`] change the stack.
+//! | The speaker | Call | `self.stack` | `self.place` |
+//! |---|---|---|---|
+//! | starts the lesson | | empty | `Page` |
+//! | explores the page's run | `push` | `Page` | `Run` |
+//! | opens the "Why" screen | `push` | `Page, Run` | `Why` |
+//! | presses Esc | `pop` | `Page` | `Run` |
 //!
-//! Some state of the top place is in public fields of `App`, such as `analysis.why`. `push` saves that state, and `pop`
-//! restores it. The module [`released`] keeps the public field `screen` in step with the top place.
+//! A covered [`Place`] keeps its fields. Some state of a screen is outside its place: see [`PublicState`].
 
 mod released;
 
@@ -21,16 +23,17 @@ use super::lesson::Progress;
 use super::player::Playhead;
 use crate::lesson::state::LessonState;
 use crate::runs::grid::Grid;
-use crate::runs::message_faults::WhatIf;
+use crate::runs::message_faults::WhatIf as MessageFaults;
 use crate::screens::compare::state::Compare;
 use crate::screens::editor::state::Edit;
 use crate::screens::run::state::RunState;
 use crate::screens::what_if::state::QuestionList;
 use crate::screens::why::state::Why;
 
-/// Each question of What if opens another run, so the stack could grow without end. Beyond this, it drops a place.
+/// The most places that the top one can cover. Each "What if" question opens another run, so the stack needs a limit.
 const DEPTH_MAX: usize = 30;
 
+/// The kind of screen that a place shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum View {
     /// A page of the lesson or of a quiz.
@@ -41,7 +44,7 @@ pub(super) enum View {
     Why,
     WhatIf,
     Compare,
-    /// Search and Map.
+    /// The screen with the tabs "Search" and "Map".
     Search,
     Editor,
     /// The list of challenges.
@@ -53,25 +56,25 @@ pub(super) enum View {
     Advice,
 }
 
-/// How a place was opened, as far as that changes how it is left.
+/// How a place was opened, which can change what the keys do there, and what happens when it closes.
 #[derive(Debug)]
 pub(super) enum Origin {
     Ordinary,
-    /// By Esc on a page. That may have been an accident, so `PgDn` and `PgUp` lead back until the user explores.
+    /// Opened by Esc on a page. That may be an accident, so `PgDn` and `PgUp` lead back until the user explores.
     EscapeFromPage,
-    /// By a question of What if, which Esc takes back.
+    /// Opened by a question on the "What if" screen. Esc returns to the unchanged run.
     WhatIfQuestion,
-    /// By an edit, which is lost if the place closes.
+    /// Opened by an edit of the run. Esc discards the edit, after a confirmation.
     Edit,
-    /// To be watched, such as the run with a fix.
+    /// Opened to play a run, such as the run with a fix. In a seat, the player can only watch it.
     Replay,
-    /// By a step past the end of a run.
+    /// Opened by a step past the end of a run, which leads to the summary. `←` returns to the run.
     EndOfRun,
-    /// As an advanced chapter of the lesson, which answers a question from the audience.
+    /// Opened to answer the audience with an advanced chapter. Closing it turns the lesson back to `return_page`.
     PreparedAnswer {
         return_page: usize,
     },
-    /// As a quiz from the menu. The quiz replaces the lesson in `App::lesson_or_quiz` until this place closes.
+    /// Opened for a quiz, which replaces the lesson in `App::lesson_or_quiz`. Closing it puts the lesson back.
     Quiz {
         suspended_lesson: Box<LessonState>,
     },
@@ -104,8 +107,7 @@ pub(super) struct Place {
     /// How far a page has played.
     pub(super) progress: Progress,
     pub(super) run: RunState,
-    /// The questions of What if. If `analysis.what_if` is set, that screen lists the faults of one message instead.
-    pub(super) questions: Option<QuestionList>,
+    pub(super) what_if_questions: Option<QuestionList>,
     pub(super) has_moved_summary_cursor: bool,
 }
 
@@ -120,7 +122,7 @@ impl Place {
             // A page opens at its end, until it is told to play.
             progress: Progress::Skipped,
             run: RunState::default(),
-            questions: None,
+            what_if_questions: None,
             has_moved_summary_cursor: false,
         }
     }
@@ -132,36 +134,16 @@ impl Place {
     pub(super) const fn view(&self) -> View {
         self.view
     }
-
-    /// Shares the run that was recorded from a real client, if `other` has one. Every place can show that run.
-    fn inherit_recorded_run(&mut self, other: &Grid) {
-        self.grid.seen.clone_from(&other.seen);
-    }
 }
 
 /// The places below the top one, root first.
 #[derive(Debug, Default)]
 pub(super) struct Stack(Vec<CoveredPlace>);
 
-/// A place below the top one, with the state that it had in `pub` fields of [`App`] when it was covered.
-///
-/// | Saved from | Meaning | The new top place starts with |
-/// |---|---|---|
-/// | `future` | Whether previews show events after the clock | The same value, unless it covers a page |
-/// | `analysis.why` | The state of Why | `None` |
-/// | `analysis.what_if` | The faults of one message, if What if lists them | The same value |
-/// | `analysis.compare` | The state of Compare | The same value |
-/// | `analysis.edit` | The state of the editor | The same value, or `None` if it covers a challenge |
 #[derive(Debug)]
 struct CoveredPlace {
     place: Place,
-    future_setting: bool,
-    why: Option<Why>,
-    what_if: Option<WhatIf>,
-    compare: Option<Compare>,
-    /// The player's unfinished edit, if this place is a challenge. No other place saves `analysis.edit`. In the stack
-    /// `Levels, Fix, Why`, the entry for `Fix` holds the edit until Why closes.
-    challenge_edit: Option<Edit>,
+    public_state: PublicState,
 }
 
 impl App {
@@ -176,7 +158,7 @@ impl App {
         self.stack.0.len()
     }
 
-    /// The root is at depth 0. The top place, at [`Self::depth`], is in `self.place` and not in `self.stack`.
+    /// The root is at depth 0, and the top place is at [`Self::depth`].
     pub(super) fn place_at(&self, depth: usize) -> &Place {
         self.stack.0.get(depth).map_or(&self.place, |entry| &entry.place)
     }
@@ -190,34 +172,21 @@ impl App {
         self.places().rposition(|place| place.view == view)
     }
 
-    /// Opens a place over the top one. [`CoveredPlace`] lists the state that the new place inherits.
+    /// Opens a place over the top one.
     pub(super) fn push(&mut self, mut place: Place) {
-        let covers_challenge = matches!(self.place.view, View::Game | View::Fix);
-        // `self.future` is the user's setting. A lesson page ignores it, and decides for itself in `shows_future()`.
-        // A screen that is opened from a page inherits that decision, so it cannot give away the answer to a question.
-        let future_setting = self.future;
-        if self.place.view == View::Page {
-            self.future = self.shows_future();
-        }
-
-        place.inherit_recorded_run(&self.place.grid);
-        self.stack.0.push(CoveredPlace {
-            place: mem::replace(&mut self.place, place),
-            future_setting,
-            why: self.analysis.why.take(),
-            what_if: self.analysis.what_if.clone(),
-            compare: self.analysis.compare.clone(),
-            challenge_edit: if covers_challenge { self.analysis.edit.take() } else { None },
-        });
+        let public_state = self.save_public_state();
+        place.grid.inherit_recorded_run(&self.place.grid);
+        let covered = mem::replace(&mut self.place, place);
+        self.stack.0.push(CoveredPlace { place: covered, public_state });
 
         if self.depth() > DEPTH_MAX {
-            self.drop_oldest_side_screen();
+            self.drop_oldest_expendable_place();
         }
         self.on_top_place_changed();
     }
 
     /// Drops the oldest place that is not the root, a page, the list of challenges or a challenge.
-    fn drop_oldest_side_screen(&mut self) {
+    fn drop_oldest_expendable_place(&mut self) {
         let is_kept = |depth| matches!(self.place_at(depth).view, View::Page | View::Levels | View::Game | View::Fix);
         if let Some(depth) = (1..=self.depth()).find(|depth| !is_kept(*depth)) {
             self.stack.0.remove(depth);
@@ -226,30 +195,16 @@ impl App {
 
     /// Closes the top place, unless it is the root.
     pub(super) fn pop(&mut self) {
-        let Some(CoveredPlace { place, future_setting, why, what_if, compare, challenge_edit }) = self.stack.0.pop()
-        else {
-            return;
-        };
-        // The place below has left `self.stack`, and now takes over `self.place`.
-        self.replace_top(place);
-        self.future = future_setting;
-        self.analysis.why = why;
-        self.analysis.what_if = what_if;
-        self.analysis.compare = compare;
-        if challenge_edit.is_some() {
-            self.analysis.edit = challenge_edit;
-        } else if self.place.view == View::Editor {
-            // An editor shares `analysis.edit` with the places above it. In the stack `Editor, Levels, Fix`, the
-            // challenge has overwritten it. Rebuild the state if it is missing or about another run.
-            self.prepare_editor();
-        }
+        let Some(below) = self.stack.0.pop() else { return };
+        self.replace_top(below.place);
+        self.restore_public_state(below.public_state);
     }
 
     /// Closes the top place, and makes `place` the top one. The places below do not change.
     pub(super) fn replace_top(&mut self, place: Place) {
         let closed = mem::replace(&mut self.place, place);
-        // Only the top place gets the new events of a recorded run, so hand that run on.
-        self.place.inherit_recorded_run(&closed.grid);
+        // While the lab records a real client, only the top place gets the new events, so hand that run on.
+        self.place.grid.inherit_recorded_run(&closed.grid);
         match closed.origin {
             Origin::PreparedAnswer { return_page } => self.lesson_or_quiz.open_page(return_page),
             Origin::Quiz { suspended_lesson } => {
@@ -281,5 +236,57 @@ impl App {
         // End the short time after a page turn in which another forward press skips the page's run.
         self.talk.skim_time_left = None;
         self.update_public_screen_field();
+    }
+}
+
+/// The state of a screen that is in released fields of [`App`], and so cannot move into [`Place`].
+///
+/// All places share those fields. In the stack `Compare, Run, Compare`, the second comparison overwrites the first.
+/// So `push` saves the fields, and `pop` restores them.
+#[derive(Debug)]
+struct PublicState {
+    /// The setting that lets a preview show the events after the time on the clock.
+    future: bool,
+    why: Option<Why>,
+    message_faults: Option<MessageFaults>,
+    compare: Option<Compare>,
+    /// The player's unfinished edit. It is saved only if the covered place is a challenge.
+    challenge_edit: Option<Edit>,
+}
+
+impl App {
+    /// Called before the top place is covered. The next place inherits the copied fields, but not the taken ones.
+    fn save_public_state(&mut self) -> PublicState {
+        let future = self.future;
+        if self.place.view == View::Page {
+            // A page overrides the setting: a question hides later events, because they show the answer. A screen
+            // that opens over the page must hide them too, so the page's choice becomes the setting until `pop`.
+            self.future = self.shows_future();
+        }
+
+        let is_challenge = matches!(self.place.view, View::Game | View::Fix);
+        PublicState {
+            future,
+            why: self.analysis.why.take(),
+            message_faults: self.analysis.what_if.clone(),
+            compare: self.analysis.compare.clone(),
+            challenge_edit: if is_challenge { self.analysis.edit.take() } else { None },
+        }
+    }
+
+    /// Called once the covered place is on top again.
+    fn restore_public_state(&mut self, saved: PublicState) {
+        self.future = saved.future;
+        self.analysis.why = saved.why;
+        self.analysis.what_if = saved.message_faults;
+        self.analysis.compare = saved.compare;
+
+        if saved.challenge_edit.is_some() {
+            self.analysis.edit = saved.challenge_edit;
+        } else if self.place.view == View::Editor {
+            // The editor's state was not saved, and a challenge above it, as in `Editor, Levels, Fix`, overwrites
+            // that state. This call rebuilds it if it is missing or about another run.
+            self.prepare_editor();
+        }
     }
 }

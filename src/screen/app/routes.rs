@@ -70,7 +70,7 @@ impl App {
             View::Incidents => incidents::actions::act(cases, action),
             View::Why => why::actions::act(why.as_mut()?, action, self.place.grid.current_run()),
             View::WhatIf => what_if::actions::act(
-                self.place.questions.as_mut(),
+                self.place.what_if_questions.as_mut(),
                 message_faults,
                 action,
                 &self.place.grid,
@@ -97,7 +97,7 @@ impl App {
             View::Incidents => incidents::view::draw(frame, area, cases, input),
             View::Why => why::view::draw(frame, area, why.as_ref()?, input),
             View::WhatIf => {
-                what_if::view::draw(frame, area, self.place.questions.as_ref(), message_faults.as_ref(), input);
+                what_if::view::draw(frame, area, self.place.what_if_questions.as_ref(), message_faults.as_ref(), input);
             }
             View::Compare => compare::view::draw(frame, area, compare.as_ref()?, &self.page_input(input)),
             View::Search => search_map::view::draw(frame, area, &self.evidence, input),

@@ -14,7 +14,7 @@ use super::{App, Layer, Modal, View};
 use crate::explain::code::CodeView;
 use crate::keys::Context;
 use crate::lesson::voting::Phones;
-use crate::runs::message_faults::WhatIf;
+use crate::runs::message_faults::WhatIf as MessageFaults;
 use crate::screens::advice::state::{AdviceState, Page};
 use crate::screens::challenges::state::Challenges;
 use crate::screens::compare::state::Compare;
@@ -31,8 +31,8 @@ pub struct Analysis {
     /// The Incidents screen.
     pub cases: LazyCell<Cases>,
     pub why: Option<Why>,
-    /// Set while What if lists the faults of a single message, instead of its questions.
-    pub what_if: Option<WhatIf>,
+    /// Set while the "What if" screen lists the faults of a single message, instead of its questions.
+    pub what_if: Option<MessageFaults>,
     pub compare: Option<Compare>,
     pub edit: Option<Edit>,
     /// The file for the quiz results, if any.
@@ -44,7 +44,7 @@ pub struct Analysis {
 
 /// Private state of the Advice and Map screens. Most screens keep their state in the public [`Analysis`].
 #[derive(Debug, Default)]
-pub(super) struct ScreenStates {
+pub(super) struct AdviceAndMapRuns {
     /// The run for which Advice was last opened.
     pub(super) advice_run: Option<RunSpec>,
     /// The run whose settings the map varies.
@@ -80,9 +80,9 @@ impl App {
             && self.advice_state().is_some_and(|advising| advising.page() != Page::Questions)
     }
 
-    /// The questions of What if, unless the user has switched that screen to the faults of a single message.
+    /// The "What if" questions, unless the user has switched that screen to the faults of a single message.
     pub(crate) fn question_list(&self) -> Option<&QuestionList> {
-        if self.analysis.what_if.is_some() { None } else { self.place.questions.as_ref() }
+        if self.analysis.what_if.is_some() { None } else { self.place.what_if_questions.as_ref() }
     }
 
     /// Whether the menu's selection is a chapter of the lesson. The chapters are numbered after the screens.

@@ -54,7 +54,7 @@ impl App {
         }
     }
 
-    /// Replaces the grid, keeping the clock and any run that was recorded from a real client (the released `seen`).
+    /// Replaces the grid, keeping the clock and any run that was recorded from a real client.
     pub(super) fn replace_grid(&mut self, mut grid: Grid) -> Result<(), TooManyEvents> {
         let shows_recorded_run = grid.shows_seen;
         // A cell has no run if its simulation exceeds the event limit. A recorded run needs no simulation.
@@ -62,8 +62,7 @@ impl App {
             return Err(TooManyEvents);
         }
 
-        let recorded_run = self.place.grid.seen.take();
-        grid.seen = recorded_run;
+        grid.inherit_recorded_run(&self.place.grid);
         self.place.grid = grid;
         self.clamp_clock_to_run();
         Ok(())

@@ -141,7 +141,7 @@ fn an_alternative_acts_like_its_key_on_every_screen() {
     let azerty = "&é\"'(§è_çà".chars().map(|typed| KeyEvent::from(KeyCode::Char(typed)));
     let digit_pairs = "1234567890".chars().map(|digit| KeyEvent::from(KeyCode::Char(digit))).zip(azerty);
     for (key, alternative) in
-        ALTERNATIVES.iter().map(|(key, other)| (event_named(key), event_named(other))).chain(digit_pairs)
+        GLOBAL_ALIASES.iter().map(|(key, other)| (event_named(key), event_named(other))).chain(digit_pairs)
     {
         let name = pressed_name(&alternative).unwrap();
         assert!(!BINDINGS.iter().any(|binding| binding.has_key(&name)), "{name} has a meaning of its own");
@@ -207,8 +207,8 @@ fn the_docs_list_every_key_of_a_talk() {
     let (introduction, _) = page.split_once(START).unwrap();
     let mut expected = format!("{introduction}{START}");
     expected += &markdown_table("keys that depend on the screen", CONVENTIONS.iter().copied());
-    let uses: Vec<String> = ALTERNATIVES.iter().map(|(_, alternative)| format!("use `{alternative}`")).collect();
-    let alternatives = ALTERNATIVES.iter().zip(&uses).map(|((key, _), advice)| (*key, advice.as_str()));
+    let uses: Vec<String> = GLOBAL_ALIASES.iter().map(|(_, alternative)| format!("use `{alternative}`")).collect();
+    let alternatives = GLOBAL_ALIASES.iter().zip(&uses).map(|((key, _), advice)| (*key, advice.as_str()));
     expected += &markdown_table("if your keyboard lacks", alternatives);
     for context in &TALK_CONTEXTS {
         let rows = BINDINGS.iter().filter(|binding| binding.contexts.contains(context));

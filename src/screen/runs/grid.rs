@@ -125,6 +125,15 @@ impl Grid {
         self.choice = cell;
     }
 
+    /// Whether the grid holds a run that was recorded from a real client, even if another run is on screen.
+    pub(crate) const fn has_recorded_run(&self) -> bool {
+        self.seen.is_some()
+    }
+
+    pub(crate) fn inherit_recorded_run(&mut self, other: &Self) {
+        self.seen.clone_from(&other.seen);
+    }
+
     /// Every cell, row by row.
     pub fn cells(&self) -> impl Iterator<Item = Cell> + use<> {
         let strategies = self.strategies.len();

@@ -1,4 +1,4 @@
-//! The part of the What if screen in which the user picks one message of a run, and a fault for that message.
+//! The part of the "What if" screen in which the user picks one message of a run, and a fault for that message.
 //!
 //! An *alternative* is one way to deliver the selected message, such as losing or delaying it. The *present*
 //! alternative is the one that the run already has. For example, if response 1 was lost, the user can pick its normal

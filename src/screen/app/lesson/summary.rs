@@ -1,7 +1,7 @@
 //! Keyboard handling in the summary, the table of runs with a column for each strategy and a row for each fault.
 //!
 //! The summary is a screen of its own, and also appears on lesson pages. The last such page of the main lesson is
-//! *selectable*, and so is the last one of the advanced chapters. On those, the arrows move a cursor, `grid.choice`, as
+//! *selectable*, and so is the last one of the advanced chapters. On those, the arrows move a cursor, as
 //! on the summary screen. But some presenters' clickers send only arrows, so those must turn the page too:
 //!
 //! | Key | Turns | If the cursor |
@@ -30,7 +30,7 @@ impl App {
     /// Whether `←` goes back instead of moving the cursor.
     pub(in crate::app) fn left_arrow_leaves_summary(&self) -> bool {
         let is_unmoved = !self.place.has_moved_summary_cursor;
-        let is_leftmost = self.grid().choice.strategy == 0;
+        let is_leftmost = self.grid().cursor().strategy == 0;
         self.summary_has_previous_step() && (is_unmoved || is_leftmost)
     }
 
@@ -54,15 +54,15 @@ impl App {
         if action == Action::Move(Direction::Left) && !self.is_on_page() && self.left_arrow_leaves_summary() {
             return Reply::Close;
         }
-        let before = self.grid().choice;
+        let before = self.grid().cursor();
         let reply = summary::actions::act(&mut self.place.grid, action);
-        self.place.has_moved_summary_cursor |= self.grid().choice != before;
+        self.place.has_moved_summary_cursor |= self.grid().cursor() != before;
         reply
     }
 
     /// Handles an action on the selectable page. Returns whether it had a use.
     pub(in crate::app) fn act_on_summary_page(&mut self, action: Action) -> bool {
-        let Cell { strategy, fault } = self.place.grid.choice;
+        let Cell { strategy, fault } = self.place.grid.cursor();
         let is_unmoved = !self.place.has_moved_summary_cursor;
         let is_rightmost = strategy + 1 == self.place.grid.strategies.len();
         let is_lowest = fault + 1 == self.place.grid.faults.len();

@@ -1,4 +1,4 @@
-//! Finds the *focused* run, the one that the user is looking at. Screens such as Why open on that run.
+//! Finds the *focused* run, the one that the user is looking at. Screens such as "Why" open on that run.
 //!
 //! Each open screen, or *place*, has a grid of runs: every strategy under every fault. Usually the grid's current run,
 //! `trace()`, is focused. On a screen with a cursor, such as the summary, the run under the cursor is focused instead.
@@ -24,8 +24,8 @@ impl App {
 
     pub(super) fn cell_under_cursor(&self) -> Option<Cell> {
         match self.view() {
-            View::Summary => Some(self.grid().choice),
-            View::Page if self.is_on_selectable_summary() => Some(self.grid().choice),
+            View::Summary => Some(self.grid().cursor()),
+            View::Page if self.is_on_selectable_summary() => Some(self.grid().cursor()),
             View::Compare => self.compared_runs().and_then(|runs| runs.rows[runs.row].cell),
             _ => None,
         }

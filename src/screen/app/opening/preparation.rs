@@ -20,7 +20,7 @@ impl App {
     pub(in crate::app) fn prepare_screen_state(&mut self) {
         match self.view() {
             View::Why => {
-                // Why explains the run up to the clock. If there is no duplicate by then, it explains the whole run.
+                // This screen explains the run up to the clock, or the whole run if there is no duplicate by then.
                 let is_duplicate = Snapshot::at(self.trace(), self.clock_time()).is_duplicate();
                 let at = if is_duplicate { self.clock_time() } else { self.end_of_run() };
                 self.analysis.why = Some(Why::new(self.trace(), at));
@@ -54,7 +54,7 @@ impl App {
         // The lesson's reworded retry changes arguments of its own tool, so it cannot be used for another tool.
         let is_lessons_task = self.lesson_or_quiz.begun && task.tool == self.lesson_or_quiz.beat().scenario.task.tool;
         let rewording = self.lesson_or_quiz.rewording().filter(|words| is_lessons_task && words.applies_to(task));
-        self.place.questions = Some(QuestionList::new(self.grid(), rewording.as_ref()));
+        self.place.what_if_questions = Some(QuestionList::new(self.grid(), rewording.as_ref()));
         // The screen can also list the faults of one message, but it starts on the questions.
         let message_faults = &mut self.analysis.what_if;
         *message_faults = None;

@@ -1,8 +1,8 @@
 //! Refuses to open a screen that would give away an answer.
 //!
 //! A lesson page stops a run at its timeout, and asks how often the customer will be charged. If the speaker pressed
-//! `w`, the Why screen would show both charges. So the app shows a message instead. Quizzes and games are protected
-//! in the same way.
+//! `w`, the "Why" screen would show both charges. So the app shows a message instead. Games, quizzes and lessons each
+//! have a function that lists the actions to refuse.
 
 use crate::app::{App, View};
 use crate::keys::Action::{
@@ -14,32 +14,50 @@ use crate::lesson::state::PageKind;
 impl App {
     /// The message to show, or `None` if the action gives nothing away.
     pub(super) fn refusal_of_spoiler(&self, action: Action) -> Option<&'static str> {
-        let shows_outcome = matches!(action, Why | WhatIf | Compare | Edit | SearchAndMap | SearchAndMapTab(_));
-        if shows_outcome && self.current_game().is_some_and(|game| !game.is_over()) {
-            return Some("That screen would show how this game ends. It opens after the game.");
+        if let Some(message) = self.refusal_during_game(action) {
+            return Some(message);
         }
 
-        // What if has the same message in a quiz as in the lesson. Every other key has a rule for quizzes.
-        if self.lesson_or_quiz.is_taking_quiz() && action != WhatIf {
-            return self.refusal_during_quiz(action);
+        if action == WhatIf {
+            self.refusal_of_what_if()
+        } else if self.lesson_or_quiz.is_taking_quiz() {
+            self.refusal_during_quiz(action)
+        } else {
+            self.refusal_during_lesson(action)
         }
+    }
 
-        // Each key toggles its screen. Only opening the screen gives anything away.
+    /// An unfinished game refuses the screens that analyse its run.
+    fn refusal_during_game(&self, action: Action) -> Option<&'static str> {
+        let analyses_run = matches!(action, Why | WhatIf | Compare | Edit | SearchAndMap | SearchAndMapTab(_));
+        let is_spoiler = analyses_run && self.current_game().is_some_and(|game| !game.is_over());
+        is_spoiler.then_some("That screen would show how this game ends. It opens after the game.")
+    }
+
+    /// The "What if" screen has one rule for both quizzes and lessons.
+    fn refusal_of_what_if(&self) -> Option<&'static str> {
+        // If that screen is already showing, its key closes it, which gives nothing away.
+        let is_spoiler = self.drawn_view() != View::WhatIf && self.is_outcome_secret();
+        is_spoiler.then_some("What if would give the answer away. It opens after the answer.")
+    }
+
+    /// A lesson is less strict than a quiz: the speaker may leave a question for other screens, such as the editor.
+    /// If an audience is voting on the page, the module `risk` asks for confirmation first.
+    fn refusal_during_lesson(&self, action: Action) -> Option<&'static str> {
         let message = match action {
-            WhatIf if self.drawn_view() != View::WhatIf => {
-                "What if would give the answer away. It opens after the answer."
-            }
-            Why if self.view() != View::Why => "Why would give the answer away. It opens after the answer.",
-            Compare if self.view() != View::Compare => "Compare would give the answer away. It opens after the answer.",
+            Why => "Why would give the answer away. It opens after the answer.",
+            Compare => "Compare would give the answer away. It opens after the answer.",
             _ => return None,
         };
-        self.is_outcome_secret().then_some(message)
+        let is_spoiler = !self.is_on_screen_of(action) && self.is_outcome_secret();
+        is_spoiler.then_some(message)
     }
 
     /// A quiz asks all its questions before it shows any answer, so a question blocks most ways to other screens.
     fn refusal_during_quiz(&self, action: Action) -> Option<&'static str> {
-        let quiz = self.lesson_if_on_page()?;
-        if quiz.page().kind != PageKind::Question {
+        let quiz = &self.lesson_or_quiz;
+        let is_on_question = self.is_on_page() && quiz.page().kind == PageKind::Question;
+        if !is_on_question {
             return None;
         }
 
@@ -53,7 +71,7 @@ impl App {
         let has_previous_screen = self.place_below().is_some();
         let can_undo_page_jump = self.talk.before_jump.is_some();
         match action {
-            // Esc may go back. With nowhere to go back to, it would open the question's run.
+            // `Close` is Esc, which may go back. With nowhere to go back to, it would open the question's run.
             Close if has_previous_screen || can_undo_page_jump => None,
             // The host may leave a workshop's quiz at any time, because that quiz keeps its page and its votes.
             Menu | Challenges if is_in_workshop => None,

@@ -17,7 +17,7 @@ use std::sync::{Arc, OnceLock};
 
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec, circumstances_stated_in};
 use retryscope_core::model::by_name::Preset as _;
-use retryscope_core::model::{Contract, Fault, SimDuration, Time, number};
+use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Time, number};
 use retryscope_core::sim::Simulator;
 use retryscope_core::trace::Trace;
 
@@ -27,6 +27,7 @@ use super::column_list::list_columns;
 use super::specs::{OwnSpecs, SpecDetails};
 use super::{Cell, Grid, Sets};
 
+/// The inputs of a grid. To change one, take them out with `Grid::to_builder`, and `build` a new grid.
 pub(super) struct GridBuilder {
     /// The preset strategies and faults to show.
     sets: Sets,
@@ -71,11 +72,7 @@ impl GridBuilder {
             columns.into_iter().map(|column| (column.strategy, column.key)).unzip();
 
         let own_scenarios = [&own.opened, &own.edited].map(|spec| spec.base_scenario().clone());
-        let mut faults = sets.faults.clone();
-        let extra_presets = if sets.every_fault { Fault::known() } else { &[] };
-        for fault in extra_presets.iter().chain(own_scenarios.iter().map(|scenario| &scenario.fault)) {
-            find_or_push(&mut faults, fault);
-        }
+        let mut faults = list_rows(&sets, &own_scenarios);
 
         // `list_columns` has included the selected strategy, but the selected fault may still need a row.
         let selected_cell = Cell {
@@ -181,14 +178,23 @@ impl Grid {
     /// Rebuilds this grid to share the selected strategy's crash and rewording. `None` if the grid stays as it is.
     pub(crate) fn rebuilt_sharing_settings(&self) -> Option<Self> {
         let selected = self.spec_without_circumstances(self.chosen);
-        let has_recorded_run = self.seen.is_some();
         let is_already_shared = !self.circumstances.from_strategy.is_empty();
         let has_nothing_to_share = circumstances_stated_in(selected.base_scenario()).is_empty();
-        if has_recorded_run || is_already_shared || has_nothing_to_share {
+        if self.has_recorded_run() || is_already_shared || has_nothing_to_share {
             return None;
         }
         Some(self.to_builder().share_crash_and_rewording(&selected).build(&selected))
     }
+}
+
+/// The preset faults, and then any other fault of the user's scenarios.
+fn list_rows(sets: &Sets, own: &[Scenario]) -> Vec<Fault> {
+    let mut faults = sets.faults.clone();
+    let extra_presets = if sets.every_fault { Fault::known() } else { &[] };
+    for fault in extra_presets.iter().chain(own.iter().map(|scenario| &scenario.fault)) {
+        find_or_push(&mut faults, fault);
+    }
+    faults
 }
 
 /// The index of `wanted` in `items`, appending it if it is missing.

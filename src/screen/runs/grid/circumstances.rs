@@ -1,6 +1,6 @@
 //! The circumstances that a grid of strategies and faults adds to every one of its runs.
 //!
-//! Most are chosen as circumstances, in a file or on the What if screen. But a crash or a rewording can also be a
+//! Most are chosen as circumstances, in a file or on the "What if" screen. But a crash or a rewording can also be a
 //! setting of the user's strategy. For a fair comparison, the grid can *share* such a setting: if the user's strategy
 //! crashes after 10 s, every other strategy does too.
 
@@ -11,7 +11,7 @@ use super::Grid;
 
 #[derive(Clone, Debug)]
 pub(super) struct Circumstances {
-    /// From the user's file or the What if screen.
+    /// From the user's file or the "What if" screen.
     chosen: Vec<Circumstance>,
     /// The settings of the user's strategy that the grid was asked to share, converted to circumstances.
     pub(super) from_strategy: Vec<Circumstance>,

@@ -10,9 +10,10 @@ use retryscope_core::model::{SimDuration, Strategy};
 use super::Sets;
 use super::column::Column;
 
-/// `sets` says which presets to show, and `own` has the user's strategy before and after any edits. `selected` is the
-/// strategy of the run on screen, and is always included unchanged. `preset_timeout` is the user's timeout after any
-/// edits, or `None` if the presets keep their own.
+/// - `sets` says which presets to show.
+/// - `own` has the user's strategy twice: as opened, and as last edited.
+/// - `selected` is the strategy of the run on screen, which can be a preset or one of `own`.
+/// - `preset_timeout` is the user's latest timeout, or `None` if the presets keep their own.
 pub(super) fn list_columns(
     sets: &Sets,
     own: &[Column],
@@ -23,7 +24,8 @@ pub(super) fn list_columns(
     let mut columns = preset_columns(sets, preset_timeout);
 
     if model_rewords {
-        // Leave out any strategy that does not say which key a reworded retry carries, as with a bare `per-intent` key.
+        // After a rewording, a `per-intent` key that is neither hashed nor pinned could stay the same or change. The
+        // outcome would be a guess, so leave such a strategy out.
         columns.retain(|column| !column.is_ambiguous_under_rewording());
         // A rewording breaks a hashed key but not a pinned one. To show that, the grid needs a hashed key.
         if !columns.iter().chain(own).chain([selected]).any(Column::is_hashed) {
@@ -31,8 +33,9 @@ pub(super) fn list_columns(
         }
     }
 
-    // If `selected` is among `own`, it keeps that position. Adding it a second time only replaces its column.
+    // A strategy that is already listed keeps its position, so repeats in this loop add no column.
     for column in own.iter().chain([selected]) {
+        // The run on screen needs a cell, so its strategy is never left out or changed.
         if column == selected {
             replace_or_push(&mut columns, column.clone());
             continue;

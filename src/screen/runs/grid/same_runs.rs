@@ -14,9 +14,8 @@ use super::{Grid, Sets};
 impl Grid {
     /// Whether `Self::around_spec(spec)` would have the same runs as this grid.
     pub(crate) fn matches_grid_around(&self, spec: &RunSpec) -> bool {
-        let has_recorded_run = self.seen.is_some();
         let has_standard_presets = self.sets == Sets::default();
-        !has_recorded_run
+        !self.has_recorded_run()
             && has_standard_presets
             && self.circumstances() == spec.circumstances()
             && self.has_keys_and_timeouts_for(spec)

@@ -1,4 +1,4 @@
-//! Applies a change from the What if screen to a grid of strategies and faults.
+//! Applies a change from the "What if" screen to a grid of strategies and faults.
 //!
 //! A new fault, such as a lost request, moves the current run (the cell `chosen`) to that fault's row. A new
 //! circumstance, such as a restart, applies to every cell.
