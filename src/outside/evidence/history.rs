@@ -38,7 +38,7 @@ pub(crate) struct LoggedCall<'a> {
     pub server: Option<Fingerprint>,
     /// A name that all attempts at the task share, and no other task has.
     pub name: Option<Fingerprint>,
-    /// Equal for the corresponding calls of a job that ran more than once.
+    /// A hash that is equal for the corresponding calls of a job that ran more than once.
     pub rerun: Option<Fingerprint>,
     pub key: Option<Fingerprint>,
     pub arguments: Option<&'a Arguments>,

@@ -133,7 +133,7 @@ pub struct Ledger {
     /// Whether the time of `--settle` has passed, so that no further effects are expected.
     is_settled: bool,
 
-    /// The effects that have been credited, but not yet returned to the lab's engine.
+    /// The effects that have been credited, but not yet returned to the lab's engine, as by [`Self::record_count`].
     new_effects: Vec<Effect>,
     doubts: BTreeSet<Doubt>,
     remarks: BTreeSet<Remark>,

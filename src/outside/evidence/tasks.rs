@@ -15,6 +15,9 @@
 //! Anything else starts a new task. For example, `POST /charges {"amount": 20}` under key A and again under key B is
 //! one task by rule 3. That is only the likeliest grouping, since the calls may be two equal orders. So each call
 //! records its [`Bond`] to the task, and a weak bond can later make the verdict unknown.
+//!
+//! [`Tasks::add_call`] groups a call when it arrives. [`Tasks::end_call`] or [`Tasks::reject_call`] later records what
+//! its client saw. After a failure, the task *awaits a retry* until one of its calls succeeds.
 
 mod bond;
 
@@ -109,7 +112,7 @@ pub(super) struct Tasks {
     awaiting_retry_count: usize,
     /// The index of a task, by the hash of the parts that one of the four rules compares.
     task_by_hash: HashMap<Fingerprint, usize>,
-    /// Indexed by `deduplication_key()`, which is the idempotency key if a call has one.
+    /// How each [`Call::deduplication_key`] has been used.
     keys: HashMap<Fingerprint, KeyUse>,
 }
 
@@ -124,12 +127,8 @@ struct KeyUse {
 impl Tasks {
     /// Adds a call and returns the index of its task.
     pub(super) fn add_call(&mut self, identity: &Identity) -> usize {
-        let task_index = self.find_or_reserve(identity);
+        let task_index = self.find_or_start_task(identity);
         let deduplication_key = identity.deduplication_key();
-        let is_new_task = task_index == self.all.len();
-        if is_new_task {
-            self.start_task(identity);
-        }
         if let Some(key) = deduplication_key {
             self.note_key_use(key, task_index);
         }
@@ -159,7 +158,8 @@ impl Tasks {
         task_index
     }
 
-    fn start_task(&mut self, identity: &Identity) {
+    /// Returns the index of the new task.
+    fn start_task(&mut self, identity: &Identity) -> usize {
         let earlier_key_use = identity.deduplication_key().and_then(|key| self.keys.get(&key));
         self.all.push(Task {
             identity: *identity,
@@ -173,6 +173,7 @@ impl Tasks {
             follows_failure: self.awaiting_retry_count > 0,
             follows_failure_under_key: earlier_key_use.is_some_and(|key| key.has_last_call_failed),
         });
+        self.all.len() - 1
     }
 
     fn note_key_use(&mut self, key: Fingerprint, task: usize) {
@@ -181,15 +182,20 @@ impl Tasks {
         usage.is_shared |= usage.first_task != task;
     }
 
-    /// The index of a call's task under the four rules above. A new task gets the next free index.
-    fn find_or_reserve(&mut self, identity: &Identity) -> usize {
-        let new_task = self.all.len();
+    /// The index of a call's task under the four rules above.
+    fn find_or_start_task(&mut self, identity: &Identity) -> usize {
         let Identity { caller, route, endpoint, key, name, payload, .. } = identity;
 
         // Rule 1. A name that is not from `--key` is the mock's customer. With `--expect 2`, one customer may place
         // both orders, so the customer no longer identifies a task.
         if identity.is_named_by_user() || (name.is_some() && !self.are_several_expected) {
-            return *self.task_by_hash.entry(Fingerprint::of(("name", caller, endpoint, name))).or_insert(new_task);
+            let name_hash = Fingerprint::of(("name", caller, endpoint, name));
+            if let Some(&task) = self.task_by_hash.get(&name_hash) {
+                return task;
+            }
+            let task = self.start_task(identity);
+            self.task_by_hash.insert(name_hash, task);
+            return task;
         }
 
         let key_and_stable_hash = key.map(|key| Fingerprint::of(("request", caller, route, key, payload.stable)));
@@ -214,7 +220,7 @@ impl Tasks {
             // Rule 4.
             task
         } else {
-            new_task
+            self.start_task(identity)
         };
 
         // Later calls can find the task by any of the three hashes.

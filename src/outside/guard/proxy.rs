@@ -2,8 +2,9 @@
 //!
 //! One thread handles all messages, so they keep their order unless a call has to wait.
 //!
-//! A *guarded* call is a write that is checked against the journal of earlier calls. A *send* is its message to the
-//! server, under an id that the guard chooses. A *Stop* is a cancellation by a person.
+//! A *request* is one message from the client. A *guarded* call is a write that is checked against the journal of
+//! earlier calls, and a *send* is its message to the server, under an id that the guard chooses. Other requests are
+//! *relayed* unchanged. A *Stop* is a cancellation by a person.
 //!
 //! An ordinary guarded call takes these steps:
 //!
@@ -164,12 +165,12 @@ impl Proxy<'_> {
         self.transport.close_server_input();
         self.relay_while(EXIT_TIMEOUT, |proxy| proxy.caught_signal().is_none() && !proxy.has_server_finished());
 
-        let (grace, descendants) = if self.is_server_open && !self.has_server_finished() {
+        let (time_to_exit, descendants) = if self.is_server_open && !self.has_server_finished() {
             self.transport.terminate_server();
             self.relay_while(SIGNAL_TIMEOUT, |_| true);
             // A server whose output is still open has ignored the signal, and gets no more time to exit.
-            let grace = if self.is_server_open { Duration::ZERO } else { SIGNAL_TIMEOUT };
-            (grace, Descendants::Kill)
+            let time_to_exit = if self.is_server_open { Duration::ZERO } else { SIGNAL_TIMEOUT };
+            (time_to_exit, Descendants::Kill)
         } else {
             (SIGNAL_TIMEOUT, Descendants::KeepIfServerExits)
         };
@@ -177,7 +178,7 @@ impl Proxy<'_> {
         self.abandon_sends();
         let signal = self.caught_signal();
         self.journal.close();
-        let server_status = self.transport.stop(grace, descendants);
+        let server_status = self.transport.stop(time_to_exit, descendants);
 
         match signal {
             Some(number) => 128 + number,
@@ -205,7 +206,7 @@ impl Proxy<'_> {
     /// Handles messages and timers until `condition` fails, the time is up, or the server closes its output.
     fn relay_while(&mut self, timeout: Duration, condition: impl Fn(&mut Self) -> bool) {
         let started = Instant::now();
-        let [mut polled_at, mut checked_at, mut purged_at] = [started; 3];
+        let [mut polled_at, mut stops_checked_at, mut purged_at] = [started; 3];
         self.was_last_receive_empty = false;
         while self.is_server_open && condition(self) && started.elapsed() < timeout {
             let event = self.transport.receive(POLL_INTERVAL);
@@ -226,12 +227,12 @@ impl Proxy<'_> {
                 self.reconsider_waiting_requests();
                 polled_at = Instant::now();
             }
-            if checked_at.elapsed() >= CHECK_INTERVAL {
+            if stops_checked_at.elapsed() >= CHECK_INTERVAL {
                 // A person may have stopped a call through another guard process.
                 let unknown_reason = None;
                 self.forward_stops(unknown_reason);
                 self.close_settled_questions();
-                checked_at = Instant::now();
+                stops_checked_at = Instant::now();
             }
             if purged_at.elapsed() >= PURGE_INTERVAL {
                 // If the journal is broken, the next guarded call reports that.

@@ -50,7 +50,8 @@ impl Attribution {
 }
 
 impl Ledger {
-    /// Records the service's total between deliveries. The first one is the baseline.
+    /// Records the service's total between deliveries. The first one is the baseline. Returns the newly credited
+    /// effects.
     pub fn record_count(&mut self, total: u64) -> Vec<Effect> {
         self.update_total(total);
         if self.is_idle() {
@@ -81,7 +82,7 @@ impl Ledger {
             self.deliveries[self.attribution.batch_start].task != self.deliveries[id].task;
     }
 
-    /// Step 1. `total` is `None` if the service was not counted after this delivery.
+    /// Credits a finished delivery, or makes it a candidate. `total` is `None` if the service was not counted after it.
     pub(super) fn attribute_after_delivery(&mut self, id: DeliveryId, total: Option<u64>) {
         // "202 Accepted" says that the write is still to come.
         self.attribution.service_writes_late |= self.deliveries[id].response.outcome == Outcome::Accepted;
@@ -115,7 +116,7 @@ impl Ledger {
         }
     }
 
-    /// Step 2.
+    /// Credits every remaining effect, and starts the next batch.
     fn close_batch(&mut self) {
         while self.attribution.unassigned_effects > 0 {
             // A request for several items may cause several effects, so it comes before the candidates.

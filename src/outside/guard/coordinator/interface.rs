@@ -107,7 +107,7 @@ pub(in crate::guard) struct Obstacle {
     pub(in crate::guard) earlier: EarlierCall,
     /// Whether the call was made with other environment variables, or by a version that did not record them. It may
     /// then belong to another account, so its response is not quoted.
-    pub(in crate::guard) is_foreign: bool,
+    pub(in crate::guard) is_from_other_environment: bool,
     /// The call's arguments and response. Each is empty unless the reply may quote it.
     pub(in crate::guard) payload: Payload,
 }

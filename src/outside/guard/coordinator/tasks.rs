@@ -57,8 +57,7 @@ impl<M: Clone> Coordinator<M> {
         let client_learns = ClientLearns::Result { target: target.clone(), attempt: None, state: end.outcome.state() };
         let change = Change::SendEnded { send: None, outcome: end.outcome };
         let update = Update { target, change, response: Some(end.response) };
-        // The client is about to get this result. If a power loss undoes the update, the call is unknown, which is
-        // safe.
+        // The client is about to get this result. A power loss would only make the call unknown, which is safe.
         self.commit_or_queue(store, Durability::SurvivesProcessCrash, [update]);
         Receipt { request_id, deadline: arrived_at + self.settings.client_timeout, client_learns }
     }

@@ -7,6 +7,10 @@
 //! - Up to MCP 2025-11-25, the guard sends `elicitation/create`, and holds the retry until the client responds.
 //! - From 2026-07-28, MCP is *stateless*. The guard returns `input_required`, and the client repeats the call with the
 //!   choice attached.
+//!
+//! In the first case, [`Proxy::hold_for_question`] opens a [`Question`], or replaces an old one. It ends when the user
+//! responds ([`Proxy::on_question_response`]), or is no longer needed ([`Proxy::close_settled_questions`]). In the
+//! second case, the guard stores no question, and [`Proxy::apply_attached_choice`] reads the subject from the request.
 
 use std::collections::HashMap;
 use std::rc::Rc;
@@ -28,7 +32,7 @@ const QUESTION_NAME: &str = "retryscope-guard";
 #[derive(Debug, Default)]
 pub(super) struct Questions {
     handshake_allows_forms: bool,
-    /// By the id of the guard's request.
+    /// The unanswered questions, by the id of the guard's `elicitation/create` request.
     open: HashMap<Value, Question>,
 }
 

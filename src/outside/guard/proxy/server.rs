@@ -24,7 +24,7 @@ impl Proxy<'_> {
     }
 
     fn on_response(&mut self, response: Message) {
-        // The response may be a list of tools.
+        // If the response is a list of tools, the catalog learns which of them write.
         for warning in self.catalog.learn(&response.json["result"], self.options) {
             warn(&warning);
         }

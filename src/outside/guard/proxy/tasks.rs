@@ -6,6 +6,9 @@
 //! `tasks/get`, `tasks/cancel` and `notifications/tasks` give a *status report*, such as
 //! `{"taskId": "t1", "status": "working"}`. In the 2026-07-28 extension, the last report includes the tool's result. In
 //! revision 2025-11-25, the client fetches the result with `tasks/result`.
+//!
+//! A response does not say which method it answers. So [`Proxy::note_task_request`] keeps a [`TaskRequest`], until the
+//! server responds ([`Proxy::on_task_response`]) or the client cancels ([`Proxy::cancel_task_request`]).
 
 use std::collections::VecDeque;
 use std::rc::Rc;

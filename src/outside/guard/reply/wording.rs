@@ -124,7 +124,7 @@ fn call_blocking_until(obstacles: &[Obstacle], withheld_until: WithheldUntil) ->
 
 /// Says what became of an earlier call, and quotes its arguments and its response if they help.
 fn describe_obstacle(obstacle: &Obstacle) -> String {
-    let Obstacle { reason, earlier, is_foreign, payload } = obstacle;
+    let Obstacle { reason, earlier, is_from_other_environment, payload } = obstacle;
     let record = &earlier.record;
     let outcome = outcome_phrase(obstacle);
     let mut text = format!("Call {} {outcome}", cite(CallLabel { call: record.id, sent_at: record.started_at }));
@@ -134,7 +134,7 @@ fn describe_obstacle(obstacle: &Obstacle) -> String {
         reason.relation == Relation::SameOperation && !client_saw_result && earlier.state.has_result();
     // A repeat normally gets the stored result that its client missed, so explain why this one does not. One reason is
     // enough. For a call from another directory, `outcome_phrase` has already given it.
-    if *is_foreign && reason.relation != Relation::SameOperationElsewhere {
+    if *is_from_other_environment && reason.relation != Relation::SameOperationElsewhere {
         text.push(' ');
         text.push_str(FOREIGN_NOTE);
     } else if is_unseen_repeat && record.is_result_outdated() {
@@ -156,7 +156,7 @@ fn describe_obstacle(obstacle: &Obstacle) -> String {
 }
 
 /// Completes the sentence "Call 7 ...".
-fn outcome_phrase(Obstacle { reason, earlier, is_foreign, payload }: &Obstacle) -> &'static str {
+fn outcome_phrase(Obstacle { reason, earlier, is_from_other_environment, payload }: &Obstacle) -> &'static str {
     if reason.relation == Relation::SameOperationElsewhere {
         return "came from another directory, and may have taken effect.";
     }
@@ -194,7 +194,7 @@ fn outcome_phrase(Obstacle { reason, earlier, is_foreign, payload }: &Obstacle) 
             // `record.state` is what the journal stored. If the call's guard died, that is still `Running`, while
             // `earlier.state` is `Unknown`.
             let has_ambiguous_response = record.state == State::Unknown && payload.response.is_some();
-            if *is_foreign {
+            if *is_from_other_environment {
                 // A foreign call's response is hidden, so do not mention it.
                 "may have taken effect: its outcome is unknown."
             } else if has_ambiguous_response {
@@ -207,11 +207,11 @@ fn outcome_phrase(Obstacle { reason, earlier, is_foreign, payload }: &Obstacle) 
 }
 
 /// The text of the form that asks the user whether an earlier call took effect.
-pub(in crate::guard) fn question(Obstacle { earlier, is_foreign, payload, .. }: &Obstacle) -> String {
+pub(in crate::guard) fn question(Obstacle { earlier, is_from_other_environment, payload, .. }: &Obstacle) -> String {
     let record = &earlier.record;
     let response = match &payload.response {
         Some(response) => quote_response(response, REMINDER_COLUMNS_MAX),
-        None if *is_foreign => FOREIGN_NOTE.to_owned(),
+        None if *is_from_other_environment => FOREIGN_NOTE.to_owned(),
         None => "none".to_owned(),
     };
     format!(

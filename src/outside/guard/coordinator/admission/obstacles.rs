@@ -36,7 +36,7 @@ impl<M> Admission<'_, M> {
                 reason.withheld_until = WithheldUntil::WarnedAgain;
             }
             let mut obstacle = self.obstacle(reason, find_call(earlier_calls, reason.call)?);
-            // A call from another working directory is never quoted.
+            // A call from another working directory may belong to another project, so it is never quoted.
             if obstacles.len() < QUOTED_CALLS_MAX && reason.relation != Relation::SameOperationElsewhere {
                 self.add_quotation(&mut obstacle)?;
             }
@@ -46,17 +46,16 @@ impl<M> Admission<'_, M> {
     }
 
     fn obstacle(&self, reason: WithholdReason, earlier: &EarlierCall) -> Obstacle {
-        // A *foreign* call had other environment variables, and may belong to another account.
-        let is_foreign = !earlier.record.has_environment(&self.settings.client.environment);
-        Obstacle { reason, earlier: earlier.clone(), is_foreign, payload: Payload::default() }
+        let is_from_other_environment = !earlier.record.has_environment(&self.settings.client.environment);
+        Obstacle { reason, earlier: earlier.clone(), is_from_other_environment, payload: Payload::default() }
     }
 
-    /// Adds the earlier call's arguments and, unless it is foreign, its response. If the client will thus see a result,
-    /// the journal notes that.
+    /// Adds the earlier call's arguments and response. If the client will thus see a result, the journal notes that.
     fn add_quotation(&mut self, obstacle: &mut Obstacle) -> Result<()> {
         let record = &obstacle.earlier.record;
         obstacle.payload = self.journal.payload(record.id)?;
-        if obstacle.is_foreign {
+        if obstacle.is_from_other_environment {
+            // With other environment variables, the response may belong to another account.
             obstacle.payload.response = None;
         } else if record.state.has_result() && !record.was_shown_in_warning {
             // A client that reads the result here and still calls again means a new write, and must not get a replay.

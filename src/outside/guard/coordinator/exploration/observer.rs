@@ -15,6 +15,8 @@
 //! 4. The client makes request 1. If the guard answers with a warning, [`Observer::reply`] adds write 0 to the client's
 //!    `warnings`. If the guard lets the tool run instead, `execute` reports a silent repeat.
 //!
+//! This file holds the state, and follows the writes. [`requests`] follows the clients' side: steps 1, 3 and 4.
+//!
 //! Each client has its own guard, number 0 or 1. The two may differ in their working *directory*, as for two projects,
 //! or in their *environment* variables, as for two databases.
 
@@ -22,10 +24,10 @@ mod knowledge;
 mod no_lost_write;
 mod no_silent_repeat;
 mod no_trouble;
+mod requests;
 
 use self::knowledge::Knowledge;
 use super::Setup;
-use crate::guard::coordinator::Answer;
 use crate::guard::record::{CallId, Resolution, Timestamp};
 
 /// The error describes a broken promise.
@@ -85,6 +87,7 @@ impl Status {
     }
 }
 
+/// One message from a client. It causes at most one [`Write`].
 #[derive(Clone, Hash)]
 pub(super) struct Request {
     pub(super) guard: usize,
@@ -104,8 +107,9 @@ pub(super) struct Request {
 /// One execution of the tool.
 #[derive(Clone, Hash)]
 pub(super) struct Write {
-    /// The guard's id for this write.
+    /// The entry for this write in the guard's journal.
     pub(super) call: CallId,
+    /// Whether the write took effect, according to a person who has checked.
     pub(super) resolution: Option<Resolution>,
     arguments: usize,
     directory: usize,
@@ -114,7 +118,8 @@ pub(super) struct Write {
     /// How many requests with this key the server has received for the write.
     sends: u8,
     is_rejected: bool,
-    /// The writes in this directory that were among the client's `errors` when this write was sent.
+    /// The writes in this directory that the client had seen fail before this one. If this one succeeds, they become
+    /// [`Observer::possibly_fixed`].
     earlier_errors: Writes,
 }
 
@@ -126,7 +131,7 @@ impl Write {
 
 #[derive(Clone, Hash)]
 pub(super) struct Observer {
-    /// The setup whose promises the guards must keep.
+    /// The options, such as `--strict`, whose promises the guards must keep.
     promised: Setup,
     pub(super) requests: Vec<Request>,
     pub(super) writes: Vec<Write>,
@@ -138,9 +143,10 @@ pub(super) struct Observer {
     /// The writes whose result must no longer answer a new request, because another write was sent or has ended since,
     /// or because a warning has shown the result.
     stale: Writes,
-    /// The failed writes whose error was followed by a successful write, which may have fixed the cause.
+    /// The failed writes whose cause a later success may have fixed, as "create folder" does for "write file".
     possibly_fixed: Writes,
-    /// Whether there has been a timeout, an ambiguous error, a crash or a person's resolution.
+    /// Whether there has been a timeout, an ambiguous error, a crash or a person's resolution. Any of these ends the
+    /// promise of [`no_trouble`].
     has_had_trouble: bool,
 }
 
@@ -157,6 +163,79 @@ impl Observer {
             possibly_fixed: NO_WRITES,
             has_had_trouble: false,
         }
+    }
+
+    /// The server receives a request, which the guard's journal lists as `call`. Returns the index of the write that
+    /// will answer it, or fails if running the tool is a silent repeat.
+    pub(super) fn execute(&mut self, request: usize, call: CallId, key: Option<String>) -> Result<usize, &'static str> {
+        let Request { arguments, guard, .. } = self.requests[request];
+        let environment = self.environment(guard);
+        if let Some(index) = self.write_recognised_by_key(key.as_deref(), environment) {
+            self.writes[index].sends += 1;
+            // The tool does not run again. But the guard cannot know that, and must assume that it does.
+            self.make_others_stale(self.writes[index].call);
+            return Ok(index);
+        }
+        self.check_no_silent_repeat(request)?;
+
+        // The new write may undo every earlier one.
+        self.stale = self.writes_where(|_| true);
+        self.running |= only(self.writes.len());
+        self.requests[request].has_executed = true;
+        let directory = self.directory(guard);
+        let earlier_errors = self.knowledge(guard).errors & self.writes_in_directory(guard);
+        self.writes.push(Write {
+            call,
+            resolution: None,
+            arguments,
+            directory,
+            environment,
+            key,
+            sends: 1,
+            is_rejected: false,
+            earlier_errors,
+        });
+        Ok(self.writes.len() - 1)
+    }
+
+    /// The earlier write for which the server has stored this idempotency key. The simulated server honours keys only
+    /// in the tests of `--trust-keys`.
+    fn write_recognised_by_key(&self, key: Option<&str>, environment: usize) -> Option<usize> {
+        if !self.promised.policy.trust_keys {
+            return None;
+        }
+        self.writes.iter().rposition(|write| {
+            write.key.as_deref() == key && write.environment == environment && write.may_have_effect()
+        })
+    }
+
+    /// The server responds to the write at `index`. Returns the text of the response.
+    pub(super) fn respond(&mut self, index: usize, response: Response) -> String {
+        self.running &= !only(index);
+        self.make_others_stale(self.writes[index].call);
+
+        let write = &mut self.writes[index];
+        // If the write was sent twice under one key, a rejection of one send says nothing about the other.
+        write.is_rejected = response == Response::Rejection && write.sends == 1;
+        match response {
+            Response::Success => self.possibly_fixed |= write.earlier_errors,
+            Response::ReadsLikeTimeout => self.reading_like_timeout |= only(index),
+            Response::AmbiguousError => self.has_had_trouble = true,
+            Response::Rejection | Response::OrdinaryError => {}
+        }
+        response.text(index)
+    }
+
+    /// A person says whether a write took effect. Only their first answer counts.
+    pub(super) fn resolve(&mut self, write: usize, resolution: Resolution) {
+        self.has_had_trouble = true;
+        self.writes[write].resolution.get_or_insert(resolution);
+    }
+
+    /// Notes that `call` was sent or has ended, and so may have undone any other write. After `create(a)` and
+    /// `delete(a)`, the first "created" must not answer another `create(a)`.
+    fn make_others_stale(&mut self, call: CallId) {
+        self.stale |= self.writes_where(|write| write.call != call);
     }
 
     fn writes_where(&self, condition: impl Fn(&Write) -> bool) -> Writes {
@@ -191,177 +270,9 @@ impl Observer {
         self.writes_where(|write| write.environment != self.environment(guard))
     }
 
-    /// The writes that the guard names by this id. There are two if a person found that the first had no effect.
+    /// The writes of one entry in the guard's journal. If a person finds that a write had no effect, the guard reuses
+    /// its entry for the next identical write, so there can be several.
     fn writes_of_call(&self, call: CallId) -> Writes {
         self.writes_where(|write| write.call == call)
-    }
-
-    /// Notes that `call` was sent or has ended, and so may have undone any other write. After `create(a)` and
-    /// `delete(a)`, the first "created" must not answer another `create(a)`.
-    fn make_others_stale(&mut self, call: CallId) {
-        self.stale |= self.writes_where(|write| write.call != call);
-    }
-
-    pub(super) fn make_request(&mut self, guard: usize, arguments: usize, made_at: Timestamp) {
-        let known_when_made = self.knowledge(guard);
-        self.close_answered();
-        self.requests.push(Request {
-            guard,
-            arguments,
-            made_at,
-            status: Status::Waiting,
-            known_when_made,
-            stale_when_made: self.stale,
-            has_executed: false,
-            learned: Knowledge::default(),
-        });
-    }
-
-    /// From now on, the replies so far count as read, and their requests cannot be cancelled.
-    fn close_answered(&mut self) {
-        for request in self.requests.iter_mut().filter(|request| request.status == Status::JustAnswered) {
-            request.status = Status::Done;
-        }
-    }
-
-    /// The client stops waiting for a request, and drops its reply if there was one.
-    fn give_up(&mut self, index: usize, status: Status) {
-        // Any identical write may be this request's, except one that the client had already seen succeed.
-        let unknown_outcomes = self.writes_identical_to(index) & !self.requests[index].known_when_made.successes;
-        let request = &mut self.requests[index];
-        request.learned = request.learned.after_giving_up(unknown_outcomes);
-        request.status = status;
-    }
-
-    pub(super) fn cancel_on_timeout(&mut self, request: usize) {
-        self.has_had_trouble = true;
-        self.give_up(request, Status::Done);
-    }
-
-    /// A person presses Stop, which does not count as trouble.
-    pub(super) fn stop(&mut self, request: usize) {
-        if self.requests[request].status == Status::Waiting {
-            self.stopped_by_person |= self.writes_identical_to(request);
-            self.give_up(request, Status::Done);
-        }
-        self.requests[request].status = Status::Done;
-    }
-
-    pub(super) fn time_out_all_silently(&mut self) {
-        self.close_answered();
-        self.give_up_if(Status::TimedOut, |_| true);
-    }
-
-    pub(super) fn crash(&mut self, guard: usize) {
-        self.give_up_if(Status::Done, |request| request.guard == guard);
-        for request in self.requests.iter_mut().filter(|request| request.guard == guard) {
-            request.status = Status::Done;
-        }
-    }
-
-    fn give_up_if(&mut self, status: Status, condition: impl Fn(&Request) -> bool) {
-        self.has_had_trouble = true;
-        for index in 0..self.requests.len() {
-            if self.requests[index].status == Status::Waiting && condition(&self.requests[index]) {
-                self.give_up(index, status);
-            }
-        }
-    }
-
-    pub(super) fn resolve(&mut self, write: usize, resolution: Resolution) {
-        self.has_had_trouble = true;
-        self.writes[write].resolution.get_or_insert(resolution);
-    }
-
-    /// The server responds to the write at `index`. Returns the text of the response.
-    pub(super) fn respond(&mut self, index: usize, response: Response) -> String {
-        self.running &= !only(index);
-        self.make_others_stale(self.writes[index].call);
-        let write = &mut self.writes[index];
-        // The rejection of a resend says nothing about the first send.
-        write.is_rejected = response == Response::Rejection && write.sends == 1;
-        self.has_had_trouble |= response == Response::AmbiguousError;
-        if response == Response::ReadsLikeTimeout {
-            self.reading_like_timeout |= only(index);
-        }
-        if response == Response::Success {
-            self.possibly_fixed |= write.earlier_errors;
-        }
-        response.text(index)
-    }
-
-    /// The guard replies to the request at `index`.
-    pub(super) fn reply(&mut self, index: usize, answer: &Answer) -> Checked {
-        if answer.call_to_ask_about().is_some() {
-            self.check_person_may_be_needed()?;
-        }
-        self.check_no_lost_write(index, answer)?;
-        self.check_no_result_leaks(index, answer)?;
-        self.stale |= self.results_shown_in_warning(index, answer);
-
-        let conveyed = self.knowledge_from_reply(index, answer)?;
-        let request = &mut self.requests[index];
-        match request.status {
-            Status::Waiting => {
-                request.learned = conveyed;
-                request.status = Status::JustAnswered;
-            }
-            // The client has timed out without saying so. By default, the guard may assume that it is still reading.
-            Status::TimedOut if self.promised.trusts_late_replies => {
-                request.learned = request.learned.after_late_reply(conveyed);
-            }
-            _ => {}
-        }
-        Ok(())
-    }
-
-    /// The server receives a request. Returns the index of the write, which is an earlier one if the key is recognised.
-    pub(super) fn execute(&mut self, request: usize, call: CallId, key: Option<String>) -> Result<usize, &'static str> {
-        let Request { arguments, guard, .. } = self.requests[request];
-        let environment = self.environment(guard);
-
-        // The server honours keys only in the tests of `--trust-keys`. It then runs the tool once for each key.
-        let has_key = |write: &Write| write.key == key && write.environment == environment && write.may_have_effect();
-        if self.promised.policy.trust_keys
-            && let Some(index) = self.writes.iter().rposition(has_key)
-        {
-            self.writes[index].sends += 1;
-            self.make_others_stale(self.writes[index].call);
-            return Ok(index);
-        }
-        self.check_no_silent_repeat(request)?;
-
-        // The new write may undo every earlier one.
-        self.stale = self.writes_where(|_| true);
-        self.running |= only(self.writes.len());
-        self.requests[request].has_executed = true;
-        let directory = self.directory(guard);
-        let earlier_errors = self.knowledge(guard).errors & self.writes_in_directory(guard);
-        self.writes.push(Write {
-            call,
-            resolution: None,
-            arguments,
-            directory,
-            environment,
-            key,
-            sends: 1,
-            is_rejected: false,
-            earlier_errors,
-        });
-        Ok(self.writes.len() - 1)
-    }
-
-    /// An optimisation, called once the clients have made all their requests. It erases facts that no check will read
-    /// again, so that more states are equal, and the model checker has fewer to visit.
-    pub(super) fn forget_unneeded_knowledge(&mut self, unanswered_requests: &[usize]) {
-        for (index, request) in self.requests.iter_mut().enumerate() {
-            // An unanswered request may still be sent, and `execute` then reads the `errors` of all requests.
-            request.learned = Knowledge { errors: request.learned.errors, ..Knowledge::default() };
-            if !unanswered_requests.contains(&index) {
-                request.known_when_made = Knowledge::default();
-                request.stale_when_made = NO_WRITES;
-                request.has_executed = false;
-            }
-        }
     }
 }
