@@ -31,7 +31,8 @@
 //! let fault = Fault::preset("late-commit").unwrap();
 //! let trace = simulate(&Scenario::new(strategy, fault)).unwrap();
 //!
-//! // At 40 s the agent has reported success, and the ledger has one charge.
+//! // A `Belief` is the agent's conclusion from the responses so far. The ledger lists the real charges.
+//! // At 40 s they agree: the agent believes that the customer was charged, and there is one charge.
 //! let world = Snapshot::at(&trace, Time::from_ms(40_000));
 //! assert_eq!((world.belief(), world.ledger.len()), (Belief::Done, 1));
 //!

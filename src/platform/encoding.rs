@@ -40,8 +40,9 @@ fn utf16_format(head: &[u8]) -> Option<Utf16Format> {
     match head {
         [0xff, 0xfe, ..] => Some(Utf16Format { order: u16::from_le_bytes, mark_bytes: 2 }),
         [0xfe, 0xff, ..] => Some(Utf16Format { order: u16::from_be_bytes, mark_bytes: 2 }),
-        // JSON without a mark. In UTF-16, each ASCII character has a zero byte after or before it.
+        // Without a mark, only JSON is recognised. In little-endian UTF-16, a zero byte follows its opening bracket.
         [b'{' | b'[', 0, ..] => Some(Utf16Format { order: u16::from_le_bytes, mark_bytes: 0 }),
+        // In big-endian, the zero comes first. This matches the bracket and one more character, as in `{"`.
         [0, b'{' | b'[', 0, 1..=255, ..] => Some(Utf16Format { order: u16::from_be_bytes, mark_bytes: 0 }),
         _ => None,
     }
@@ -154,7 +155,9 @@ mod tests {
     #[test]
     fn invalid_utf16_is_replaced_or_stays_invalid() {
         for (bytes, replaced, kept) in [
+            // Each input starts with a byte order mark and `a`. Here, a lone low surrogate and `b` follow.
             (&b"\xff\xfea\0\0\xdcb\0"[..], "a\u{fffd}b", &b"a\xffb"[..]),
+            // These end too early: after a high surrogate, and after one byte of `b`.
             (b"\xff\xfea\0\0\xd8", "a", b"a\xff"),
             (b"\xff\xfea\0b", "a", b"a\xff"),
         ] {

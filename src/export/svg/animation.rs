@@ -15,7 +15,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
+use retryscope_core::model::Time;
 use retryscope_core::model::text::{fit, wrap};
+use retryscope_screen::internal::Position;
 
 use super::{Image, ROW_HEIGHT, elements};
 use crate::export::drawing::{CELL_WIDTH, Format, Palette, Shape};
@@ -96,10 +98,7 @@ fn record(app: &mut App, frames: &[Frame], format: Format, palette: &mut Palette
         backgrounds.show_only(now_ms, behind);
         foregrounds.show_only(now_ms, in_front);
 
-        // `position.caption` is the time of the latest event that has a caption. That caption stays during a wait,
-        // because a caption for the current time would change in every frame. The last frame describes the end.
-        let caption_time = if frame.is_last() { Some(frame.position.at) } else { frame.position.caption };
-        if let Some(at) = caption_time {
+        if let Some(at) = caption_time(frame) {
             let (role, caption) = caption_at(app, at);
             captions.show_only(now_ms, [(palette.add_role(role), caption)]);
         }
@@ -113,6 +112,14 @@ fn record(app: &mut App, frames: &[Frame], format: Format, palette: &mut Palette
         captions: captions.finish(total_ms),
         total_ms,
     }
+}
+
+/// The simulated time that a frame's caption describes. `None` keeps the previous caption on screen.
+///
+/// Only events and the end of the run get a caption. One that described a wait would change with every tick.
+const fn caption_time(frame: &Frame) -> Option<Time> {
+    let Position { at: clock_time, caption: event_time, .. } = frame.position;
+    if frame.is_last() { Some(clock_time) } else { event_time }
 }
 
 /// The part of the loop in which something is visible.
@@ -197,8 +204,9 @@ fn layer(Interval { start_ms, end_ms }: Interval, total_ms: u32) -> Element {
     if duration_ms == total_ms {
         return element("g");
     }
-    // The keyframes show a layer whenever its animation restarts. To appear after 4 s of a 10 s loop, the animation
-    // begins 6 s in, which CSS writes as a delay of -6 s.
+
+    // Shared keyframes always show a layer at the start of their cycle, so each layer shifts its own cycle. A negative
+    // CSS delay does that: with -6 s, a 10 s cycle begins 6 s in. It restarts 4 s later, and the layer then appears.
     let appears_at_ms = (start_ms + LEAD_IN_MS) % total_ms;
     let advance_ms = total_ms - appears_at_ms;
     // The `visibility` attribute is for viewers that do not animate, which must show only the last frame.

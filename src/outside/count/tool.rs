@@ -79,18 +79,20 @@ impl CountTool {
             return Err(ToolError::Failed(problem));
         }
 
-        // The structured content, or else the text (parsed if it is JSON), or else the list of content blocks.
-        let output = response.output();
-        // If the output is just the list of content blocks, its length is not a reliable count. Two blocks may be two
-        // rows, or a heading and a table.
-        let has_several_blocks = result["content"].as_array().is_some_and(|blocks| blocks.len() > 1);
-        if has_several_blocks && output == result["content"] {
+        // An MCP result has a list of blocks in `content`, and may also have JSON in `structuredContent`. `output()`
+        // extracts the tool's return value from those. If it finds no single value, it returns the list of blocks.
+        let return_value = response.output();
+        let blocks = &result["content"];
+        let has_several_blocks = blocks.as_array().is_some_and(|blocks| blocks.len() > 1);
+        if has_several_blocks && return_value == *blocks {
+            // The length of this list is not a reliable count. Two blocks may be two rows, or a heading and a table.
             return Err(ToolError::SeveralBlocks);
         }
 
-        // `output` has unwrapped `{"result": 4}` to `4`, but the user's pointer may be `/result`. So try both forms.
+        // If the structured content is `{"result": 4}`, the return value is just `4`. The user may have written the
+        // pointer for either form (`/result`, or none), so try both.
         let count_in = |value: &Value| parse_count(value.to_string().as_bytes(), pointer);
-        count_in(&result["structuredContent"]).or_else(|_| count_in(&output)).map_err(ToolError::Output)
+        count_in(&result["structuredContent"]).or_else(|_| count_in(&return_value)).map_err(ToolError::Output)
     }
 
     /// A problem as the text that [`Counter::custom`](super::Counter::custom) takes.

@@ -139,7 +139,7 @@ impl Transcripts {
             time,
             // A copy in another file keeps its time, unlike another line that reuses the `uuid`.
             line_id: record["uuid"].as_str().map(|uuid| Fingerprint::of((uuid, time))),
-            records_name_session: self.session_id(record).is_some(),
+            has_session_id: self.session_id(record).is_some(),
             follows_summary: self.follows_summary,
         }
     }
@@ -245,5 +245,5 @@ impl Transcripts {
 /// Whether to look for duplicates in a conversation. In a file with traced tools, its records must name a session.
 /// Otherwise it is taken for the tracing tool's own messages, which only repeat the traced steps.
 const fn is_judged(conversation: &Conversation, file_has_traced_tools: bool) -> bool {
-    conversation.records_name_session || !file_has_traced_tools
+    conversation.has_session_id || !file_has_traced_tools
 }

@@ -125,12 +125,16 @@ impl Exchange {
     }
 
     /// Whether this retry found its key still locked, after the request `first` had failed.
+    ///
+    /// A service *locks* a key while it handles a request, and tells repeats to come back later. A service that forgets
+    /// to unlock after a failure might give `first` a 500, and its retry a 409 "in progress".
     pub(super) fn is_locked_after(&self, first: &Self) -> bool {
         let Some(reply) = self.reply() else { return false };
         if !reply.is_temporary_error() {
             return false;
         }
         if !first.is_temporary_error() {
+            // Only the retry was told to come back later, as in the example.
             return true;
         }
 

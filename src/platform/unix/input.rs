@@ -26,8 +26,9 @@ pub(crate) fn read_events(mut deliver: impl FnMut(InputEvent) -> bool) -> io::Re
     loop {
         // The time limit ends an unfinished sequence. For example, a lone ESC then becomes the Escape key.
         let events: &mut dyn Iterator<Item = InputEvent> = match read(decoder.time_limit(), &mut bytes)? {
-            Some(count) => &mut bytes[..count].iter().filter_map(|byte| decoder.feed(*byte)),
-            None => &mut decoder.time_out().into_iter(),
+            ReadOutcome::Bytes(count) => &mut bytes[..count].iter().filter_map(|byte| decoder.feed(*byte)),
+            ReadOutcome::TimedOut => &mut decoder.time_out().into_iter(),
+            ReadOutcome::Interrupted => continue,
         };
         for event in events {
             if is_xterm && event == InputEvent::DoubleSizeLines {
@@ -40,18 +41,23 @@ pub(crate) fn read_events(mut deliver: impl FnMut(InputEvent) -> bool) -> io::Re
     }
 }
 
-/// Waits up to `limit` for input, and returns the number of bytes read. A closed terminal is an error.
-///
-/// `None` means that the time ran out. `Some(0)` means that the wait ended early, for example because of a signal.
-fn read(limit: Option<Duration>, bytes: &mut [u8]) -> io::Result<Option<usize>> {
+enum ReadOutcome {
+    Bytes(usize),
+    TimedOut,
+    /// The wait ended early without input, for example because of a signal.
+    Interrupted,
+}
+
+/// Waits up to `limit` for input, and reads it into `bytes`. A closed terminal is an error.
+fn read(limit: Option<Duration>, bytes: &mut [u8]) -> io::Result<ReadOutcome> {
     let input = stdin();
     let output = stdout();
     // The output is polled without flags, so it reports only a hang-up or an error.
     let mut terminals = [PollFd::new(&input, PollFlags::IN), PollFd::new(&output, PollFlags::empty())];
     let timeout = limit.and_then(|limit| Timespec::try_from(limit).ok());
     match poll(&mut terminals, timeout.as_ref()) {
-        Ok(0) => return Ok(None),
-        Err(Errno::INTR) => return Ok(Some(0)),
+        Ok(0) => return Ok(ReadOutcome::TimedOut),
+        Err(Errno::INTR) => return Ok(ReadOutcome::Interrupted),
         ready => _ = ready?,
     }
 
@@ -61,15 +67,15 @@ fn read(limit: Option<Duration>, bytes: &mut [u8]) -> io::Result<Option<usize>> 
     }
     // `NVAL` means that `poll` does not support this terminal, and has not waited.
     if has_flag(PollFlags::NVAL) && !wait_without_poll(limit)? {
-        return Ok(None);
+        return Ok(ReadOutcome::TimedOut);
     }
 
     match rustix::io::read(input, bytes) {
         // An earlier program may have left the terminal in non-blocking mode.
-        Err(Errno::INTR | Errno::AGAIN) => Ok(Some(0)),
+        Err(Errno::INTR | Errno::AGAIN) => Ok(ReadOutcome::Interrupted),
         // If the shell was killed, the terminal still exists but reads never succeed again.
         Ok(0) => Err(Errno::IO.into()),
-        count => Ok(Some(count?)),
+        count => Ok(ReadOutcome::Bytes(count?)),
     }
 }
 

@@ -115,8 +115,7 @@ impl WorkerState {
         let delay = DELAY_PER_WAITING_TURN * u32::try_from(registry.unfinished_turns()).unwrap_or(u32::MAX);
         drop(registry);
 
-        // `wake` is the time until the screen changes by itself.
-        reply.wake = reply.wake.map(|wake| wake + delay);
+        reply.wake = reply.wake.map(|time_until_next_frame| time_until_next_frame + delay);
         if let Ok(json) = serde_json::to_string(&reply) {
             // This fails if the browser has disconnected.
             _ = reply_to.send(json);
@@ -148,7 +147,7 @@ impl WorkerState {
             applied_turns: 0,
             frame_number: 0,
             size: turn.size,
-            stream: Stream::default(),
+            sent_shapes: Stream::default(),
             clock_advanced_at: Instant::now(),
         }
     }
@@ -180,7 +179,7 @@ struct SeatSession {
     /// The columns and rows of the latest frame.
     size: (u16, u16),
     /// The shapes of the previous frame, which the next one need not send again.
-    stream: Stream,
+    sent_shapes: Stream,
     /// When the seat's clock was last moved forward.
     clock_advanced_at: Instant,
 }
@@ -212,11 +211,11 @@ impl SeatSession {
 
         // The page lacks the previous frame, so it needs every shape again.
         if !page_has_latest_frame {
-            self.stream = Stream::default();
+            self.sent_shapes = Stream::default();
         }
         self.frame_number += 1;
         self.size = turn.size;
-        let screen = Screen::new(&mut self.seat, &mut self.stream, turn.size);
+        let screen = Screen::new(&mut self.seat, &mut self.sent_shapes, turn.size);
         Reply {
             count: self.applied_turns,
             frame: self.frame_number,

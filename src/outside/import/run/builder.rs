@@ -1,5 +1,6 @@
 //! Builds the events of a trace from the calls in a log.
 //!
+//! A *call* is one sending by the client. An *attempt* is a call together with any resends by the HTTP library.
 //! A *delivery* is one arrival of a call at the service, and a *commit* is one effect. Each delivery becomes a request
 //! with its commits and its response. For example, a call that took effect but whose response was lost becomes:
 //!
@@ -240,6 +241,7 @@ impl<'a> TraceBuilder<'a> {
         let id = self.add_message(call.sent_at, Phase::RequestLeaves, arrives_at, payload);
         match arrives_at {
             Some(at) => self.add_event(at, Phase::RequestArrives, EventKind::Arrived(id)),
+            // The request never left, so no arrival is missing from the log.
             None if call.outcome() == Some(Outcome::NotSent) => {}
             None => self.half_logged.push(id),
         }

@@ -61,7 +61,7 @@ pub(super) struct Conversation {
     pub id: Arc<str>,
     /// The id of the JSON object or array that holds the messages.
     pub container: usize,
-    pub records_name_session: bool,
+    pub has_session_id: bool,
     /// The memory that counts towards the limit of an import. This never decreases.
     pub memory: MemoryUsage,
     step: u64,
@@ -181,7 +181,7 @@ impl Conversation {
     /// `format` is `None` if the entry's record fits several formats.
     pub(super) fn add(&mut self, entry: Entry, stamp: Stamp, format: Option<Format>, options: &TrackedOptions) {
         self.step += STEPS_PER_ENTRY;
-        self.records_name_session |= stamp.records_name_session;
+        self.has_session_id |= stamp.has_session_id;
         match entry {
             Entry::UserMessage => self.turn += 1,
             Entry::AssistantMessage(text) => self.set_last_message(&text),

@@ -68,7 +68,7 @@ impl ToolCall {
     pub(super) fn identity(&self, stamp: Stamp) -> Option<Fingerprint> {
         // A random id is unique by itself. A counter such as `call_1` also needs the id of its line. So does any id in
         // a log without a session, because logs of agent benchmarks reuse even long ids.
-        let is_id_unique = self.id.len() >= RANDOM_ID_BYTES_MIN && stamp.records_name_session;
+        let is_id_unique = self.id.len() >= RANDOM_ID_BYTES_MIN && stamp.has_session_id;
         let line_id = if is_id_unique { None } else { Some(stamp.line_id?) };
         Some(Fingerprint::of((line_id, &self.id, &self.name, &self.input)))
     }
@@ -117,7 +117,7 @@ pub(super) struct Stamp {
     /// A hash of the line's `uuid` field and its time.
     pub line_id: Option<Fingerprint>,
     /// Whether the log names a session. Logs of agent benchmarks do not, and they reuse call ids.
-    pub records_name_session: bool,
+    pub has_session_id: bool,
     /// Whether a summary has replaced earlier messages, with no call since. That explains a result without a call.
     pub follows_summary: bool,
 }

@@ -27,7 +27,7 @@ impl Transcripts {
     /// How many orphans are in conversations without a session id, which no other file can continue. A file that has
     /// such orphans, and no readable call, is refused.
     pub(in crate::import) fn calls_with_only_results(&self) -> usize {
-        let standalone = self.conversations.iter().filter(|conversation| !conversation.records_name_session);
+        let standalone = self.conversations.iter().filter(|conversation| !conversation.has_session_id);
         standalone.map(|conversation| conversation.unexplained_orphans().count()).sum()
     }
 

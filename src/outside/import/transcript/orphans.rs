@@ -71,12 +71,12 @@ impl CallIndex {
 fn lookup_key(conversation: &Conversation, orphan: &Orphan) -> Option<Fingerprint> {
     if orphan.is_ambiguous {
         // A retry may follow. The import can join it to the first call only within one session, and by timestamps.
-        let can_join_retry = conversation.records_name_session && orphan.has_time;
+        let can_join_retry = conversation.has_session_id && orphan.has_time;
         if can_join_retry { Some(key_in_session(&orphan.id, &conversation.id)) } else { None }
     } else if orphan.id.len() >= RANDOM_ID_BYTES_MIN {
         // A long id is random, so no other session uses it for a different call.
         Some(key_in_any_session(&orphan.id))
-    } else if conversation.records_name_session {
+    } else if conversation.has_session_id {
         Some(key_in_session(&orphan.id, &conversation.id))
     } else {
         None

@@ -19,11 +19,11 @@ pub(in crate::import) fn join_retries(tasks: Vec<Task>) -> Vec<Task> {
 
     // A task that is joined to a later one leaves its slot empty.
     let mut tasks: Vec<Option<Task>> = tasks.into_iter().map(Some).collect();
-    // The index of each task whose last call has an unknown outcome, by that call's identity.
+    // The index of each task whose last call has an unknown outcome, by that call's `request_hash`.
     let mut unresolved: HashMap<Fingerprint, usize> = HashMap::new();
     for index in by_time {
         let Some(mut task) = tasks[index].take() else { continue };
-        if let Some(slot) = unresolved.remove(&identity(&task, &task.calls[0]))
+        if let Some(slot) = unresolved.remove(&request_hash(&task, &task.calls[0]))
             && let Some(earlier) = tasks[slot].take_if(|earlier| may_precede(earlier, &task))
         {
             task = join(earlier, task);
@@ -31,7 +31,7 @@ pub(in crate::import) fn join_retries(tasks: Vec<Task>) -> Vec<Task> {
 
         let last = &task.calls[task.calls.len() - 1];
         if last.outcome().is_none_or(Outcome::is_ambiguous) {
-            unresolved.insert(identity(&task, last), index);
+            unresolved.insert(request_hash(&task, last), index);
         }
         tasks[index] = Some(task);
     }
@@ -39,7 +39,7 @@ pub(in crate::import) fn join_retries(tasks: Vec<Task>) -> Vec<Task> {
 }
 
 /// A hash of the session, the tool and the arguments, without those that a retry may change, such as a note.
-fn identity(task: &Task, call: &Call) -> Fingerprint {
+fn request_hash(task: &Task, call: &Call) -> Fingerprint {
     let essential_arguments = call.payload_ignoring_caller_ids().map(|payload| payload.essential);
     let session = &task.trace_id;
     let tool = &task.operation;

@@ -70,13 +70,18 @@ fn json(target: &Target) -> String {
 }
 
 fn requests_max(check: Check, target: &Target) -> usize {
-    if target.checks().any(|sent| sent == check) { check.requests_max() } else { 0 }
+    if reason_to_send_nothing(check, target).is_some() { 0 } else { check.requests_max() }
 }
 
-/// The requests of a check, or why it sends none. `replay` and `new-key` calibrate the others, so they always send.
 fn summary(check: Check, target: &Target) -> String {
-    match check.skip_reason(&target.options) {
-        Some(reason) if !check.calibrates() => format!("skipped: {reason}"),
-        _ => check.describe_requests(),
+    match reason_to_send_nothing(check, target) {
+        Some(reason) => format!("skipped: {reason}"),
+        None => check.describe_requests(),
     }
+}
+
+fn reason_to_send_nothing(check: Check, target: &Target) -> Option<&'static str> {
+    // The checks `replay` and `new-key` *calibrate* the probe: they learn how the service normally responds. The other
+    // checks rely on that, so these two send their requests even with `--skip`.
+    if check.calibrates() { None } else { check.skip_reason(&target.options) }
 }

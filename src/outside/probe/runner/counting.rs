@@ -8,6 +8,9 @@
 //! For example, the very first request raises the count from 10 to 13, so one effect is 3 rows. If a later
 //! trial raises the count from 13 to 19, it has two effects, which is a duplicate.
 //!
+//! The probe calls [`Runner::calibrate_count`] to learn the rows per effect. A check then sends its requests, and
+//! calls [`Runner::finish_trial`], which waits for the expected effects and then for the quiet time.
+//!
 //! The count proves something only while it is [`Counting::Reliable`]. The probe stops counting in these cases:
 //!
 //! | State | The count | Possible cause |

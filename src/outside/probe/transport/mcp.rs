@@ -95,7 +95,7 @@ impl Transport {
                     not_started.insert(stdio::Server::start(&self.command).map_err(TransportError::Start)?)
                 }
             };
-            return Ok(Outgoing::Stdio(server.outgoing(message, cancellation)));
+            return Ok(Outgoing::Stdio(server.prepare(message, cancellation)));
         };
 
         let request = http_request(base, message);

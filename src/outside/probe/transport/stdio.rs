@@ -2,6 +2,9 @@
 //!
 //! Each message is one line. A request registers its JSON-RPC id as *pending*, and a background task hands it the line
 //! of the server's output that has the same id. Only [`Server`] holds a strong sender, so dropping it closes the input.
+//!
+//! Sending takes two steps, so that several requests can leave at once. [`Server::prepare`] builds an [`Outgoing`]
+//! message, and [`Outgoing::send`] later writes it and waits for the response.
 
 use std::ffi::OsString;
 use std::sync::Arc;
@@ -47,11 +50,13 @@ impl Server {
     pub(super) fn start(command: &[OsString]) -> Result<Self, StartError> {
         let (process, pipes) = pipes::start_server(command)?;
         let pending = Arc::new(PendingRequests::default());
-        tokio::spawn(dispatch(pipes.incoming, pipes.outgoing.downgrade(), Arc::clone(&pending)));
-        Ok(Self { input: pipes.outgoing, pending, _process: GracefulExit(process) })
+        let server_input = pipes.outgoing;
+        let server_output = pipes.incoming;
+        tokio::spawn(dispatch(server_output, server_input.downgrade(), Arc::clone(&pending)));
+        Ok(Self { input: server_input, pending, _process: GracefulExit(process) })
     }
 
-    pub(super) fn outgoing(&self, message: Request, cancellation: Option<Request>) -> Outgoing {
+    pub(super) fn prepare(&self, message: Request, cancellation: Option<Request>) -> Outgoing {
         // JSON has line breaks only between tokens, so replacing them changes no value.
         let line = message.text.replace(['\r', '\n'], " ");
         let cancellation = cancellation.map(|notification| notification.text);
@@ -109,14 +114,16 @@ pub(in crate::probe) struct Outgoing {
 }
 
 impl Outgoing {
-    /// Sets `sent` to the time of the write.
-    pub(super) async fn send(self, delivery: Delivery, sent: &mut Instant) -> Result<Completion, ClientError> {
+    /// Writes the message, and waits for its response unless it is a notification or is cancelled.
+    ///
+    /// The time of the write goes into `sent_at`, so that the caller has it even if a timeout drops this future.
+    pub(super) async fn send(self, delivery: Delivery, sent_at: &mut Instant) -> Result<Completion, ClientError> {
         let request = self.id.map(|id| self.pending.register(id));
         // Simultaneous copies wait for each other, so that they leave at once.
         if let Delivery::Together { barrier, patience, .. } = &delivery {
             _ = timeout(*patience, barrier.wait()).await;
         }
-        *sent = Instant::now();
+        *sent_at = Instant::now();
         write(&self.input, self.line).await?;
 
         let Some(request) = request else { return Ok(Completion::NotAwaited) };

@@ -41,7 +41,7 @@ impl Builder<'_> {
 
         let calls_by_content = self.calls_by_content();
         for (index, span, request) in unmatched {
-            let same_content = content(&request.key, request).and_then(|content| calls_by_content.get(&content));
+            let same_content = content_hash(&request.key, request).and_then(|content| calls_by_content.get(&content));
             let candidates = same_content.map(Vec::as_slice).unwrap_or_default();
             if let Some(caller) = self.choose_caller(candidates, span) {
                 self.deliver(caller, index, span, request);
@@ -80,7 +80,7 @@ impl Builder<'_> {
             let is_made_by_service = enclosing.is_some_and(|enclosing| self.roles[enclosing] == SpanRole::Delivery);
             if !is_made_by_service
                 && let Some(request) = self.tree.spans[node.span].request()
-                && let Some(content) = content(&node.call.key, request)
+                && let Some(content) = content_hash(&node.call.key, request)
             {
                 by_content.entry(content).or_default().push(node_index);
             }
@@ -155,7 +155,7 @@ impl Builder<'_> {
 }
 
 /// Identifies the idempotency key, or else the exact payload.
-fn content(key: &Key, request: &Request) -> Option<Fingerprint> {
+fn content_hash(key: &Key, request: &Request) -> Option<Fingerprint> {
     match key.text() {
         Some(key) => Some(Fingerprint::of(key)),
         None => Some(request.arguments.as_ref()?.fingerprints?.exact),

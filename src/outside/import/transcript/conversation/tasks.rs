@@ -62,7 +62,7 @@ impl Conversation {
         let last = &writes[writes.len() - 1];
         let mut task = Task {
             trace_id: (!self.id.is_empty()).then(|| Arc::clone(&self.id)),
-            conversation: self.records_name_session.then(|| Fingerprint::of(id)),
+            conversation: self.has_session_id.then(|| Fingerprint::of(id)),
             access: first.access,
             last_message: self.last_messages.get(&last.turn).cloned(),
             is_tool: true,
