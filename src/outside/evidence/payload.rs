@@ -1,5 +1,5 @@
 //! Parses, fingerprints, searches and compares request and response bodies. A caller that expects broken Unicode must
-//! call [`repair_unicode`] first.
+//! call `repair_unicode` first.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
