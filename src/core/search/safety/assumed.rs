@@ -154,7 +154,7 @@ impl ExtraRuns {
     /// The first witness of the assumption with this index that fails the check.
     fn failing_witness(&self, index: usize, forbid: &[Forbid]) -> Option<Failure> {
         let kind = self.assumptions[index].kind;
-        // A refused client causes no duplicate or false report, so `failure_of` would overlook it.
+        // `failure_of` finds only duplicates and false reports, so it would overlook an honest, refused client.
         if kind == AssumptionKind::RequestsAccepted {
             return self.failure_if_never_works(forbid);
         }
