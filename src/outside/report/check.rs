@@ -171,7 +171,7 @@ impl CheckResult {
             #[serde(flatten)]
             run: RunJson<'a>,
         }
-        let run = RunJson::with_warnings(&self.run, self.warnings.clone());
+        let run = RunJson::with_warnings_and_steps(&self.run, self.warnings.clone());
         CheckJson { file, passed: self.passed(), why: &self.why, run }
     }
 }

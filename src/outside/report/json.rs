@@ -167,11 +167,11 @@ impl Serialize for Events<'_> {
 impl<'a> RunJson<'a> {
     /// A run with its warnings and its events.
     fn with_events(run: &'a Trace) -> Self {
-        Self { events: Some(Events(run)), ..Self::with_warnings(run, run.all_warnings()) }
+        Self { events: Some(Events(run)), ..Self::with_warnings_and_steps(run, run.all_warnings()) }
     }
 
-    /// A run with its warnings, and the steps of its harnesses.
-    pub(super) fn with_warnings(run: &'a Trace, warnings: Vec<String>) -> Self {
+    /// A step is an action of a harness, such as saving its key.
+    pub(super) fn with_warnings_and_steps(run: &'a Trace, warnings: Vec<String>) -> Self {
         Self { warnings: Some(warnings), harness_steps: Steps::of(run), ..Self::of(run) }
     }
 
@@ -240,7 +240,7 @@ pub(super) fn object_by_outcome<T: Into<Value>>(value_of: impl Fn(OutcomeKind) -
     OutcomeKind::ALL.into_iter().map(|kind| (kind.name(), value_of(kind))).collect()
 }
 
-/// The charges of the first task. For an observed run, this is the total over all tasks.
+/// The charges of the first task. An observed run's scenario lists only one task, which gets all the charges.
 pub(super) fn first_task_charges(run: &Trace) -> u32 {
     run.tally().charged_each(run.scenario())[0]
 }

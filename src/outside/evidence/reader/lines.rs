@@ -35,7 +35,7 @@ impl Lines {
         let clean = |line: &str| {
             let shortened = keep_ends(line, end_bytes).into_owned();
             let without_echoes = arguments.remove_echoes(shortened, whole_response);
-            without_names(&without_echoes)
+            mask_identifiers(&without_echoes)
         };
         Self { first: clean(&first), last: clean(last), is_cut: first.len().max(last.len()) > 2 * end_bytes }
     }
@@ -60,11 +60,11 @@ fn keep_ends(text: &str, end_bytes: usize) -> Cow<'_, str> {
 }
 
 /// Removes paths, addresses, options and the names of tests and settings, which may contain any word.
-pub(super) fn without_names(line: &str) -> String {
-    line.split_whitespace().map(without_name).collect::<Vec<_>>().join(" ")
+pub(super) fn mask_identifiers(line: &str) -> String {
+    line.split_whitespace().map(mask_identifier).collect::<Vec<_>>().join(" ")
 }
 
-fn without_name(token: &str) -> String {
+fn mask_identifier(token: &str) -> String {
     let bare = token.trim_matches(|letter: char| "\"'`()[]{}<>,.:;".contains(letter));
     if bare.starts_with("HTTP/") {
         // `HTTP/1.1` looks like a path, but shows that the next number is a status.

@@ -329,7 +329,7 @@ fn another_environment_gets_every_refusal_and_warning_but_no_result() {
 
 /// A past warning about call 7, which its own client got for the operation "other".
 const WARNING: Warning =
-    Warning { process: FIRST_GUARD, directory: Some(1), is_repeat: false, is_foreign: false, at: 50 };
+    Warning { process: FIRST_GUARD, directory: Some(1), is_repeat: false, has_other_environment: false, at: 50 };
 /// The same for the operation "same".
 const REPEAT_WARNING: Warning = Warning { is_repeat: true, ..WARNING };
 
@@ -369,7 +369,7 @@ fn a_warned_client_is_recognised_by_its_guard_or_after_a_restart_by_its_director
 
 #[test]
 fn a_warning_in_another_environment_counts_only_if_the_clients_environment_has_changed() {
-    let to_other_environment = Warning { process: OTHER_GUARD, is_foreign: true, ..REPEAT_WARNING };
+    let to_other_environment = Warning { process: OTHER_GUARD, has_other_environment: true, ..REPEAT_WARNING };
     let in_first_environment = Client { process: RESTARTED_GUARD, ..client() };
     assert!(!is_sent_after(to_other_environment, "same", in_first_environment, DEFAULT));
 

@@ -24,8 +24,8 @@ pub(in crate::guard) struct Warning {
     /// Whether the warned request was a repeat.
     pub(in crate::guard) is_repeat: bool,
     /// Whether the warned client had other environment variables than the call. Earlier releases did not store this.
-    #[serde(default)]
-    pub(in crate::guard) is_foreign: bool,
+    #[serde(default, rename = "is_foreign")]
+    pub(in crate::guard) has_other_environment: bool,
     pub(in crate::guard) at: Timestamp,
 }
 
@@ -37,22 +37,26 @@ impl Record {
         if self.warnings.len() == WARNINGS_MAX {
             self.warnings.remove(0);
         }
-        let is_foreign = !self.has_environment(&client.environment);
+        let has_other_environment = !self.has_environment(&client.environment);
         self.warnings.push(Warning {
             process: client.process,
             directory: Some(client.directory),
             is_repeat,
-            is_foreign,
+            has_other_environment,
             at,
         });
     }
 
-    /// A model that reads "Still running" may poll by repeating its call. Each poll has a new record, and would cause a
-    /// new warning. So this new record, which `client` has just made, inherits the previous poll's warnings.
+    /// Copies `client`'s warnings to this new record, so that a model that polls a slow tool is warned only once:
+    ///
+    /// 1. The tool answers call 7 with "Still running".
+    /// 2. The model polls by repeating the call, and gets a warning, which call 7's record keeps.
+    /// 3. It polls again. That request is sent as call 8, which inherits the warning from call 7, the `previous_poll`.
+    /// 4. Call 8 also gets "Still running". Its record already has a warning, so the next poll is sent at once.
     pub(in crate::guard) fn inherit_repeat_warnings(&mut self, previous_poll: &Self, client: Client) {
         let repeat_warnings = previous_poll.warnings_to(client).filter(|warning| warning.is_repeat);
         // The warned client has made this call itself, so it has this call's environment.
-        self.warnings = repeat_warnings.map(|warning| Warning { is_foreign: false, ..warning }).collect();
+        self.warnings = repeat_warnings.map(|warning| Warning { has_other_environment: false, ..warning }).collect();
     }
 
     /// Whether `client` had been warned about this call when its new request, which may be a repeat, arrived.
@@ -63,12 +67,14 @@ impl Record {
             // warning counted, a second email to Ada would go out unquestioned. So a repeat needs its own warning.
             warnings.any(|warning| warning.is_repeat)
         } else {
-            // A warning from before this call was inherited, and is meant only to let further polls through.
-            warnings.any(|warning| warning.at >= self.started_at)
+            // An inherited warning is meant only to let further polls through, and a poll is always a repeat.
+            let is_inherited = |warning: Warning| warning.at < self.started_at;
+            warnings.any(|warning| !is_inherited(warning))
         }
     }
 
-    /// Makes the next repeat get a new warning, because the earlier warnings did not describe the current state.
+    /// Used when the call's state changes, as when a person stops it. No warning has told the client about that yet, so
+    /// its next repeat needs a new one.
     pub(super) fn forget_repeat_warnings(&mut self) {
         self.warnings.retain(|warning| !warning.is_repeat);
     }
@@ -78,23 +84,20 @@ impl Record {
     }
 
     /// Whether `warning` is taken to have gone to `client`. This is a heuristic, because clients have no ID.
-    ///
-    /// Suppose that call 7 came through guard process 1, in the directory `/a`, with the variable `SESSION=x`:
-    ///
-    /// | `client` now comes through | It seems to | So a warning counts if it was given |
-    /// |---|---|---|
-    /// | process 1 | keep one guard running | by process 1 |
-    /// | a new process in `/a`, with `SESSION=x` | restart its guard | in `/a`, with `SESSION=x` |
-    /// | a new process in `/a`, with `SESSION=y` | also change a variable at each restart | in `/a` |
-    ///
-    /// If only a warning by the same process counted, a client that restarts for each request would never get through.
     fn counts_for(&self, warning: &Warning, client: Client) -> bool {
-        let is_same_directory = warning.directory.is_none_or(|directory| directory == client.directory);
+        // The client still uses the guard process that had the call's latest attempt, so that process identifies it.
         if client.process == self.latest_attempt_process {
-            warning.process == client.process
-        } else if self.has_environment(&client.environment) {
-            is_same_directory && !warning.is_foreign
+            return warning.process == client.process;
+        }
+
+        // Some clients start a new guard for each request, so they must be recognised without the process.
+        let is_same_directory = warning.directory.is_none_or(|directory| directory == client.directory);
+        if self.has_environment(&client.environment) {
+            // The call and this client both have `SESSION=x`, say. A warning to `SESSION=y` went to someone else.
+            is_same_directory && !warning.has_other_environment
         } else {
+            // This client may change a variable at each start: it calls with `SESSION=x`, is warned with `y`, and
+            // tries again with `z`. If its variables had to match, it would never get through.
             is_same_directory
         }
     }

@@ -21,7 +21,9 @@ pub(super) fn parse(item: &Value) -> Option<ParsedRecord> {
             ]
         }
         "function_call_output" | "shell_call_output" | "custom_tool_call_output" | "local_shell_call_output" => {
-            vec![Entry::result(id, &item["output"], false)]
+            // `Entry::result` can still find an error in the output itself.
+            let is_flagged_as_error = false;
+            vec![Entry::result(id, &item["output"], is_flagged_as_error)]
         }
         // The API runs a remote MCP tool itself, so the item has both the call and its result.
         "mcp_call" => {

@@ -16,7 +16,7 @@ use retryscope_core::trace::Verdict;
 
 use super::ledger_index;
 use super::state::State;
-use crate::evidence::Assessment;
+use crate::evidence::{Assessment, Ledger};
 use crate::lab::config::options::Options;
 
 /// Why a run tested less than its fault promises.
@@ -63,6 +63,17 @@ impl Shortfall {
     }
 }
 
+/// What made the client fail.
+#[derive(PartialEq, Eq)]
+enum FailureCause {
+    /// It fails by itself: this run had no fault, or the client failed in the baseline too.
+    Client,
+    /// It did not fail in the baseline, so the fault made the difference.
+    Fault,
+    /// There is no baseline to compare with.
+    Unknown,
+}
+
 impl State {
     /// `None` if the run tested what it was meant to.
     pub(super) fn shortfall(&self, assessment: &Assessment, options: &Options) -> Option<Shortfall> {
@@ -80,7 +91,7 @@ impl State {
     fn failed_client_shortfall(&self, assessment: &Assessment, options: &Options) -> Option<Shortfall> {
         // A run that fails anyway needs no shortfall. `--at-most-once` also accepts a run without any effect.
         let could_pass = assessment.verdict == Some(Verdict::ExactlyOnce) || options.at_most_once;
-        let fails_by_itself = self.live.calls() > 0 && self.is_failure_unprovoked();
+        let fails_by_itself = self.live.calls() > 0 && self.failure_cause() == FailureCause::Client;
         if could_pass && fails_by_itself { Some(Shortfall::FailsWithoutFault) } else { None }
     }
 
@@ -91,14 +102,15 @@ impl State {
         if !has_sent_request {
             return None;
         }
-        if self.is_failure_unprovoked() {
-            return Some(Shortfall::FailsWithoutFault);
+        match self.failure_cause() {
+            FailureCause::Client => return Some(Shortfall::FailsWithoutFault),
+            FailureCause::Fault => return None,
+            FailureCause::Unknown => {}
         }
-        if self.current.earlier_baseline.as_ref().is_some_and(|baseline| !baseline.has_client_failed) {
-            // The client can work with the mock, so it was the fault that made it fail.
-            return None;
-        }
-        let has_every_task_succeeded = self.evidence.as_ref()?.ledger.is_fully_acknowledged();
+
+        // Only the deprecated `Engine::work_elsewhere` runs without evidence. It skips the checks that need a ledger.
+        let Some(evidence) = &self.evidence else { return None };
+        let has_every_task_succeeded = evidence.ledger.is_fully_acknowledged();
         if has_every_task_succeeded {
             return Some(Shortfall::FailsAfterSuccess);
         }
@@ -108,10 +120,15 @@ impl State {
         if may_be_login { Some(Shortfall::WriteNotIdentified) } else { None }
     }
 
-    /// Whether the client's failure needed no fault: this run had none, or the client failed in the baseline too.
-    fn is_failure_unprovoked(&self) -> bool {
-        self.is_fault_free()
-            || self.current.earlier_baseline.as_ref().is_some_and(|baseline| baseline.has_client_failed)
+    fn failure_cause(&self) -> FailureCause {
+        if self.is_fault_free() {
+            return FailureCause::Client;
+        }
+        match &self.current.earlier_baseline {
+            Some(baseline) if baseline.has_client_failed => FailureCause::Client,
+            Some(_) => FailureCause::Fault,
+            None => FailureCause::Unknown,
+        }
     }
 
     /// Checks in turn that the fault was injected, that it hit a write, and that it was more than a harmless delay.
@@ -122,24 +139,28 @@ impl State {
             // A fault can also be planned for, say, the second lookup. It has hit if the client sent at least two.
             let has_hit_lookup = plan.lookups.iter().any(|fault| fault.lookup.get() as usize <= live.lookups());
             // A run without any call gets a more specific message elsewhere.
-            let is_missed = live.calls() > 0 && !plan.is_empty() && !has_hit_lookup;
-            return is_missed.then_some(Shortfall::NotInjected);
+            let is_not_injected = live.calls() > 0 && !plan.is_empty() && !has_hit_lookup;
+            return is_not_injected.then_some(Shortfall::NotInjected);
         };
 
-        let ledger = &self.evidence.as_ref()?.ledger;
-        // `succeeded_without_effect` looks at the call's whole task, including its retries.
-        let has_hit_only_tasks_without_effect =
-            live.faulted_calls().all(|call| ledger.succeeded_without_effect(ledger_index(call)));
-        let tasks_with_effect = assessment.effective;
-        // For example, the fault hit a login, whose retry succeeded, and the client then failed without any effect.
-        let stopped_before_write =
-            has_hit_only_tasks_without_effect && tasks_with_effect == 0 && self.has_client_failed();
-        // Or the client went on after that login, and its write took effect once without meeting any fault.
-        let would_pass_untested = assessment.verdict == Some(Verdict::ExactlyOnce) && !assessment.has_tested_effect;
-        if stopped_before_write || would_pass_untested {
+        let Some(evidence) = &self.evidence else { return None };
+        if self.fault_missed_write(assessment, &evidence.ledger) {
             return Some(Shortfall::MissedWrite { request: first_faulted_call });
         }
+        self.longest_outlasted_delay(&evidence.ledger).map(Shortfall::DelayOutlasted)
+    }
 
-        self.longest_outlasted_delay(ledger).map(Shortfall::DelayOutlasted)
+    /// Suppose that a client logs in and then orders, and that the fault hits the login. That shows in two ways.
+    fn fault_missed_write(&self, assessment: &Assessment, ledger: &Ledger) -> bool {
+        // The client goes on, and its order takes effect once without meeting any fault.
+        if assessment.verdict == Some(Verdict::ExactlyOnce) && !assessment.has_tested_effect {
+            return true;
+        }
+
+        // Or the client fails before it orders. The login, or its retry, has succeeded without any effect.
+        let has_hit_only_non_writes =
+            self.live.faulted_calls().all(|call| ledger.succeeded_without_effect(ledger_index(call)));
+        let has_written_nothing = assessment.effective == 0;
+        has_hit_only_non_writes && has_written_nothing && self.has_client_failed()
     }
 }

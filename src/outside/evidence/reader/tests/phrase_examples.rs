@@ -1,8 +1,15 @@
-//! Checks `assets/phrases.txt`. Each section of that file is a [`List`], and each line has a phrase and an example.
+//! Checks `assets/phrases.txt`, which has the phrases by which the reader classifies a tool's response:
 //!
-//! `read_flagged` reads an example as the result of the tool `pay` with `"isError": true`, and `read_unflagged` as a
-//! result without that flag. `read_logged` reads it as a result in a log, and `read_http` as a body. All return the
-//! [`Rule`] that classifies the result.
+//! ```text
+//! [timeout]
+//! timed out | The upstream request timed out after 30s
+//! ```
+//!
+//! The heading names a [`List`], and each line is `phrase | example`. This example must contain "timed out", and the
+//! reader must classify it as [`Rule::Timeout`].
+//!
+//! The `read_*` helpers classify an example. `read_flagged` takes it as a result of the tool `pay` with the flag
+//! `"isError": true`, `read_unflagged` as one without, `read_logged` as a result in a log, and `read_http` as a body.
 
 use super::super::phrases::{self, List};
 use super::*;
@@ -12,7 +19,7 @@ fn every_phrase_occurs_in_its_example_which_is_read_as_its_list_promises() {
     let mut wrong = Vec::new();
     for (phrase, example) in phrases::entries() {
         // Some phrases match only after paths and the like are simplified, as `HTTP/1.1 503` is to `HTTP 503`.
-        let occurs = occurs_in(&phrase, example) || occurs_in(&phrase, &lines::without_names(example));
+        let occurs = occurs_in(&phrase, example) || occurs_in(&phrase, &lines::mask_identifiers(example));
         if !occurs || !has_expected_reading(phrase.list, example) {
             wrong.push(format!(
                 "{:?}: {example}: {:?}, {:?}",
@@ -26,10 +33,14 @@ fn every_phrase_occurs_in_its_example_which_is_read_as_its_list_promises() {
 }
 
 fn occurs_in(phrase: &phrases::Phrase, text: &str) -> bool {
-    // The reader matches each name and string of JSON by itself. To separate them here too, `{"ok":false}` becomes
-    // `{:ok::false}`, because `split` starts a new clause at each colon.
-    let words = phrases::split(&text.replace('"', ":"));
+    let words = phrases::split(&separate_json_strings(text));
     (0..words.len()).any(|start| phrase.find_at(&words, start).is_some())
+}
+
+/// The phrase `^ok$` matches only if "ok" is a whole clause. A colon ends a clause, so replacing the quotes lets that
+/// phrase match in `{"ok":false}`. The reader has no need for this, because it parses the JSON.
+fn separate_json_strings(text: &str) -> String {
+    text.replace('"', ":")
 }
 
 fn has_expected_reading(list: List, example: &str) -> bool {
@@ -38,19 +49,24 @@ fn has_expected_reading(list: List, example: &str) -> bool {
     let both_are = |rule| flagged == rule && unflagged == rule;
     match list {
         // Failures that are recognised even without the flag.
+        // "The request timed out", or just "Timeout".
         List::Timeout | List::BareTimeout => both_are(Rule::Timeout),
         List::Disconnect => both_are(Rule::Disconnect),
         List::ServerError => both_are(Rule::ServerError(500)),
         List::GatewayTimeout => both_are(Rule::ServerError(504)),
         List::Killed => both_are(Rule::Killed),
         List::UnknownOutcome => both_are(Rule::UnknownOutcome),
+        // "HTTP 404".
         List::Status => matches!(unflagged, Rule::RelayedStatus(_) | Rule::ServerError(_)),
         List::ErrorOpening => unflagged.kind() == Kind::OrdinaryError,
 
         // Phrases that classify a flagged error.
+        // "Keeps timing out" and "statement timeout".
         List::Wait | List::TimeoutWord => flagged == Rule::Timeout,
         List::Aborted => flagged == Rule::Aborted,
+        // "EOF", or a channel ("socket") together with a break ("reset").
         List::Network | List::Channel | List::Break => flagged == Rule::Disconnect,
+        // "The bank gave a 502".
         List::StatusNumber => matches!(flagged, Rule::ServerError(_)),
         List::Uncertainty => flagged == Rule::UnknownOutcome,
         List::InvalidOutput => flagged == Rule::InvalidOutput,
@@ -77,11 +93,13 @@ fn has_expected_reading(list: List, example: &str) -> bool {
 
         // Success and progress.
         List::Confirmation => unflagged == Rule::Confirmed,
+        // "Still processing", "Process is running" and `{"running":true}`.
         List::Running | List::RunningProcess | List::RunningFlag => unflagged == Rule::StillRunning,
 
         // Responses to a repeated request. `EitherState` is "already processed or in progress", which proves neither.
         List::InProgress => says_in_progress(example),
         List::EitherState => !says_in_progress(example),
+        // "The key exists, but has yet to finish".
         List::Unfinished => read_http(409, example) == Rule::KeyInUse && !reports_completion(example),
         List::Completed => reports_completion(example),
         // "Order already exists" is a final conflict, and not a request that is still running.
@@ -90,6 +108,7 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         // JSON members. Each example of a detail holds a timeout, as in `{"ok":false,"code":"ETIMEDOUT"}`.
         List::ErrorDetail => unflagged == Rule::Timeout,
         List::UnknownState => unflagged.is_ambiguous(),
+        // All these examples report a failure, even under HTTP 200. That of a `SuccessFlag` is, say, `{"ok":false}`.
         List::ErrorMember
         | List::FailureFlag
         | List::SuccessFlag

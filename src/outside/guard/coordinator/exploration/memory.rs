@@ -65,7 +65,7 @@ impl Table for MemoryJournal {
                 // Pretend that the warned request had this call's arguments.
                 Some(Defect::CountsWarningToOtherCall) => warning.is_repeat = true,
                 // Pretend that the warned client had this call's environment variables.
-                Some(Defect::CountsForeignWarning) => warning.is_foreign = false,
+                Some(Defect::CountsForeignWarning) => warning.has_other_environment = false,
                 _ => {}
             }
         }

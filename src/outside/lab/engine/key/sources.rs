@@ -21,7 +21,7 @@ pub(crate) struct KeySources<'a> {
 }
 
 impl KeySources<'_> {
-    /// The value of the header, field or query parameter that `--key` names. It identifies a task, as an order ID does.
+    /// With `--key order_id`, the value of the header, field or query parameter `order_id` names the request's task.
     pub(in crate::lab::engine) fn task_name(self, name: &str) -> Option<String> {
         let in_header = self.header(|other| other.eq_ignore_ascii_case(name)).map(|(_, value)| value.to_owned());
         in_header.or_else(|| payload::find_field(self.payload, name)).or_else(|| payload::find_field(self.query, name))
@@ -98,8 +98,8 @@ fn read_field(tree: &Value, name: &str, matching: NameMatching) -> Option<(Strin
             // `find_field` does not say where the value was, so a second search finds its path.
             let value = payload::find_field(tree, name)?;
             let last_step = steps.next_back()?;
-            let is_named = |field: &str| field.eq_ignore_ascii_case(name) || field.eq_ignore_ascii_case(last_step);
-            let path = path_to(tree, &is_named, &value).unwrap_or_else(|| name.to_owned());
+            let name_matches = |field: &str| field.eq_ignore_ascii_case(name) || field.eq_ignore_ascii_case(last_step);
+            let path = path_to(tree, &name_matches, &value).unwrap_or_else(|| name.to_owned());
             Some((path, value))
         }
     }
@@ -121,18 +121,20 @@ fn child<'a>(value: &'a Value, step: &str) -> Option<&'a Value> {
     }
 }
 
-/// The dotted path to the first field that has the value `key`, and a name that `is_named` accepts.
-fn path_to(value: &Value, is_named: &dyn Fn(&str) -> bool, key: &str) -> Option<String> {
-    match value {
+/// The dotted path to the first field that has `wanted_value`, and a name that `name_matches` accepts.
+fn path_to(tree: &Value, name_matches: &dyn Fn(&str) -> bool, wanted_value: &str) -> Option<String> {
+    match tree {
         Value::Object(members) => {
             if let Some((name, _)) =
-                members.iter().find(|(name, member)| is_named(name) && unquoted_text(member) == key)
+                members.iter().find(|(name, member)| name_matches(name) && unquoted_text(member) == wanted_value)
             {
                 return Some(name.clone());
             }
-            members.iter().find_map(|(name, member)| Some(format!("{name}.{}", path_to(member, is_named, key)?)))
+            members
+                .iter()
+                .find_map(|(name, member)| Some(format!("{name}.{}", path_to(member, name_matches, wanted_value)?)))
         }
-        Value::Array(items) => items.iter().find_map(|item| path_to(item, is_named, key)),
+        Value::Array(items) => items.iter().find_map(|item| path_to(item, name_matches, wanted_value)),
         _ => None,
     }
 }
