@@ -77,7 +77,8 @@ fn play(options: &ChallengeArgs) -> Result<u8, Failure> {
     if options.room.is_some() && !on_a_terminal() {
         return Err("--room needs a terminal to show its address in".to_owned().into());
     }
-    let progress_file = if options.no_save { None } else { challenge_progress::path() };
+    let saves_progress = !options.no_save;
+    let progress_file = if saves_progress { challenge_progress::path() } else { None };
     if options.reset {
         if let Some(file) = &progress_file {
             challenge_progress::delete(file)?;
@@ -93,7 +94,7 @@ fn play(options: &ChallengeArgs) -> Result<u8, Failure> {
     };
     // If `from_files` is empty, this lists the built-in challenges.
     let mut challenges = retryscope_screen::internal::challenges(from_files, progress);
-    challenges.is_kept = !options.no_save;
+    challenges.is_kept = saves_progress;
     if !on_a_terminal() {
         // Only the built-in challenges are grouped under headings.
         let headings = if options.files.is_empty() { HEADINGS.as_slice() } else { &[] };

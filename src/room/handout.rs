@@ -24,8 +24,8 @@ pub(super) const PATH: &str = "/lesson.html";
 const NOT_OFFERED: Rejection = (StatusCode::NOT_FOUND, "not found");
 const PREPARING: Rejection = (StatusCode::SERVICE_UNAVAILABLE, "the lesson is being prepared: try again in a moment");
 
-/// Makes `room` offer `lesson` once the talk that `phones` follow reaches its summary. A quiz is never offered, because
-/// the file would hold its answers.
+/// Starts exporting `lesson`, for the audience to download once the talk reaches its summary. `phones` is the screen's
+/// link to `room`. A quiz is never offered, because the file would hold its answers.
 pub fn offer_lesson(room: &Room, phones: &mut Phones, lesson: &LessonState) -> io::Result<()> {
     if lesson.is_quiz() {
         return Ok(());
@@ -36,7 +36,7 @@ pub fn offer_lesson(room: &Room, phones: &mut Phones, lesson: &LessonState) -> i
         Handout { has_reached_summary: summary_signal(phones), is_withheld: false, export: Arc::clone(&export) };
 
     let lesson = lesson.clone();
-    // The projector says that the handout is being prepared, until this cell is set.
+    // This cell is shared with the screen, which says that the handout is being prepared until the thread sets it.
     let export_succeeded = announce_handout(phones);
     let run_export = move || {
         let ascii = false;

@@ -192,8 +192,8 @@ pub fn summary_sentences(app: &App) -> Vec<String> {
 }
 
 /// Whether a summary states the reported status once, above its table, and not in each cell.
-pub fn totals_name_common_report(app: &App) -> bool {
-    app.with_page_input(summary::totals_name_common_report)
+pub fn says_all_runs_report_same(app: &App) -> bool {
+    app.with_page_input(summary::says_all_runs_report_same)
 }
 
 /// A description in everyday words of one of the summary's four faults.

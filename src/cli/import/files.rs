@@ -49,7 +49,7 @@ pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<Fil
     // An agent may save long tool results in files of their own. Those are skipped without being read.
     let mut files_without_log: Vec<&Path> = tool_results.iter().map(PathBuf::as_path).collect();
 
-    // `--trace` keeps only one trace of a file, so the file may have any size.
+    // With `--trace ID`, the importer keeps only the entries with that trace ID, so the file may have any size.
     let size_limit = if options.selection.trace.is_some() { u64::MAX } else { FILE_BYTES_MAX };
     let mut analysis = progress::with_bar("import", |progress| {
         let mut meter = Meter { progress, done: 0, total: files.iter().map(|file| file.bytes).sum() };
@@ -106,6 +106,7 @@ fn read(listed: &ListedFile, importer: &mut Importer, meter: &mut Meter<'_>) -> 
     let path = listed.path.as_path();
     let file_error = |error: ImportError| FileError::new(path, error);
     let file = input::open_bytes(path).map_err(|error| file_error(error.into()))?;
+    // `decode` decompresses the file if necessary, and converts it to UTF-8.
     let mut text = match import::decode(MeteredReader { reader: file, meter }) {
         // A directory also holds unrelated files, which must not fail the import. So the importer takes a second look.
         // It reports an error if the file may be a log in an unsupported format, and otherwise skips the file.

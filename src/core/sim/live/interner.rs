@@ -6,7 +6,7 @@
 //! - Its *fingerprint* is the same for all equal arguments: it is the first of their ids.
 //! - Its *look-alike class* is the same for all arguments that agree in the fields that a lookup compares.
 //!
-//! For example, two charges of $49.00 to `acme` with different descriptions have two fingerprints, but one class.
+//! For example, two charges of $49.00 to `acme` with different descriptions have two fingerprints, but look alike.
 
 use std::collections::BTreeMap;
 
@@ -50,7 +50,7 @@ pub struct Newest {
 
 #[derive(Debug)]
 pub(super) struct Interner {
-    /// How the service tells the arguments apart.
+    /// For each `ArgsId`, an [`ArgsClass`]: the pair of its fingerprint and its look-alike class.
     pub(super) classes: ArgsClasses,
     /// The kind of write that the service performs, such as a charge. It decides which fields a lookup compares.
     effect: Effect,
@@ -109,7 +109,7 @@ impl Interner {
         id
     }
 
-    /// Adds arguments that the trace has already numbered to `self.args`, and records their fingerprint and class.
+    /// Adds arguments that the trace has already numbered to `self.args`, and records their [`ArgsClass`].
     /// Call it in the order of the ids, because `classes` is indexed by them.
     pub(super) fn register_args(&mut self, args: &Args, id: ArgsId) {
         // If equal arguments are already registered, their id stays and serves as the fingerprint.

@@ -21,7 +21,7 @@ pub(super) struct TypedCount {
 
 impl LessonState {
     pub(crate) fn start_typing_counts(&mut self) {
-        // From now on an audience answers, and not a single user.
+        // `room` means that an audience answers instead of a single user, even without `--room`.
         self.room = true;
         self.start_typing_option(0);
     }

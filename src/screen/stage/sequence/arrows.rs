@@ -40,16 +40,15 @@ const LANE_PITCH: u16 = 2;
 pub(super) struct VisibleLane<'a> {
     pub(super) lane: &'a Lane,
     pub(super) x: u16,
-    /// The last row that it reaches.
-    pub(super) end: usize,
-    /// Whether it turns towards its receiver in that row.
+    pub(super) last_row: usize,
+    /// Whether it turns towards its receiver in its last row.
     pub(super) has_turned: bool,
 }
 
 impl VisibleLane<'_> {
     pub(super) fn passes(&self, row: usize) -> bool {
         // A lane has no `departure_row` if its message left before the first row.
-        self.lane.departure_row.is_none_or(|top| top <= row) && row <= self.end
+        self.lane.departure_row.is_none_or(|top| top <= row) && row <= self.last_row
     }
 }
 
@@ -118,7 +117,7 @@ impl Stage<'_> {
     fn draw_junction(&self, frame: &mut Frame<'_>, y: u16, index: usize, lane: &Lane, passing: &[&VisibleLane<'_>]) {
         let x = self.lane_x(lane);
         let overlaps_and_continues =
-            |visible: &&VisibleLane<'_>| visible.x == x && visible.lane != lane && visible.end > index;
+            |visible: &&VisibleLane<'_>| visible.x == x && visible.lane != lane && visible.last_row > index;
         if passing.iter().any(overlaps_and_continues) {
             let appearance = self.scene.appearance;
             let is_departure = lane.departure_row == Some(index);
@@ -172,10 +171,10 @@ impl Stage<'_> {
             // that is in view.
             let row_below_lane = (end + 1).min(in_view.end);
             let is_covered = visible_lanes.last().is_some_and(|previous| {
-                previous.x == x && previous.passes(in_view.start) && previous.end >= row_below_lane
+                previous.x == x && previous.passes(in_view.start) && previous.last_row >= row_below_lane
             });
             if !is_covered {
-                visible_lanes.push(VisibleLane { lane, x, end, has_turned });
+                visible_lanes.push(VisibleLane { lane, x, last_row: end, has_turned });
             }
         }
         visible_lanes
@@ -214,7 +213,7 @@ impl Stage<'_> {
             put(frame, (visible.x, line.y), appearance.branch(stroke), 1, style);
             return;
         }
-        let is_head = index == visible.end && !visible.has_turned;
+        let is_head = index == visible.last_row && !visible.has_turned;
         let symbol = if is_head { appearance.arrowhead(DOWN) } else { appearance.line_symbol(stroke, UP | DOWN) };
         put(frame, (visible.x, line.y), symbol, 1, style);
     }

@@ -100,6 +100,7 @@ fn exit_without_record(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Exit> {
             })
         }
         ActionSubject::Other(index) => match trace.event(index)?.what {
+            // The harness found the result in its own cache, and sent nothing.
             EventKind::Remembered => Some(Exit { line: LineId::Cache, reaction: Reaction::Completed }),
             // No lookup was possible.
             EventKind::NothingToRead { .. } => Some(after_failed_lookup),

@@ -1,4 +1,7 @@
-//! The sentences about a finished game. A win lists its moves, its cause and its fix. A defeat says how close it was.
+//! The sentences about a finished game, in which the player tried to make an agent go wrong, as by charging twice.
+//!
+//! A win lists the player's [`moves`], the [`cause`] of the outcome, and the [`remedy`] that would have prevented it.
+//! After a defeat, [`near_miss`] says how close the player came.
 
 use retryscope_core::internal::challenge::{DeadlineKind, Game, Move, PlayedMove, Trick, deadlines_at};
 use retryscope_core::internal::circumstance::CircumstanceKind;
@@ -8,7 +11,7 @@ use retryscope_core::internal::spec::{KeySource, Pin, RunSpec};
 use retryscope_core::model::text::capital;
 use retryscope_core::model::{AgentId, SimDuration, Time};
 use retryscope_core::trace::event::any_event;
-use retryscope_core::trace::{Event, EventKind, MessageId, Refusal, Snapshot, Trace};
+use retryscope_core::trace::{ChargeId, Event, EventKind, MessageId, Refusal, Snapshot, Trace};
 
 use crate::explain::causes::{History, StageAnchor};
 use crate::explain::wording::{agent_name, message_name};
@@ -69,7 +72,8 @@ fn describe_first_crash(trace: &Trace) -> Option<String> {
     })
 }
 
-/// The changes that this run needs, and what they depend on.
+/// The changes that correct this run, and then a closing remark. For example: `After a timeout, retry instead of
+/// reporting "completed". The service already honours keys.`
 pub(crate) fn remedy(run: &RunSpec, fix: &RunFix) -> String {
     let mut sentences = Vec::new();
     // With several operations, the ID tells them apart, so start with the recipe's first step: "Name the operation".
@@ -77,27 +81,32 @@ pub(crate) fn remedy(run: &RunSpec, fix: &RunFix) -> String {
         sentences.push(recipe::STEPS[0].to_owned());
     }
     sentences.extend_from_slice(&fix.needed);
-    sentences.push(specific_condition(run, fix).unwrap_or_else(|| fix.closing_remark.to_owned()));
+    sentences.push(closing_remark(run, fix));
     sentences.join(" ")
 }
 
-/// What the fix depends on, if this run allows a more specific sentence than `fix.closing_remark`.
-fn specific_condition(run: &RunSpec, fix: &RunFix) -> Option<String> {
+/// Every fix comes with a general remark. The game has its own in two cases.
+fn closing_remark(run: &RunSpec, fix: &RunFix) -> String {
     if fix.changes_service {
-        // Say what the agent can do until the service has changed.
-        return is_safe_if_sent_once(run).then(|| "Until then, the agent is safe only if it sends once.".to_owned());
+        // The previous sentences ask for a change to the service, so say what the agent can do meanwhile.
+        if is_safe_if_sent_once(run) {
+            return "Until then, the agent is safe only if it sends once.".to_owned();
+        }
+    } else if let Some(margin) = resend_margin(&fix.spec) {
+        return format!("That leaves a resend {} to arrive.", margin.human());
     }
-    let never_resends = fix.spec.key().pin().is_some_and(Pin::sends_once);
-    if never_resends { None } else { resend_margin(&fix.spec) }
+    fix.closing_remark.to_owned()
 }
 
-/// How slow a resend may be, if the service forgets its keys. If it keeps them for 60 s, and the harness resends for
-/// 45 s, the last resend has 15 s to arrive.
-fn resend_margin(fixed: &RunSpec) -> Option<String> {
+/// How slow a resend may be, if the service forgets its keys. A harness resends only during its pin's `key_lifetime`.
+/// If that is 45 s, and the service keeps keys for 60 s, the last resend has 15 s to arrive.
+fn resend_margin(fixed: &RunSpec) -> Option<SimDuration> {
+    let pin = fixed.key().pin()?;
+    if pin.sends_once() {
+        return None;
+    }
     let retention = fixed.settings().contract.retention.limit()?;
-    let resend_period = fixed.key().pin()?.key_lifetime;
-    let margin_ms = retention.as_ms().checked_sub(resend_period.as_ms())?;
-    Some(format!("That leaves a resend {} to arrive.", SimDuration::ms(margin_ms).human()))
+    retention.as_ms().checked_sub(pin.key_lifetime.as_ms()).map(SimDuration::ms)
 }
 
 fn is_safe_if_sent_once(run: &RunSpec) -> bool {
@@ -111,35 +120,45 @@ fn is_safe_if_sent_once(run: &RunSpec) -> bool {
 
 /// What stopped the last repeat from taking effect, and by how much: "Request 2 arrived 5 s before the key expired."
 pub(crate) fn near_miss(trace: &Trace) -> Option<String> {
-    let name = |id: MessageId| capital(&message_name(trace, trace.message(id)));
     trace.events().iter().rev().find_map(|event| match event.what {
-        EventKind::Replayed { request, charge } => {
-            if let Some(gap) = time_to_deadline(trace, event.at, DeadlineKind::KeyExpires) {
-                return Some(format!("{} arrived {gap} before the key expired.", name(request)));
-            }
-            // A crash can leave a key without a charge. Skip the replay of such a key.
-            let effect = trace.ledger().get(charge?.index())?;
-            let id = trace.effect_id(effect.id);
-            let contract = &trace.scenario().contract;
-            // If the key stays locked until the work ends, an earlier repeat would not have charged either, so give no
-            // time.
-            let lock_outlasts_work = contract.lock.holds(contract.processing);
-            Some(if lock_outlasts_work {
-                format!("{} had the same key as {id}, so the service returned that.", name(request))
-            } else {
-                format!("{} arrived {} after {id} was finished.", name(request), event.at.since(effect.at).human())
-            })
-        }
+        EventKind::Replayed { request, charge } => replay_near_miss(trace, event.at, request, charge),
         EventKind::Refused { refusal: Refusal::InProgress, request } => {
             let gap = time_to_deadline(trace, event.at, DeadlineKind::LockExpires)?;
-            Some(format!("{} arrived {gap} before the lock expired.", name(request)))
+            Some(format!("{} arrived {gap} before the lock expired.", capitalised_name(trace, request)))
         }
         EventKind::Read { lookup, found: Some(charge), .. } => {
             let gap = event.at.since(trace.ledger().get(charge.index())?.at).human();
-            Some(format!("{} found {}, which was {gap} old.", name(lookup), trace.effect_id(charge)))
+            Some(format!("{} found {}, which was {gap} old.", capitalised_name(trace, lookup), trace.effect_id(charge)))
         }
         _ => None,
     })
+}
+
+/// The service recognised the key of `request`, and replayed its response. Says whether other timing could have won.
+fn replay_near_miss(trace: &Trace, at: Time, request: MessageId, charge: Option<ChargeId>) -> Option<String> {
+    // Too early: the service would have forgotten the key later.
+    if let Some(gap) = time_to_deadline(trace, at, DeadlineKind::KeyExpires) {
+        return Some(format!("{} arrived {gap} before the key expired.", capitalised_name(trace, request)));
+    }
+
+    // A crash can leave a key without a charge. Skip the replay of such a key.
+    let effect = trace.ledger().get(charge?.index())?;
+    let id = trace.effect_id(effect.id);
+    let name = capitalised_name(trace, request);
+
+    // A service locks a key to keep repeats out while it works. If the lock lasts 10 s and the work 30 s, a repeat can
+    // charge again in between, so this one came too late. If the lock outlasts the work, there is no such gap.
+    let contract = &trace.scenario().contract;
+    let lock_outlasts_work = contract.lock.holds(contract.processing);
+    Some(if lock_outlasts_work {
+        format!("{name} had the same key as {id}, so the service returned that.")
+    } else {
+        format!("{name} arrived {} after {id} was finished.", at.since(effect.at).human())
+    })
+}
+
+fn capitalised_name(trace: &Trace, message: MessageId) -> String {
+    capital(&message_name(trace, trace.message(message)))
 }
 
 /// The time from `now` until a timer of this kind fires, such as "5 s". `None` if no such timer is running.

@@ -51,7 +51,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, cel
 
     let caveat = caveat::of_run(run);
     // A cell shows only its count if that tells the outcome, and a sentence on the page gives every run's report.
-    if is_count_enough(kind, caveat) && super::totals_name_common_report(input) {
+    if is_count_enough(kind, caveat) && super::says_all_runs_report_same(input) {
         count::draw(frame, area, input, run, run.end());
     } else {
         draw_with_outcome(frame, area, input, run, &tally, kind, caveat);

@@ -48,7 +48,7 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
 /// Adds the circumstances below a lesson page's own text. If that text is only a headline, and all runs report the
 /// same, the totals come first: `All 16 runs report "completed", …`.
 pub(super) fn add_to_page(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
-    if super::totals_name_common_report(input) && input.lesson.staging().headline.is_some() {
+    if super::says_all_runs_report_same(input) && input.lesson.staging().headline.is_some() {
         add_totals(text, input, columns);
     }
     text.add(Priority::Required, circumstances::line(input.view, "In each run,", columns));
@@ -102,7 +102,7 @@ pub(super) fn totals_sentence(input: &PageInput<'_>, columns: usize) -> String {
     let runs = counts.all();
     let duplicates = grid.cells().filter(|cell| has_duplicate(grid, *cell)).count() as u64;
 
-    if super::totals_name_common_report(input)
+    if super::says_all_runs_report_same(input)
         && let Some(report) = grid.common_report()
     {
         let duplicates = match duplicates {

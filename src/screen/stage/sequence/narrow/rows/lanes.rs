@@ -34,24 +34,24 @@ impl Stage<'_> {
         lanes_in_row: &[&VisibleLane<'_>],
     ) {
         let appearance = self.scene.appearance;
-        let index = areas.index;
+        let row = areas.index;
         let rightmost_departure_x = lanes_in_row
             .iter()
-            .filter(|visible| visible.lane.departure_row == Some(index))
+            .filter(|visible| visible.lane.departure_row == Some(row))
             .map(|visible| visible.x)
             .max();
         for visible in lanes_in_row {
             let (role, stroke) = self.lane_style(visible.lane);
             let goes_to_service = self.scene.trace.message(visible.lane.message).is_outbound();
             let (sender_side, receiver_side) = if goes_to_service { (LEFT, RIGHT) } else { (RIGHT, LEFT) };
-            let symbol = if visible.lane.departure_row == Some(index) {
+            let symbol = if visible.lane.departure_row == Some(row) {
                 // If several lanes start in one row, the rightmost has the corner, and the others branch off the line.
                 let is_branch = Some(visible.x) != rightmost_departure_x;
                 if is_branch { appearance.branch(stroke) } else { appearance.line_symbol(stroke, DOWN | sender_side) }
-            } else if visible.lane.landing_row == Some(index) && has_clock_reached_event {
+            } else if visible.lane.landing_row == Some(row) && has_clock_reached_event {
                 // The lane turns towards its receiver only once the clock has reached this row.
                 appearance.line_symbol(stroke, UP | receiver_side)
-            } else if index == visible.end {
+            } else if row == visible.last_row {
                 // The message is still in flight, and has got as far as this row.
                 appearance.arrowhead(DOWN)
             } else {

@@ -1,11 +1,13 @@
 //! Shows how a model's tool call became a request, in the rows above that request's attempt.
 //!
 //! The stage usually draws an attempt as one row, `attempt 2`. But suppose that the model writes "March invoice", and
-//! rewords its retry as "Bill for March". Those words explain the run, so each call is *quoted*, in one of three
-//! layouts. Here, `>` marks the attempt's own row:
+//! rewords its retry as "Bill for March". Those words explain the run, so each call is *quoted*.
+//!
+//! The caller has decided whether a call deserves a quote ([`CallDisplay`]). This file picks a [`CallLayout`], adds
+//! its rows, and picks the matching [`AttemptText`] for the attempt's own row, marked `>`. Three layouts can quote:
 //!
 //! ```text
-//!   usual                             with the record in a box           several runs side by side
+//!   UsualQuote                        BoxedRecord                        SideBySideQuote
 //!
 //!   model writes a call with          model writes "March invoice"
 //!   description: "March invoice"      ┏━ harness saves ━━ key 25D8 ┓
@@ -46,77 +48,71 @@ impl Request {
     }
 }
 
-/// The layout of the rows above an attempt, whereas a [`CallDisplay`] says only whether the call deserves a quote.
-/// `previous` are the arguments of the call before this one.
+/// The rows above an attempt. `previous` are the arguments of the call before this one.
 #[derive(Clone, Copy)]
-enum CallRows {
+enum CallLayout {
+    /// The attempt's row stands alone.
     None,
-    /// One row that quotes nothing: `model wants a charge`.
-    ModelWants,
-    UsualQuote {
-        call: ModelCall,
-        previous: Option<ArgsId>,
-    },
-    Boxed {
-        quote: Option<ModelCall>,
-    },
-    SideBySideQuote {
-        call: ModelCall,
-        previous: Option<ArgsId>,
-    },
+    /// The model asks for an effect, without a quote: `model wants a charge`.
+    Asks,
+    /// What the model does, with its words below.
+    UsualQuote { call: ModelCall, previous: Option<ArgsId> },
+    /// The attempt sends a record that is drawn as a box, either here or at an earlier attempt.
+    BoxedRecord { quote: Option<ModelCall> },
+    /// Two short rows, for one of several narrow runs.
+    SideBySideQuote { call: ModelCall, previous: Option<ArgsId> },
 }
 
 impl Builder<'_> {
     /// Returns the text for the attempt's own row, which the caller adds.
     pub(super) fn add_rows_above_attempt(&mut self, display: CallDisplay, request: Request) -> AttemptText {
-        let rows = self.choose_call_rows(display, request);
-        match rows {
-            CallRows::None => {}
-            CallRows::ModelWants => self.rows.start_exchange(request.cell(AgentEntry::Asks { is_repeat: false })),
-            CallRows::UsualQuote { call, previous } => self.add_usual_quote(call, previous, request),
-            CallRows::Boxed { quote } => self.add_quote_and_box(quote, request),
-            CallRows::SideBySideQuote { call, previous } => {
-                self.rows.start_exchange(request.cell(AgentEntry::Call { call, previous }));
-                // The second row is about the request's arguments: `sends new words`, or `resends old words`.
-                let as_sent = ModelCall { args: request.args, ..call };
-                self.rows.continue_exchange(request.cell(AgentEntry::Wording(as_sent)));
-            }
+        let layout = self.choose_layout(display, request);
+        match layout {
+            CallLayout::None => {}
+            CallLayout::Asks => self.rows.start_exchange(request.cell(AgentEntry::Asks { is_repeat: false })),
+            CallLayout::UsualQuote { call, previous } => self.add_usual_quote(call, previous, request),
+            CallLayout::BoxedRecord { quote } => self.add_quote_and_box(quote, request),
+            CallLayout::SideBySideQuote { call, previous } => self.add_side_by_side_quote(call, previous, request),
         }
-        attempt_text(self.trace, rows, request)
+        attempt_text(self.trace, layout, request)
     }
 
-    fn choose_call_rows(&self, display: CallDisplay, request: Request) -> CallRows {
+    fn choose_layout(&self, display: CallDisplay, request: Request) -> CallLayout {
         if self.input.is_side_by_side {
-            return self.choose_side_by_side_rows(display, request.agent);
+            return self.choose_side_by_side_layout(display, request.agent);
         }
 
         let has_pinned_key = self.trace.spec().key_of(request.agent).pin().is_some();
         let has_box = has_pinned_key && self.input.options.draws_record_box;
         match display {
-            CallDisplay::Quoted { call, .. } if has_box => CallRows::Boxed { quote: Some(call) },
-            CallDisplay::Quoted { call, previous } => CallRows::UsualQuote { call, previous },
+            CallDisplay::Quoted { call, .. } if has_box => CallLayout::BoxedRecord { quote: Some(call) },
+            CallDisplay::Quoted { call, previous } => CallLayout::UsualQuote { call, previous },
             // The call was shown earlier, as when the harness made it wait for an attempt in flight.
-            CallDisplay::AlreadyShown if has_box => CallRows::Boxed { quote: None },
+            CallDisplay::AlreadyShown if has_box => CallLayout::BoxedRecord { quote: None },
             CallDisplay::AlreadyShown | CallDisplay::Unquoted => {
-                if self.needs_model_wants_row(request) {
-                    CallRows::ModelWants
+                if self.needs_asks_row(request) {
+                    CallLayout::Asks
                 } else {
-                    CallRows::None
+                    CallLayout::None
                 }
             }
         }
     }
 
     /// Runs side by side have room to quote only a simulated model's retry or rewording.
-    fn choose_side_by_side_rows(&self, display: CallDisplay, agent: AgentId) -> CallRows {
-        let CallDisplay::Quoted { call, previous } = display else { return CallRows::None };
-        let is_original_call = call.attempt <= 1 && *self.trace.args(call.args) == self.trace.task_of(agent).args;
-        let is_real_client = self.trace.observed().is_some();
-        if is_original_call || is_real_client { CallRows::None } else { CallRows::SideBySideQuote { call, previous } }
+    fn choose_side_by_side_layout(&self, display: CallDisplay, agent: AgentId) -> CallLayout {
+        let CallDisplay::Quoted { call, previous } = display else { return CallLayout::None };
+        let is_simulated = self.trace.observed().is_none();
+        let is_retry_or_reworded = call.attempt > 1 || *self.trace.args(call.args) != self.trace.task_of(agent).args;
+        if is_simulated && is_retry_or_reworded {
+            CallLayout::SideBySideQuote { call, previous }
+        } else {
+            CallLayout::None
+        }
     }
 
     /// A harness that sends only once blocks the model's second call. The stage then says "asks again", which makes
-    /// sense only if the first call had a row too:
+    /// sense only if the call that created the record had a row too:
     ///
     /// ```text
     /// model wants a charge        <- this row
@@ -124,12 +120,11 @@ impl Builder<'_> {
     /// model asks again
     /// harness BLOCKS the repeat
     /// ```
-    fn needs_model_wants_row(&self, request: Request) -> bool {
-        let is_first_call = request.is_record_new;
+    fn needs_asks_row(&self, request: Request) -> bool {
         let sends_once = self.trace.spec().key_of(request.agent).pin().is_some_and(Pin::sends_once);
         // A run with several agents or a person leaves out `model asks again`.
         let shows_second_call = self.trace.agents().len() == 1 && !self.input.options.has_person;
-        is_first_call && sends_once && shows_second_call
+        request.is_record_new && sends_once && shows_second_call
     }
 
     fn add_usual_quote(&mut self, call: ModelCall, previous: Option<ArgsId>, request: Request) {
@@ -144,15 +139,24 @@ impl Builder<'_> {
             }
         } else {
             self.rows.continue_exchange(request.cell(AgentEntry::Wording(call)));
-            // A lesson page can supply a text for the first call that takes two rows.
-            let is_first_call = call.attempt == 1 && request.agent.index() == 0;
-            if is_first_call && self.input.options.has_two_row_call {
+            // A lesson page can supply its own text for the call that opens the run, and that may take two rows.
+            let opens_run = call.attempt == 1 && request.agent.index() == 0;
+            if opens_run && self.input.options.has_two_row_call {
                 self.rows.continue_exchange(request.cell(AgentEntry::RestOfCall));
             }
         }
     }
 
-    /// The box appears only once, when the harness saves the record.
+    /// A narrow run draws a `Wording` entry as a summary of what was sent: `sends new words` or `resends old words`. So
+    /// that entry gets the request's arguments instead of the call's.
+    fn add_side_by_side_quote(&mut self, call: ModelCall, previous: Option<ArgsId>, request: Request) {
+        self.rows.start_exchange(request.cell(AgentEntry::Call { call, previous }));
+        let as_sent = ModelCall { args: request.args, ..call };
+        self.rows.continue_exchange(request.cell(AgentEntry::Wording(as_sent)));
+    }
+
+    /// The box appears only when the harness saves the record. So a resend without a quote adds no rows here, and has
+    /// only the attempt's row: `harness resends the saved call`.
     fn add_quote_and_box(&mut self, quote: Option<ModelCall>, request: Request) {
         let Request { key, args, is_record_new, .. } = request;
         let record_box: &[RecordRow] =
@@ -162,15 +166,15 @@ impl Builder<'_> {
     }
 }
 
-fn attempt_text(trace: &Trace, rows_above: CallRows, request: Request) -> AttemptText {
+fn attempt_text(trace: &Trace, layout: CallLayout, request: Request) -> AttemptText {
     let is_new = request.is_record_new;
-    match rows_above {
-        CallRows::Boxed { .. } => AttemptText::SendsBoxedRecord { args: request.args, is_new },
+    match layout {
+        CallLayout::BoxedRecord { .. } => AttemptText::SendsBoxedRecord { args: request.args, is_new },
         // The other layouts do not show the record, so the attempt's row mentions it: `harness saves and sends`.
         _ if record_matters(trace, request.agent) => AttemptText::MentionsRecord { is_new },
-        CallRows::UsualQuote { previous, .. } if previous == Some(request.args) => AttemptText::ResendsCall,
-        CallRows::UsualQuote { .. } | CallRows::SideBySideQuote { .. } => AttemptText::SendsCall,
-        CallRows::None | CallRows::ModelWants => AttemptText::Numbered,
+        CallLayout::UsualQuote { previous, .. } if previous == Some(request.args) => AttemptText::ResendsCall,
+        CallLayout::UsualQuote { .. } | CallLayout::SideBySideQuote { .. } => AttemptText::SendsCall,
+        CallLayout::None | CallLayout::Asks => AttemptText::Numbered,
     }
 }
 
