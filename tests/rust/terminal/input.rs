@@ -12,6 +12,14 @@ fn the_portable_reader_handles_keys_releases_pastes_and_resizes() {
     wait_for("one tick", || session.screen().contains("00:01"));
     session.resize(100, 30);
     session.wait_for_full_frame();
+
+    // If a key and a resize wake crossterm's Unix reader together, the key stays unread until more input arrives. Key
+    // releases supply that input, and have no other effect.
+    session.send(RIGHT);
+    wait_for("a second tick", || {
+        session.send(b"\x1b[113;1:3u");
+        session.screen().contains("00:02")
+    });
     session.send(CTRL_C);
     session.assert_exit(130);
 }

@@ -441,7 +441,7 @@ pub(crate) fn assert_exits(process: i32) {
     assert!(start.elapsed() < Duration::from_secs(14), "only the shutdown timeout ended it");
 }
 
-pub(crate) fn wait_for(what: &str, condition: impl Fn() -> bool) {
+pub(crate) fn wait_for(what: &str, mut condition: impl FnMut() -> bool) {
     let start = Instant::now();
     while !condition() {
         assert!(start.elapsed() < TIMEOUT, "timed out waiting for {what}");
