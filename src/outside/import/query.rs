@@ -14,6 +14,8 @@ use crate::evidence::words;
 pub(super) const RAW_BODY_MEMBER: &str = "text body";
 /// The members of a body that may hold a SQL statement.
 const SQL_MEMBERS: [&str; 6] = ["sql", "query", "statement", "stmt", "q", RAW_BODY_MEMBER];
+const SQL_KEYWORDS: &str =
+    "distinct top case as from where order group limit offset fetch join inner left right cross union final format";
 
 /// Classifies an HTTP request by its method, then by a GraphQL, JSON-RPC or SQL body, and then by its URL.
 pub(super) fn request_access(method: &str, url: &str, body: &Value) -> Access {
@@ -68,21 +70,41 @@ fn looks_like_sql_query(text: &str) -> bool {
     let lowercase = text.to_lowercase();
     let Some((_, after_select)) = lowercase.split_once("select ") else { return false };
     let Some((_, after_from)) = after_select.split_once("from") else { return false };
-    // A condition or a star settles it, whatever the aliases are.
-    text.contains(['=', '*']) || (starts_with_sql_term(after_select) && starts_with_sql_term(after_from))
+    // A name with an alias looks like two ordinary words, so it counts only if the text has a condition or a star.
+    let allows_alias = text.contains(['=', '*']);
+    [after_select, after_from]
+        .into_iter()
+        .all(|clause| starts_with_sql_term(clause) || (allows_alias && starts_with_aliased_name(clause)))
+}
+
+/// True for `orders ord where` and `id ident, total`, but not for "the list" or "Monday to Friday".
+fn starts_with_aliased_name(text: &str) -> bool {
+    const DETERMINERS: &str = "a an the this that these those my your our their any some each one";
+
+    let mut terms = text.split_whitespace();
+    let (Some(name), Some(alias)) = (terms.next(), terms.next()) else { return false };
+    let ends_after_alias = alias.contains([',', ';', ')'])
+        || terms.next().is_none_or(|next| {
+            next.starts_with([',', ';', ')'])
+                || words::list_contains(SQL_KEYWORDS, next)
+                || words::list_contains("full natural with", next)
+        });
+    ends_after_alias && !words::list_contains(DETERMINERS, name) && !is_emphasised(name) && !is_emphasised(alias)
+}
+
+/// Whether a word starts Markdown emphasis, as `*plan*` does.
+fn is_emphasised(word: &str) -> bool {
+    word.starts_with('*') && word != "*from" && word.trim_start_matches('*').starts_with(char::is_alphabetic)
 }
 
 /// False if a text starts with two ordinary words, such as "a plan". In SQL, one of the two is nearly always a keyword
 /// (`id from`), has a symbol (`count(*) total`), or is a one-letter alias (`orders o`).
 fn starts_with_sql_term(text: &str) -> bool {
-    const KEYWORDS: &str =
-        "distinct top case as from where order group limit offset fetch join inner left right cross union final format";
-
     let mut terms = text.split_whitespace();
     let (Some(first), Some(second)) = (terms.next(), terms.next()) else { return true };
-    let has_keyword = words::list_contains(KEYWORDS, first) || words::list_contains(KEYWORDS, second);
+    let has_keyword = words::list_contains(SQL_KEYWORDS, first) || words::list_contains(SQL_KEYWORDS, second);
     let has_symbol = !first.chars().all(char::is_alphabetic);
-    has_keyword || has_symbol || second.len() == 1
+    !is_emphasised(first) && (has_keyword || has_symbol || second.len() == 1)
 }
 
 /// True for `DELETE FROM orders` and `UPDATE orders SET paid = 1`, but not for "Delete my order".
