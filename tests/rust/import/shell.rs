@@ -389,3 +389,25 @@ fn a_posted_sentence_is_no_query() {
         assert_eq!(repeated(&format!("curl https://shop.test/ -d '{body}'"), TIMEOUT), expected, "{body}");
     }
 }
+
+#[test]
+fn a_status_that_goes_to_a_file_rules_out_no_effect() {
+    for (line, expected) in [
+        ("@ > status; cat body", 1),
+        ("@ >> status; cat body", 1),
+        ("@ &> status; cat body", 1),
+        ("@ | tail -1 > status; cat body", 1),
+        ("timeout 9 @ > status; cat body", 1),
+        ("(@) > status; cat body", 1),
+        ("{ @; } > status; cat body", 1),
+        ("@ -w '%output{status}%{http_code}'; cat body", 1),
+        ("@ > status; cat status body", 1),
+        ("@ > status; cat body status", 0),
+        ("@ 2>&1", 0),
+        ("@ 2>> log", 0),
+    ] {
+        let line = line.replace('@', &format!("{POST} -o body -w '%{{http_code}}'"));
+        assert_eq!(repeated(&line, "Error: timed out on order 404"), expected, "{line}");
+    }
+    assert_eq!(repeated(&format!("{POST} -w '%{{http_code}}' > status; curl shop.test"), "order 404"), 1);
+}

@@ -46,6 +46,8 @@ struct Scope {
     depth: usize,
     /// Whether the command runs in the background, and the shell does not wait for it.
     is_detached: bool,
+    /// Whether its standard output goes to a file, which the line does not print at its end.
+    is_output_hidden: bool,
     /// What must happen before the command can run, such as entering `app` in `cd app && curl ...`.
     preconditions: Preconditions,
 }
@@ -80,13 +82,18 @@ impl Finder {
         // After `curl ... & wait`, the shell does wait for the background command.
         let waits = commands.iter().any(|command| command.words[0] == "wait");
         let preconditions = preconditions::of_commands(&commands);
+        let file_printed_last = commands
+            .last()
+            .filter(|last| words::list_contains("cat tail", &last.words[0]))
+            .and_then(|last| last.words.last().cloned());
         for (mut command, in_this_line) in commands.into_iter().zip(preconditions) {
             // Preconditions are checked against the output, which a wrapper may redirect. So an inner command only
             // inherits those of the outermost line.
             let preconditions = if scope.depth == 0 { in_this_line } else { scope.preconditions.clone() };
             command.input = command.input.or(input.take());
             let is_detached = scope.is_detached || (command.is_detached && !waits);
-            self.search_command(command, &Scope { is_detached, preconditions, ..scope.clone() });
+            let is_output_hidden = scope.is_output_hidden || hides_output(&command, file_printed_last.as_deref());
+            self.search_command(command, &Scope { is_detached, is_output_hidden, preconditions, ..scope.clone() });
         }
     }
 
@@ -178,9 +185,16 @@ impl Finder {
     fn add_write(&mut self, write: ProgramWrite, scope: &Scope) {
         let place = PlaceInCommand {
             is_detached: scope.is_detached,
+            is_output_hidden: scope.is_output_hidden,
             preconditions: scope.preconditions.clone(),
             ..PlaceInCommand::new(write.kind)
         };
         self.list.add(write, &scope.target, place);
     }
+}
+
+fn hides_output(command: &Command, file_printed_last: Option<&str>) -> bool {
+    // curl can also redirect by itself, with `-w '%output{file}%{http_code}'`.
+    command.final_output_file.as_deref().is_some_and(|file| Some(file) != file_printed_last)
+        || command.words.iter().any(|word| word.contains("%output{"))
 }

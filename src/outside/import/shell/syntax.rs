@@ -75,11 +75,16 @@ pub(super) struct Command {
     pub words: Vec<String>,
     /// Its standard input, if the line gives it any.
     pub input: Option<Input>,
-    /// The file that its standard output goes to.
+    /// The file that it replaces with its standard output.
     pub output_file: Option<String>,
+    /// The file in which its output ends up, also by appending, or through its pipeline or group.
+    pub final_output_file: Option<Rc<str>>,
     /// Whether its pipeline ends with `&`.
     pub is_detached: bool,
 }
+
+/// The most earlier commands that one redirection applies to. This keeps the time linear.
+const REDIRECTED_COMMANDS_MAX: usize = 64;
 
 /// Parses the lines of one tool call.
 #[derive(Debug)]
@@ -170,7 +175,22 @@ impl Parser {
                 Token::Word(ref word) => {
                     let word = self.expand(word, &mut commands);
                     match pending_redirection.take() {
-                        Some(operator) => command.redirect(operator, word),
+                        Some(operator) => {
+                            if matches!(operator, ">" | ">>" | ">|" | "&>" | "&>>") && !word.starts_with("/dev/std") {
+                                // The start of a group is not tracked, so it is assumed to hold all commands so far.
+                                let start = if command.ends_group() { 0 } else { pipeline_start };
+                                let file = Rc::from(word.as_str());
+                                for member in commands[start..]
+                                    .iter_mut()
+                                    .rev()
+                                    .take(REDIRECTED_COMMANDS_MAX)
+                                    .chain([&mut command])
+                                {
+                                    member.final_output_file.get_or_insert_with(|| Rc::clone(&file));
+                                }
+                            }
+                            command.redirect(operator, word);
+                        }
                         None => command.words.push(word),
                     }
                 }
@@ -229,6 +249,12 @@ impl Parser {
 }
 
 impl Command {
+    /// Whether it is only the end of a group, loop or branch. After `)`, it has no words.
+    fn ends_group(&self) -> bool {
+        self.line_has_nesting
+            && self.words.first().is_none_or(|word| matches!(word.as_str(), "}" | "done" | "fi" | "esac"))
+    }
+
     /// Applies a redirection such as `< note.txt`.
     fn redirect(&mut self, operator: &str, word: String) {
         match operator {

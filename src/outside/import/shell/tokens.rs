@@ -174,10 +174,9 @@ impl<'a> Tokenizer<'a> {
             self.rest = after_descriptor;
         }
 
-        // `2>>` needs no replacement, because the parser ignores the file after `>>`.
         match OPERATORS.into_iter().find(|operator| self.eat(operator))? {
             "<" if !matches!(descriptor, "" | "0") => Some(OTHER_STREAM),
-            ">" if !matches!(descriptor, "" | "1") => Some(OTHER_STREAM),
+            ">" | ">>" | ">|" if !matches!(descriptor, "" | "1") => Some(OTHER_STREAM),
             operator => Some(operator),
         }
     }

@@ -16,6 +16,8 @@ const CURL_TIMED_OUT: i64 = 28;
 /// `None` if curl reports no failure of a known kind. `prints_status` says whether it ran with `-w '%{http_code}'`.
 pub(super) fn failure(place: &PlaceInCommand, output: Output<'_>, prints_status: bool) -> Option<Outcome> {
     let printed = output.printed();
+    // If this status went to a file, a final number can only be the status of a later curl.
+    let ends_with_status = prints_status && (!place.is_output_hidden || place.is_followed_by_curl);
     let failure = match curl_exit_code(place, output) {
         // The text may be more specific, for example if curl timed out before it had a connection.
         Some(CURL_TIMED_OUT) => request_failure_in(printed).unwrap_or(Outcome::TimedOut),
@@ -29,7 +31,7 @@ pub(super) fn failure(place: &PlaceInCommand, output: Output<'_>, prints_status:
         Some(18 | 52 | 55 | 56 | 92) => Outcome::Reset,
         // Without `-w`, a final number may not be a status, as in "Timed out on order 404". It can then raise a doubt,
         // but cannot rule out an effect.
-        _ => failure_in_trailing_status(printed).filter(|failure| prints_status || failure.is_ambiguous())?,
+        _ => failure_in_trailing_status(printed).filter(|failure| ends_with_status || failure.is_ambiguous())?,
     };
     if failure.is_ambiguous() {
         return Some(failure);
