@@ -2,7 +2,7 @@
 //!
 //! The verdict is `FAIL` if a run ends in an outcome that `--forbid` names, `UNKNOWN` if the search is incomplete, and
 //! otherwise `pass`. A failure is followed by an example run and a fix, and a pass by a *certificate*: one line that
-//! says what was searched.
+//! says what was searched. There is no certificate if a run was skipped.
 //!
 //! The search tries every *plan*, such as a lost response and then a late request, within *bounds* such as 4 calls and
 //! 3 faults. It also makes *extra runs*, each with one *trigger*, such as a crash or an *ordinary event* like a 503.
@@ -63,7 +63,7 @@ pub(crate) fn text_of_length(file: Option<&str>, search: &Exploration<'_>, lengt
     let summary = summary_line(search);
     if let Some(failure) = &failure {
         report.details([summary, format!("Forbidden: {}.", describe_forbidden_runs(search, failure))]);
-    } else if first_gap(search).is_none() {
+    } else if has_searched_everything(search) {
         report.line(format!("Certificate: {summary}"));
     } else {
         report.line(summary);
@@ -107,6 +107,11 @@ fn first_gap(search: &Exploration<'_>) -> Option<Gap> {
         return Some(Gap::CircumstanceLeftOut);
     }
     None
+}
+
+/// A skipped extra run is no [`Gap`], so the other runs still get a verdict, but it rules out a certificate.
+fn has_searched_everything(search: &Exploration<'_>) -> bool {
+    first_gap(search).is_none() && !search.extra_runs().is_partial()
 }
 
 fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, failure: Option<&Failure>) {
@@ -184,7 +189,6 @@ fn add_bounds(report: &mut Outline, search: &Exploration<'_>) {
     if findings.too_long > 0 {
         left_out.push(format!("{} plans whose runs have too many events", thousands(findings.too_long)));
     }
-    // This is reported, but is no `Gap`: the certificate counts only plans.
     if extra.is_partial() {
         left_out.push("extra runs that have too many events".to_owned());
     }
@@ -303,7 +307,7 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
         "missing": findings.missing.all(),
         "forbidden": forbidden_count,
         "extraRuns": extra_runs_json(search),
-        "certificate": first_gap(search).is_none() && failure.is_none(),
+        "certificate": has_searched_everything(search) && failure.is_none(),
         "assumptions": assumptions::json(&Assumptions::of(search)),
         "counterexample": failure.as_ref().map(counterexample_json),
     });

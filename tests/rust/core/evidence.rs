@@ -300,3 +300,13 @@ fn explore_writes_junit() {
     assert_eq!(refused.status.code(), Some(2));
     assert!(text(&refused.stderr).contains("--table does not support --format junit"));
 }
+
+#[test]
+fn a_skipped_extra_run_leaves_a_pass_without_a_certificate() {
+    let others = vec![json!({ "startsAt": "1s" }); 7];
+    let file = json!({ "strategy": { "key": "pinned", "maxAttempts": 1000 }, "fault": "none", "others": others });
+    for (format, expected) in [("json", r#""certificate": false"#), ("text", "NOT SEARCHED: extra runs")] {
+        let (status, output) = support::run_on_file(&format!("explore --faults 1 --calls 1 --format {format}"), &file);
+        assert!(status == 0 && output.contains(expected) && !output.contains("Certificate"), "{output}");
+    }
+}
