@@ -244,3 +244,14 @@ fn a_restart_of_all_agents_hits_a_worker_with_a_copied_strategy() {
     assert_eq!(downtimes(&trace, 0), [(1, 2), (10, 15)]);
     assert_eq!(downtimes(&trace, 1), [(10, 15)]);
 }
+
+#[test]
+fn the_crash_runs_keep_the_restart_of_another_agent() {
+    let file = json!({
+        "strategy": { "key": "pinned", "crash": crash(60, 1, "kept", "kept") },
+        "fault": "none", "others": [{ "startsAt": "2s" }],
+        "whatIf": [{ "agent-restarts": { "at": "4s", "resumeAfter": "30s", "allAgents": true } }, "key-expires"],
+    });
+    let (_, output) = run_on_file("explore --faults 1 --calls 1 --format json", &file);
+    assert!(output.contains(r#""agentCrash": "quiet-duplicate""#), "{output}");
+}

@@ -22,7 +22,15 @@ use crate::trace::{EventKind, Payload, Trace};
 pub(in crate::search) const DEFAULT_CRASH: Crash =
     Crash { at: SimDuration::ZERO, resume_after: SimDuration::secs(5), key: Survival::Lost, progress: Survival::Lost };
 
-/// One run for each agent that commits an effect when nothing goes wrong.
+/// The agents that get a new crash.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum CrashScope {
+    OneAgent,
+    /// The first agent, and all that inherit its strategy.
+    SharedStrategy,
+}
+
+/// One run for each of the [`cases`] whose agent commits an effect when nothing goes wrong.
 pub(in crate::search) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, TooManyEvents> {
     // Flattening turns the circumstance `agent-restarts` into a `crash` field, so both are handled alike.
     let spec = &spec.flattened();
@@ -30,8 +38,8 @@ pub(in crate::search) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, T
     let faultless = with_fault_plan(spec, FaultPlan::default());
 
     let mut runs = Vec::new();
-    for agent in spec.agents() {
-        let uninterrupted = with_crash(&faultless, agent, None).simulate()?;
+    for (agent, scope) in cases(spec) {
+        let uninterrupted = with_crash(&faultless, agent, scope, None).simulate()?;
         let Some((committed_at, call)) = first_commit(&uninterrupted, agent) else { continue };
 
         let crash_settings = strategy_of(scenario, agent).crash.clone().unwrap_or(DEFAULT_CRASH);
@@ -43,9 +51,24 @@ pub(in crate::search) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, T
             crash.at = SimDuration::ms(crash.at.as_ms() + 1).min(SimDuration::MAX);
             plan.calls.push(CallFault { response: MessageDelivery::Lost, ..CallFault::none(call) });
         }
-        runs.push((agent, with_crash(&with_fault_plan(spec, plan), agent, Some(crash)).simulate()?));
+        runs.push((agent, with_crash(&with_fault_plan(spec, plan), agent, scope, Some(crash)).simulate()?));
     }
     Ok(runs)
+}
+
+/// Each agent crashes alone, which takes a strategy of its own. But a second crash from `agent-restarts` reaches other
+/// agents only while they share the first strategy. So agents that share a second crash also crash together.
+fn cases(spec: &RunSpec) -> Vec<(AgentId, CrashScope)> {
+    let has_second_crash = |agent: &AgentId| {
+        spec.circumstances().iter().any(|restart| restart.second_crash_of(agent.index(), spec.settings()).is_some())
+    };
+    let restarting: Vec<AgentId> = spec.agents().filter(has_second_crash).collect();
+
+    let mut cases: Vec<_> = spec.agents().map(|agent| (agent, CrashScope::OneAgent)).collect();
+    if restarting.len() > 1 {
+        cases.extend(restarting.into_iter().map(|agent| (agent, CrashScope::SharedStrategy)));
+    }
+    cases
 }
 
 /// The time and the call of the agent's first effect.
@@ -62,8 +85,8 @@ fn strategy_of(scenario: &Scenario, agent: AgentId) -> &Strategy {
     strategy
 }
 
-/// Replaces one agent's crash. Agents that shared its strategy keep the original.
-fn with_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> RunSpec {
+/// Replaces an agent's crash. Agents outside `scope` keep the original.
+fn with_crash(spec: &RunSpec, agent: AgentId, scope: CrashScope, crash: Option<Crash>) -> RunSpec {
     let original = strategy_of(spec.base_scenario(), agent);
     let mut strategy = Strategy { crash, ..original.clone() };
     // A preset's name on other settings would be misleading.
@@ -71,6 +94,17 @@ fn with_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> RunSpec {
         strategy.name = Text::new(&format!("{}-with-crash", original.name));
     }
 
+    if scope == CrashScope::SharedStrategy {
+        return spec.with(|parts| {
+            // An agent cannot crash before it starts, so a later one keeps a copy of the original.
+            for (index, other) in spec.base_scenario().others.iter().enumerate() {
+                if strategy.crash.as_ref().is_some_and(|crash| crash.at < other.starts_at) {
+                    parts.own_strategy_mut(index + 1);
+                }
+            }
+            parts.base_scenario.strategy = strategy;
+        });
+    }
     spec.with(|parts| {
         // Other agents can inherit the first agent's strategy, so give them their own copies before it changes.
         let is_first_agent = agent == AgentId::default();

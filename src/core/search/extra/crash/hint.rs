@@ -3,7 +3,7 @@
 //!
 //! An agent can save its key, and its *progress*: the attempts so far. The crash is simulated again to see which helps.
 
-use super::{agent_name, strategy_of, with_crash};
+use super::{CrashScope, agent_name, cases, strategy_of, with_crash};
 use crate::model::spec::RunSpec;
 use crate::model::strategy::{Crash, KeyPolicy, Survival};
 use crate::model::{AgentId, Scenario, SimDuration};
@@ -54,6 +54,12 @@ fn suggested_crash_time(scenario: &Scenario, crash: &Crash) -> SimDuration {
 
 /// Whether the run has no wrong outcome if the agent crashes in this way.
 fn survives(spec: &RunSpec, agent: AgentId, crash: &Crash) -> bool {
-    let trial = with_crash(spec, agent, Some(crash.clone())).simulate();
+    // Agents that have crashed together must do so in the trial too.
+    let scope = if cases(spec).contains(&(agent, CrashScope::SharedStrategy)) {
+        CrashScope::SharedStrategy
+    } else {
+        CrashScope::OneAgent
+    };
+    let trial = with_crash(spec, agent, scope, Some(crash.clone())).simulate();
     trial.is_ok_and(|trace| !trace.kinds().into_iter().any(is_wrong))
 }
