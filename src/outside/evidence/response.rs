@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use super::payload::{self, Fingerprint};
 use super::reader::{self, Call, Input, Kind, Reading, Rule};
-use super::{fields, outline};
+use super::{fields, outline, words};
 
 /// How a request ended at the service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -115,7 +115,7 @@ impl Response {
 
     /// Adds the object id and fingerprint of a body. The outcome does not change.
     pub fn with_body(self, body: &Value) -> Self {
-        Self { id: object_id(body).map(Fingerprint::of), body: Some(BodyFingerprints::of(body)), ..self }
+        Self { id: id_fingerprint(body), body: Some(BodyFingerprints::of(body)), ..self }
     }
 
     /// Counts each unkeyed success as an effect even if the results are identical, as for a tool that always returns
@@ -247,12 +247,42 @@ impl BodyFingerprints {
 
 /// The outermost `id`, `orderId` or similar in a body. Request and trace ids do not count.
 pub fn object_id(body: &Value) -> Option<String> {
+    outermost_id_except(body, &[])
+}
+
+/// Identifies the returned object. `{"authorId": 1, "channelId": 2, "messageId": 3}` probably describes a message, but
+/// the new object may also be the author or the channel. So the id of a person or a container counts together with the
+/// next id.
+fn id_fingerprint(body: &Value) -> Option<Fingerprint> {
+    const PEOPLE: &str = "actor agent assignee author buyer by client creator member merchant owner payee payer \
+        recipient seller sender";
+    const CONTAINERS: &str = "app board calendar cart category channel chat company conversation folder group guild \
+        list org organization parent project repo repository room shop store team thread workspace";
+    // These may change although the object is the same.
+    const ATTEMPTS: &str = "attempt call execution invocation response run session worker";
+
+    let first = object_id(body)?;
+    let after_people = outermost_id_except(body, &[ATTEMPTS, PEOPLE]);
+    let after_containers = outermost_id_except(body, &[ATTEMPTS, PEOPLE, CONTAINERS]);
+    Some(Fingerprint::of((
+        &first,
+        after_people.as_ref().unwrap_or(&first),
+        after_containers.as_ref().unwrap_or(&first),
+    )))
+}
+
+/// Skips the ids whose subject is in one of the word lists. The subject of `postAuthorId` is "author".
+fn outermost_id_except(body: &Value, subjects: &[&str]) -> Option<String> {
+    let is_skipped = |name: &str| {
+        let subject = words::split(name).into_iter().nth_back(1);
+        subject.is_some_and(|subject| subjects.iter().any(|list| words::list_contains(list, &subject)))
+    };
     payload::find_outermost(body, |value| {
         let present = || value.as_object().into_iter().flatten().filter(|(_, field)| !field.is_null());
         if let Some((_, id)) = present().find(|(name, _)| name.eq_ignore_ascii_case("id")) {
             return Some(unquoted_text(id));
         }
-        present().find(|(name, _)| is_object_id_field(name)).map(|(_, id)| unquoted_text(id))
+        present().find(|(name, _)| is_object_id_field(name) && !is_skipped(name)).map(|(_, id)| unquoted_text(id))
     })
 }
 
@@ -319,4 +349,25 @@ pub fn estimate<'a>(responses: impl IntoIterator<Item = &'a Response>) -> Effect
 
     // A replay shows that some earlier request took effect.
     if was_replayed { EffectRange { min: range.min.max(1), max: range.max.max(1) } } else { range }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_id_of_a_related_object_hides_no_effect() {
+        for (body, effects) in [
+            (r#"{"authorId": 7, "commentId": @}"#, 2),
+            (r#"{"authorId": 7, "comment": {"id": @}}"#, 2),
+            (r#"{"author_id": 7, "channel_id": 7, "message_id": @}"#, 2),
+            (r#"{"ownerId": 7, "projectId": @}"#, 2),
+            (r#"{"authorId": @, "publisherId": 7}"#, 2),
+            (r#"{"authorId": 7, "responseId": @}"#, 1),
+            (r#"{"orderId": 7, "workerId": @}"#, 1),
+        ] {
+            let responses = ["1", "2"].map(|id| Response::http(201, [], Some(body.replace('@', id).as_bytes())));
+            assert_eq!(estimate(&responses).min, effects, "{body}");
+        }
+    }
 }
