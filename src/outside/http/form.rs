@@ -59,13 +59,27 @@ pub(crate) fn read(form: &str) -> Result<Map<String, Value>, FormError> {
 fn insert(fields: &mut Map<String, Value>, path: &[&str], value: String) {
     let [first, rest @ ..] = path else { return };
     // An empty name, as in `list[]=a&list[]=b`, means the next index.
-    let name = if first.is_empty() { fields.len().to_string() } else { (*first).to_owned() };
+    let name = if first.is_empty() { next_free_index(fields) } else { (*first).to_owned() };
+
+    // If a name has both a value and nested fields, as in `a=1&a[b]=2`, the nested fields go under `a[]`.
     if rest.is_empty() {
-        fields.insert(name, Value::from(value));
-    } else if let Value::Object(inner) = fields.entry(name).or_insert_with(|| Value::Object(Map::new())) {
-        // This is skipped if the name already holds a string, so `a=1&a[b]=2` loses its second field.
+        if let Some(nested @ Value::Object(_)) = fields.insert(name.clone(), Value::from(value)) {
+            fields.insert(format!("{name}[]"), nested);
+        }
+        return;
+    }
+    let name = if fields.get(&name).is_some_and(Value::is_string) { format!("{name}[]") } else { name };
+    if let Value::Object(inner) = fields.entry(name).or_insert_with(|| Value::Object(Map::new())) {
         insert(inner, rest, value);
     }
+}
+
+fn next_free_index(fields: &Map<String, Value>) -> String {
+    let mut index = fields.len();
+    while fields.contains_key(&index.to_string()) {
+        index += 1;
+    }
+    index.to_string()
 }
 
 fn percent_decode(text: &str) -> Option<String> {
@@ -78,4 +92,22 @@ fn percent_decode(text: &str) -> Option<String> {
         bytes.extend(rest.bytes());
     }
     String::from_utf8(bytes).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn fields_with_different_names_are_all_kept() {
+        for (form, expected) in [
+            ("a=1&a[b]=2&a[c]=3", json!({"a": "1", "a[]": {"b": "2", "c": "3"}})),
+            ("a[b]=2&a=1&a[c]=3", json!({"a": "1", "a[]": {"b": "2", "c": "3"}})),
+            ("a[1]=x&a[]=y", json!({"a": {"1": "x", "2": "y"}})),
+        ] {
+            assert_eq!(Value::Object(read(form).unwrap()), expected, "{form}");
+        }
+    }
 }
