@@ -115,7 +115,7 @@ fn display_name(command: &[String]) -> String {
     // In `npx -y server`, the package follows `-y`.
     let mut parts = command.iter().map(String::as_str).filter(|word| *word != "-y");
     let program = parts.next();
-    let script = parts.next().filter(|word| is_safe_to_show(word) && !looks_like_credential(word, command));
+    let script = parts.next().filter(|word| is_safe_to_show(word) && !may_be_credential(word, command));
     let names = program.into_iter().chain(script).filter_map(|word| word.rsplit(['/', '\\']).next());
     names.collect::<Vec<_>>().join(" ")
 }
@@ -125,11 +125,17 @@ fn is_safe_to_show(word: &str) -> bool {
     !word.starts_with('-') && word.chars().all(|c| c.is_alphanumeric() || "@/\\._- ".contains(c))
 }
 
-/// Whether a command's first operand is a well-known kind of token, or looks generated.
-fn looks_like_credential(operand: &str, command: &[String]) -> bool {
+/// A short token looks like any word, so a command's first operand may be one unless it is known to be something else.
+fn may_be_credential(operand: &str, command: &[String]) -> bool {
+    const SUBCOMMANDS: &str = "run start serve server stdio mcp exec";
+    const SCRIPT_EXTENSIONS: &str = "js mjs cjs ts py rb php sh ps1 jar dll";
+
+    let is_script = operand.rsplit_once('.').is_some_and(|(_, end)| words::list_contains(SCRIPT_EXTENSIONS, end));
     // The package `mcp-neo4j-cypher` and the file `text2sql_server.py` only seem generated.
     let is_package_or_file = words::list_contains(PACKAGE_RUNNERS, program(command)) || Path::new(operand).exists();
-    secrets::mask_text(operand) != operand || (secrets::is_token(operand) && !is_package_or_file)
+    let is_known =
+        is_package_or_file || words::list_contains(SUBCOMMANDS, operand) || (is_script && !secrets::is_token(operand));
+    !is_known || secrets::mask_text(operand) != operand
 }
 
 #[cfg(test)]
@@ -146,6 +152,11 @@ mod tests {
             ("npx -y @acme/mail --token s3cret", "npx mail"),
             ("/usr/bin/db-server postgres://me:s3cret@db/app", "db-server"),
             ("mail --token s3cret", "mail"),
+            ("mail sk_live_abc123", "mail"),
+            ("mail s3cret", "mail"),
+            ("mail open.sesame", "mail"),
+            ("mail ab/cd", "mail"),
+            ("npm start", "npm start"),
             ("mail sk_live_4eC39HqLyjWDarjt", "mail"),
             ("mail 9f86d081884c7d659a2f", "mail"),
             ("uvx mcp-neo4j-cypher", "uvx mcp-neo4j-cypher"),
