@@ -19,6 +19,8 @@ mod tokens;
 mod wrappers;
 mod write_list;
 
+use std::collections::BTreeMap;
+
 use serde_json::Value;
 
 use self::arguments::Identity;
@@ -53,6 +55,8 @@ pub(super) struct Write {
     pub key: Option<String>,
     /// The header or option that held the key.
     pub key_name: Option<String>,
+    /// The headers that are named like credentials, in lower case. They are not compared, but one may hold the key.
+    pub credential_headers: BTreeMap<String, String>,
     /// The place of the write in its command line, which decides whether an error of the line belongs to this write.
     pub place_in_command: PlaceInCommand,
 }
@@ -97,7 +101,7 @@ impl Source {
     /// an identity, because `--write-tool` may declare it a write.
     pub(super) fn as_one_read(&self) -> Write {
         let words: Vec<String> = self.text().split_whitespace().map(str::to_owned).collect();
-        let Identity { fields, key, key_name } = Identity::of_arguments(&words);
+        let Identity { fields, key, key_name, credential_headers } = Identity::of_arguments(&words);
 
         // The line is parsed to find the program, because its first word may be a secret: `TOKEN="a b" deploy`.
         let mut parser = Parser::with_limits_for(self.text());
@@ -116,6 +120,7 @@ impl Source {
             identity: fields.into(),
             key,
             key_name,
+            credential_headers,
             place_in_command: PlaceInCommand::new(ProgramKind::Client),
         }
     }

@@ -340,6 +340,7 @@ fn key_attribute_names_the_key_of_a_command() {
     for (line, name) in [
         ("curl -H 'Idempotency-Key: @' -d a=1 shop.test/orders", "Idempotency-Key"),
         ("curl -H 'X-Op: @' -d a=1 shop.test/orders", "X-Op"),
+        ("curl -H 'X-Dedup-Token: @' -d a=1 shop.test/orders", "X-Dedup-Token"),
         ("curl -d 'a=1&op=@' shop.test/orders", "op"),
         ("./charge.sh acme --op @", "op"),
     ] {

@@ -3,6 +3,8 @@
 //! For example, `--to ann --timeout 5 note.txt` becomes `{"to": "ann", "operand": "note.txt"}`. The timeout is dropped,
 //! because a retry may wait longer.
 
+use std::collections::BTreeMap;
+
 use serde_json::{Map, Value};
 
 use super::syntax::assignment;
@@ -26,6 +28,8 @@ pub(super) struct Identity {
     pub key: Option<String>,
     /// The header or option that held the key. `None` for a key in a request's body.
     pub key_name: Option<String>,
+    /// The headers that are named like credentials, in lower case. They are not compared, but one may hold the key.
+    pub credential_headers: BTreeMap<String, String>,
 }
 
 impl Identity {

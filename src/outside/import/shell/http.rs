@@ -225,7 +225,9 @@ impl Request {
         let mut identity = Identity { key: payload::find_key(&body), ..Identity::default() };
         for (name, value) in self.headers.iter().filter_map(|header| header.split_once(':')) {
             let name = name.to_lowercase();
-            if !fields::is_credential(&name) && !words::list_contains("content-type accept user-agent", &name) {
+            if fields::is_credential(&name) {
+                identity.credential_headers.insert(name, value.trim().to_owned());
+            } else if !words::list_contains("content-type accept user-agent", &name) {
                 identity.add(&name, value.trim().into());
             }
         }

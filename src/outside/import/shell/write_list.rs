@@ -26,7 +26,12 @@ impl WriteList {
     /// `target` is the host or container on which the write runs, such as `db1` after `ssh db1`. It may be empty.
     pub(super) fn add(&mut self, write: ProgramWrite, target: &str, place_in_command: PlaceInCommand) {
         let ProgramWrite {
-            program, tool_kind, subcommand, access, identity: Identity { fields, key, key_name }, ..
+            program,
+            tool_kind,
+            subcommand,
+            access,
+            identity: Identity { fields, key, key_name, credential_headers },
+            ..
         } = write;
         let url = fields.get("url").and_then(Value::as_str).and_then(|url| url.split('?').next());
         // What is called, such as `gh issue create`. It is used together with the identity to compare calls.
@@ -49,6 +54,7 @@ impl WriteList {
                 identity,
                 key,
                 key_name,
+                credential_headers,
                 place_in_command,
             });
         } else {

@@ -73,7 +73,11 @@ impl Payload {
 pub(super) fn take_key(write: &mut shell::Write, options: &TrackedOptions) -> Option<String> {
     let Some(name) = &options.given.selection.key else { return write.key.take() };
     let names_usual_key = write.key_name.as_ref().is_some_and(|usual| usual.eq_ignore_ascii_case(name));
-    let key = if names_usual_key { write.key.take()? } else { payload::find_field(&write.identity, name)? };
+    let key = if names_usual_key {
+        write.key.take()?
+    } else {
+        payload::find_field(&write.identity, name).or_else(|| key_in_credential_header(write, name))?
+    };
     options.matched.add(OptionValue::KeyAttribute);
 
     // If the key stayed among the compared arguments, a retry with a new key would look like another write.
@@ -81,6 +85,14 @@ pub(super) fn take_key(write: &mut shell::Write, options: &TrackedOptions) -> Op
         remove_field(fields, name);
     }
     Some(key)
+}
+
+/// Reports show keys, and this one may really be a credential, so it is replaced by its hash.
+fn key_in_credential_header(write: &shell::Write, name: &str) -> Option<String> {
+    let value = write.credential_headers.get(&name.to_lowercase())?;
+    // A hash would make an empty, redacted or unexpanded value look like a known key.
+    let is_known = Key::new(value).text().is_some() && !value.contains(['$', '`']);
+    Some(if is_known { format!("hash-{:016x}", Fingerprint::of(value).bits()) } else { value.clone() })
 }
 
 /// Removes a field at any depth. A dotted path such as `meta.ref` removes every `ref`, even outside `meta`.
