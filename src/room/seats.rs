@@ -34,7 +34,7 @@ use crate::export::live;
 use crate::tui::challenges::Challenges;
 use protocol::{INVALID_TURN, TURN_BYTES_MAX, Turn};
 use registry::Registry;
-use searches::Searches;
+use searches::{SearchThreads, Searches};
 use worker::Worker;
 
 /// The most worker threads. The searches get half as many threads as the workers.
@@ -87,6 +87,7 @@ impl SeatRoom {
 pub(super) struct SeatSite {
     registry: Arc<Mutex<Registry>>,
     workers: Vec<Worker>,
+    _search_threads: SearchThreads,
 }
 
 impl Site for SeatSite {
@@ -113,11 +114,11 @@ impl SeatSite {
     pub(super) fn start(challenges: &Challenges) -> io::Result<Arc<Self>> {
         let threads = thread::available_parallelism().map_or(1, NonZero::get).min(WORKERS_MAX);
         let registry = Arc::new(Mutex::new(Registry::default()));
-        let searches = Searches::start(threads.div_ceil(2))?;
+        let search_threads = Searches::start(threads.div_ceil(2))?;
         let template = SeatTemplate::new(challenges);
-        let workers =
-            (0..threads).map(|_| Worker::start(template.clone(), Arc::clone(&registry), Arc::clone(&searches)));
-        Ok(Arc::new(Self { workers: workers.collect::<io::Result<_>>()?, registry }))
+        let workers = (0..threads)
+            .map(|_| Worker::start(template.clone(), Arc::clone(&registry), Arc::clone(&search_threads.searches)));
+        Ok(Arc::new(Self { workers: workers.collect::<io::Result<_>>()?, registry, _search_threads: search_threads }))
     }
 
     /// The standings to save. They are listed by device, so that each returning player can be recognised.

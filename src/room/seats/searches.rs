@@ -7,9 +7,10 @@
 //! A seat queues a job through [`Searches::spawner`]. A thread runs it, and adds its time to the account. Meanwhile,
 //! the seat's worker polls [`Searches::is_overdue`], and stops a search that takes too long.
 
-use std::io;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
+use std::{fmt, io};
 
 use parking_lot::{Condvar, Mutex};
 use retryscope_platform::process::lower_thread_priority;
@@ -50,22 +51,43 @@ pub(super) struct Searches {
     /// Oldest first.
     queue: Mutex<Vec<QueuedJob>>,
     job_added: Condvar,
+    /// Only used while `queue` is locked, so that no thread starts to wait after the last notification.
+    is_closed: AtomicBool,
+}
+
+/// Owns the threads. Once it is dropped, each thread ends after its current job.
+pub(super) struct SearchThreads {
+    pub(super) searches: Arc<Searches>,
+}
+
+impl fmt::Debug for SearchThreads {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("SearchThreads").finish_non_exhaustive()
+    }
+}
+
+impl Drop for SearchThreads {
+    fn drop(&mut self) {
+        let _queue = self.searches.queue.lock();
+        self.searches.is_closed.store(true, Ordering::Relaxed);
+        self.searches.job_added.notify_all();
+    }
 }
 
 impl Searches {
-    pub(super) fn start(threads: usize) -> io::Result<Arc<Self>> {
-        let searches = Arc::new(Self::default());
+    pub(super) fn start(threads: usize) -> io::Result<SearchThreads> {
+        let owner = SearchThreads { searches: Arc::default() };
         for _ in 0..threads {
-            let searches = Arc::clone(&searches);
+            let searches = Arc::clone(&owner.searches);
             spawn_isolated("seat search", move || {
                 // Searches must not delay the host's key presses or the players' moves.
                 lower_thread_priority();
-                loop {
-                    searches.run_next();
+                while let Some(next) = searches.take_next() {
+                    Self::run(next);
                 }
             })?;
         }
-        Ok(searches)
+        Ok(owner)
     }
 
     /// Returns the handle through which one seat queues its jobs.
@@ -94,8 +116,7 @@ impl Searches {
         now.saturating_duration_since(running.started_at) > limit
     }
 
-    fn run_next(&self) {
-        let QueuedJob { job, account } = self.take_next();
+    fn run(QueuedJob { job, account }: QueuedJob) {
         let result = contain_panic(|| job.run());
 
         let mut account = account.lock();
@@ -108,9 +129,10 @@ impl Searches {
     }
 
     /// Blocks until there is a job whose seat has no running search, and marks that job as running.
-    fn take_next(&self) -> QueuedJob {
+    /// Returns `None` once the threads must end.
+    fn take_next(&self) -> Option<QueuedJob> {
         let mut queue = self.queue.lock();
-        loop {
+        while !self.is_closed.load(Ordering::Relaxed) {
             let ready = queue.iter().enumerate().filter_map(|(index, queued)| {
                 let account = queued.account.lock();
                 account.running.is_none().then_some((index, account.time_used))
@@ -120,10 +142,11 @@ impl Searches {
                 let next = queue.remove(index);
                 next.account.lock().running =
                     Some(RunningSearch { started_at: Instant::now(), subject: next.job.subject });
-                return next;
+                return Some(next);
             }
             self.job_added.wait(&mut queue);
         }
+        None
     }
 }
 
@@ -154,6 +177,19 @@ mod tests {
     }
 
     #[test]
+    fn the_threads_end_with_their_owner() {
+        let threads = Searches::start(2).unwrap();
+        let searches = Arc::downgrade(&threads.searches);
+        drop(threads);
+
+        let deadline = Instant::now() + Duration::from_secs(10);
+        while searches.strong_count() > 0 {
+            assert!(Instant::now() < deadline, "a thread still holds the queue");
+            std::thread::sleep(Duration::from_millis(5));
+        }
+    }
+
+    #[test]
     fn the_seat_that_has_searched_least_goes_first_and_has_less_time_while_a_different_search_waits() {
         let searches = Arc::new(Searches::default());
         let template = SeatTemplate::new(&Challenges::default());
@@ -162,7 +198,7 @@ mod tests {
         let _on_same_level = submitter(&searches, &template, "4", 5);
         let (_seat, least_used) = submitter(&searches, &template, "4", 1);
         assert_eq!(searches.queue.lock().len(), 3, "a search that was replaced leaves the queue");
-        assert!(Arc::ptr_eq(&searches.take_next().account, &least_used));
+        assert!(Arc::ptr_eq(&searches.take_next().unwrap().account, &least_used));
 
         let since = least_used.lock().running.unwrap().started_at;
         let overdue = || [15, 16, 61].map(|secs| searches.is_overdue(&least_used, since + Duration::from_secs(secs)));
