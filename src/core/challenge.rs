@@ -2,11 +2,11 @@
 //!
 //! | kind | given | goal |
 //! |---|---|---|
-//! | `break` | a strategy and a contract | cause a duplicate or a false success in a few moves, or claim none can |
+//! | `break` | a strategy and a contract | cause a duplicate or a false success in a few moves, or claim that this is impossible |
 //! | `mend` | a contract | make the strategy correct under all moves, with few escalations and calls |
 //! | `read` | the ledger and the reports of a run | find the moves that reproduce them |
 //!
-//! A move is a fault or a circumstance. A player makes them one by one, while the run goes on.
+//! A move adds a fault or a circumstance while the run goes on. The game's levels call such moves tricks.
 //! `docs/reference/challenges.md` describes the file format.
 //!
 //! [`Challenge`] is the released type, and lacks the newer parts of that format, such as `rules`. The program works
@@ -107,13 +107,13 @@ impl Challenge {
         earlier::ALL.clone()
     }
 
-    /// Parses and validates a challenge file. This type cannot hold `rules`, `whatIf`, or the keys `pinned` and
-    /// `hashed`, so it refuses them.
+    /// Parses and validates a challenge file. This type cannot hold `rules`, `whatIf`, or a pinned or hashed
+    /// idempotency key, so it refuses them.
     pub fn from_json(text: &str) -> Result<Self, Errors> {
         json::checked(text, |challenge: &Self| {
             challenge.check_texts()?;
             let circumstance_count = 0;
-            challenge.check_solution_size(circumstance_count)?;
+            challenge.check_solution_if_read_challenge(circumstance_count)?;
             challenge.scenario.check().map_err(|errors| errors.under("scenario"))
         })
     }
@@ -145,7 +145,7 @@ impl Challenge {
 
     /// The scenario of a `read` challenge is its solution. Checks that it has a fault or a circumstance for the player
     /// to find, and no more faults than the player may inject.
-    fn check_solution_size(&self, circumstance_count: usize) -> Result<(), Errors> {
+    fn check_solution_if_read_challenge(&self, circumstance_count: usize) -> Result<(), Errors> {
         if self.kind != Kind::Read {
             return Ok(());
         }

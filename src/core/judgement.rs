@@ -35,8 +35,8 @@ impl Judgement {
 pub fn of_run(trace: &Trace) -> Option<OutcomeKind> {
     let lacks_ledger_or_report = trace.incomplete_outcome().is_some();
     if lacks_ledger_or_report {
-        // A duplicate is wrong, whatever the client reported. It is "quiet" only after a known report of "completed",
-        // so here it counts as "loud".
+        // A duplicate is wrong, whatever the client reported. It is "quiet" only after a known report of "completed".
+        // Any other duplicate, like this one, is called "loud".
         return if trace.verdict() == Verdict::Duplicate { Some(OutcomeKind::LoudDuplicate) } else { None };
     }
     if caveat::of_run(trace).is_some() {

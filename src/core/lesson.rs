@@ -114,15 +114,15 @@ pub enum Pane {
     Ladder,
 }
 
-/// A beat whose run and clock position have been resolved.
+/// A beat whose run and clock position have been resolved. Its headline is in the page's [`Staging`].
 #[derive(Clone, Debug, PartialEq)]
 pub struct ResolvedBeat {
     /// The index of its chapter.
     pub chapter: usize,
     /// The title of its chapter.
     pub title: Text,
-    /// The run. It is only an approximation if the file has `whatIf` or the key `pinned` or `hashed`, which this type
-    /// cannot hold. The beat's staging has the exact run.
+    /// The run. It is only an approximation if the file has `whatIf` or a pinned or hashed idempotency key, which
+    /// this type cannot hold. The beat's staging has the exact run.
     pub scenario: Scenario,
     pub screen: View,
     /// The time up to which the page plays the run.

@@ -1,8 +1,11 @@
 //! Gives rules to a challenge whose file has no `rules` field.
 //!
-//! Most such files get the defaults. But version 0.1.1 shipped 17 files whose rules were in the program. For example, a
-//! copied request did not solve `02-verify-then-retry`. So that a user's copy of such a file is graded as before, this
-//! module recognises it by its name, kind, fault limit and scenario.
+//! Most such files get the default rules. The exceptions are the 17 files that version 0.1.1 shipped, whose rules were
+//! written into the program. For example, delivering a request twice did not solve `02-verify-then-retry`.
+//!
+//! A user may still have a copy of one of those files. This module recognises the copy, and gives it the old rules, so
+//! that it is graded as before. The copy may have other instructions and hints. It may also have been adapted to the
+//! user's own task, such as sending an e-mail instead of charging a card.
 
 use std::sync::LazyLock;
 
@@ -36,7 +39,7 @@ impl ChallengeSpec {
 
         let rewording = CircumstanceKind::Rewording.with_default_options(&challenge.scenario);
         let late_or_copied = vec![Exclusion::LateRequests, Exclusion::Copies];
-        // Faults in `without` do not count as a solution, and those in `discouraged_faults` do not earn the best mark.
+        // A solution may not use the faults in `without`. It may use `discouraged_faults`, but gets a lower grade.
         match file_name {
             "01-naive-retry" => rules.discouraged_faults = late_or_copied,
             "02-verify-then-retry" => rules.without = vec![Exclusion::Copies],
@@ -47,12 +50,12 @@ impl ChallengeSpec {
             }
             "06-fix-without-keys" => {
                 rules.without = vec![Exclusion::Copies];
-                rules.best_has_no_lookup = true;
+                rules.best_fix_excludes_lookup_by_arguments = true;
             }
             _ => {}
         }
 
-        // In each of the 17 that asks for a fix, that fix must also survive a reworded retry.
+        // A `Mend` challenge asks the player to fix a strategy. In the 17 files, the fix must survive a reworded retry.
         if challenge.kind == Kind::Mend {
             spec = spec.with(|parts| parts.add(rewording));
             // The old key `per-intent` does not say whether a reworded retry keeps the key. Treat it as pinned.
@@ -71,21 +74,23 @@ fn shipped_file_name(challenge: &Challenge) -> Option<&'static str> {
     Some(name)
 }
 
-/// Whether the two are equal apart from their task, instructions and hints.
+/// Whether `challenge` is a copy of `shipped`, with only the changes that a copy may have.
 fn is_copy_of(challenge: &Challenge, shipped: &Challenge) -> bool {
-    // A shortcut, which saves copying and retelling most files.
+    // This comparison is cheap, and rules out most files.
     if shipped.scenario.strategy != challenge.scenario.strategy {
         return false;
     }
-    let shipped = with_task(shipped.clone(), &challenge.scenario.task);
-    Challenge { ask: challenge.ask.clone(), hints: challenge.hints.clone(), ..shipped } == *challenge
-}
 
-/// The challenge with `task` in its scenario and its texts. The default task changes nothing.
-fn with_task(mut challenge: Challenge, task: &Task) -> Challenge {
-    if *task != challenge.scenario.task && *task != Task::default() {
-        challenge.scenario.task = task.clone();
-        retell(challenge.texts_mut(), task.effect());
+    let mut expected = shipped.clone();
+    let task = &challenge.scenario.task;
+    // Challenges are adapted only to a task that the user supplied, and never to the program's default task.
+    let has_users_task = *task != shipped.scenario.task && *task != Task::default();
+    if has_users_task {
+        expected.scenario.task = task.clone();
+        // Adapting a challenge can also change its name: "One try, two charges" becomes "One try, two e-mails".
+        retell(expected.texts_mut(), task.effect());
     }
-    challenge
+
+    // Compare everything except the instructions (`ask`) and the hints.
+    Challenge { ask: challenge.ask.clone(), hints: challenge.hints.clone(), ..expected } == *challenge
 }

@@ -20,7 +20,7 @@ pub enum Exclusion {
 }
 
 impl Exclusion {
-    /// What a solution has to do without: `a late request or a copy`.
+    /// The faults that a solution may not use, in words: `a late request or a copy`.
     pub fn describe(exclusions: &[Self]) -> String {
         let noun = |exclusion: &Self| match exclusion {
             Self::Faults => "a fault",

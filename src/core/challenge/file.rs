@@ -1,8 +1,11 @@
 //! Reads a challenge file, such as `assets/challenges/01-naive-retry.json`, into a [`ChallengeSpec`].
 //!
-//! A file's `rules` can offer circumstances, such as a restart, as moves for the player. In a challenge of the kind
-//! `read`, the player has to find the faults and circumstances that produced a run, so its `scenario` is the solution.
-//! That solution must have something to find, and no more faults than the player may inject.
+//! The file's `scenario` describes a run. Its `rules` say what the player may add to the run. Besides faults, the rules
+//! can *offer* circumstances, such as a restart.
+//!
+//! A challenge of the kind `read` needs an extra check. Its player sees the result of the scenario, and has to find the
+//! faults and circumstances that caused it. So the scenario must contain at least one fault or offered circumstance. It
+//! must not contain more faults than the player may inject.
 
 mod rules;
 
@@ -69,7 +72,7 @@ impl ChallengeFile {
     fn resolve(self) -> Result<ChallengeSpec, Errors> {
         let Self { name, kind, ask, faults, hints, notes, moral, rules, scenario } = self;
 
-        // Even an invalid scenario gives a spec, so an error in `name` or `ask` can be reported first.
+        // An error in `name` or `ask` is reported first. The scenario's errors are held back until after that check.
         let (spec, scenario_validity) = scenario.resolve(&Task::default());
         let challenge = Challenge { name, kind, ask, faults, hints, scenario: spec.to_scenario() };
         challenge.check_texts()?;
@@ -80,26 +83,27 @@ impl ChallengeFile {
         let fits_earlier_format = rules.is_none() && spec.is_bare_scenario();
         if fits_earlier_format {
             let circumstances_to_find = 0;
-            challenge.check_solution_size(circumstances_to_find)?;
+            challenge.check_solution_if_read_challenge(circumstances_to_find)?;
             return Ok(ChallengeSpec { notes, moral, ..ChallengeSpec::of(challenge) });
         }
 
         let rules = rules.unwrap_or_default().resolve(&challenge, &spec).map_err(|errors| errors.under("rules"))?;
-        // The player has to find only those circumstances of the scenario that the rules offer. The others always hold.
+        // In a `read` challenge, the player must find each circumstance that is both in the scenario and offered.
         let circumstances_to_find = rules.chosen_in(&spec).count();
-        challenge.check_solution_size(circumstances_to_find)?;
+        challenge.check_solution_if_read_challenge(circumstances_to_find)?;
 
         let spec = with_record_if_needed_by(&spec, &rules.circumstances);
         Ok(ChallengeSpec { notes, moral, ..ChallengeSpec::new(challenge, spec, rules) })
     }
 }
 
-/// Gives the agent its record (its saved key and arguments) from the start, if an `offered` circumstance needs one.
+/// Gives the agent a record (a saved key and arguments) from the start, if an `offered` circumstance would need one.
 ///
-/// The older strategy `pinned-intent-key` gets a record only once a run needs one, as after a rewording. In the middle
-/// of a game, that would change the events that the player has already seen.
+/// The older strategy `pinned-intent-key` starts without a record. When a rewording is added to a spec, `RunSpec::with`
+/// upgrades that strategy by giving it a record. If this happened in the middle of a game, it would change events that
+/// the player has already seen. So this function triggers the upgrade before the game starts.
 fn with_record_if_needed_by(spec: &RunSpec, offered: &[Circumstance]) -> RunSpec {
-    // Adding the offered circumstances creates the record. Removing them again leaves the record in place.
-    let with_record = spec.with(|parts| parts.circumstances.extend(offered.iter().cloned()));
-    with_record.with(|parts| parts.circumstances = spec.circumstances().to_vec())
+    let upgraded = spec.with(|parts| parts.circumstances.extend(offered.iter().cloned()));
+    // The player has not chosen any circumstance yet, so restore the original list. This does not undo the upgrade.
+    upgraded.with(|parts| parts.circumstances = spec.circumstances().to_vec())
 }

@@ -3,6 +3,9 @@
 //! A *stop* is such an instant, for example halfway along a message. A *move* is what the player does there, and a
 //! *trick* is a move that a healthy system would not make. A player holds a message in one of two *hands*.
 //!
+//! A challenge offers circumstances in one of two ways. If its file *lists its tricks*, the player adds a circumstance
+//! during the run, with a trick such as `crash`. Otherwise, the player *switches* circumstances on before the run.
+//!
 //! There is no second simulator. The moves so far become a [`RunSpec`], the simulator's input. Its run is simulated to
 //! the end and shown up to the stop. For example, request 1 is sent at 00:00 with a latency of 2 s. Holding it at 00:01
 //! delays it beyond the end of the run. If released at 00:36, it needs 1 s more, so the delay becomes 37 s. No move
@@ -104,7 +107,8 @@ impl Game {
         // change that first call, and so its hash. So start with a rewording whose retry repeats the first words. The
         // trick `Reword` later replaces it, which changes only the retry.
         if let Some(Circumstance::Rewording(rewording)) = rules.circumstance_of(Trick::Reword) {
-            start = start.with(|parts| parts.add(Circumstance::Rewording(rewording.with_same_words())));
+            let placeholder = Circumstance::Rewording(rewording.with_same_words());
+            start = start.with(|parts| parts.add(placeholder));
         }
 
         let mut game = Self {

@@ -7,9 +7,10 @@
 //! | `break` | The *claim* that no run breaks the strategy | A search, in [`claim`] |
 //! | `mend` | A retry policy, the *fix* | A search, in [`fix`] |
 //!
-//! A *plan* is the list of faults in one run. A *move* is a fault or a circumstance, which a level calls a trick. The
-//! *par* is the fewest moves that win, and a solution at par earns the *best mark*. For example, if the par is 1, a
-//! duplicate after two faults solves the challenge without that mark.
+//! Each fault or circumstance that the player adds to a run is one *move*. The *par* is the fewest moves that win.
+//!
+//! A submission gets one of three grades: unsolved, solved, or solved with the *best mark*. A run must be at par to
+//! earn the best mark. If the par is 1, a duplicate after two faults solves the challenge, but without the best mark.
 
 mod claim;
 mod fix;
@@ -29,9 +30,9 @@ use crate::trace::{OutcomeKind, Snapshot, Trace};
 /// The quality of a solution. Lower is better.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Score {
-    /// For a policy, the number of plans in which it escalates.
+    /// In a `mend` challenge, the number of tested runs in which the fix asks a person. Otherwise 0.
     pub escalations: u64,
-    /// For a policy, the most calls under any plan. Otherwise the number of faults injected.
+    /// In a `mend` challenge, the most calls that the fix makes in a run. Otherwise the number of faults injected.
     pub cost: u32,
 }
 
@@ -46,15 +47,19 @@ impl Score {
 pub struct Grade {
     /// `None` if the challenge is not solved.
     pub score: Option<Score>,
-    /// Whether this equals the best known solution (par).
+    /// Whether the solution earns the best mark.
     pub at_par: bool,
     /// The feedback for the player.
     pub told: String,
-    /// A plan under which the policy fails. `None` if it fails only outside the challenge's moves, as after a crash.
+    /// If the challenge's moves break a fix, these are the faults among those moves.
     pub counterexample: Option<FaultPlan>,
 }
 
 impl Grade {
+    const fn is_solved(&self) -> bool {
+        self.score.is_some()
+    }
+
     /// The grade of a run that solves the challenge in this many `moves`. If no par is known, it earns the best mark.
     pub(super) fn solved(score: Score, feedback: String, moves: usize, par: Option<usize>) -> Self {
         match par {
@@ -81,12 +86,16 @@ impl Grade {
 }
 
 /// The grade of a fix or a claim, with the failing run to show to the player.
+///
+/// A fix is tested in two rounds. The first round tries the moves that the challenge offers. The second round tries
+/// other trouble, such as a crash or a 503. Each round has its own field for a failing run, and at most one is set.
 #[derive(Clone, Debug, PartialEq)]
 pub struct GradedSubmission {
     pub grade: Grade,
-    /// The moves under which a fix fails. The public [`Grade`] can only hold their faults.
+    /// The faults and circumstances that broke the fix in the first round. `grade.counterexample` repeats just the
+    /// faults, because [`Grade`] is released and cannot gain a field for circumstances.
     pub counterexample: Option<Moves>,
-    /// The failing run, if its cause is not among the moves of the challenge. Examples are a crash and a 503.
+    /// The run that broke the fix in the second round.
     pub failure: Option<Failure>,
 }
 
@@ -98,7 +107,9 @@ impl From<Grade> for GradedSubmission {
 
 impl ChallengeSpec {
     /// Grades the current run of a `break` or `read` challenge. `None` if there is no feedback yet, because the run
-    /// does no harm (`break`) or differs from the target (`read`). A solution may start a search for the par.
+    /// does no harm (`break`) or differs from the target (`read`).
+    ///
+    /// If the run wins, this may have to search for the par, which can be slow.
     pub fn judge_run(&self, trace: &Trace) -> Option<Grade> {
         self.judge_run_against(trace, || self.best_moves().map(|best| best.count()))
     }
@@ -193,7 +204,7 @@ impl ChallengeSpec {
         // `spec` includes the player's faults so far. If those already win, grade that run instead of a claim.
         if let Ok(trace) = spec.simulate()
             && let Some(grade) = self.judge_run(&trace)
-            && grade.score.is_some()
+            && grade.is_solved()
         {
             return grade.into();
         }

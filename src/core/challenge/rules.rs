@@ -38,8 +38,9 @@ pub struct ChallengeRules {
     pub discouraged_faults: Vec<Exclusion>,
     /// The lifetimes that a fix can give its pinned key.
     pub key_lifetimes: Vec<SimDuration>,
-    /// Whether the best fix does without a lookup by arguments. Only one challenge of version 0.1.1 has this rule.
-    pub(super) best_has_no_lookup: bool,
+    /// Whether the search for the best possible fix skips policies that look up an effect by its arguments.
+    /// Only one challenge of version 0.1.1 has this rule.
+    pub(super) best_fix_excludes_lookup_by_arguments: bool,
 }
 
 /// The harm that the player has to cause.

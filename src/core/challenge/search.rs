@@ -21,7 +21,7 @@ use crate::search::bounds::Bounds;
 use crate::search::fix::{SweepResult, Until, is_wrong, run_plans};
 use crate::trace::OutcomeKind;
 
-/// Faults are injected into this many calls, plus one for each additional agent.
+/// Faults are injected only into the first two calls of a run, plus one more call for each additional agent.
 const FAULTY_CALLS: u32 = 2;
 
 /// The moves of one run.
@@ -97,8 +97,8 @@ impl ChallengeSpec {
 
     /// The fewest moves that solve a `break` challenge with the top grade, if any do.
     pub(super) fn shortest_solution(&self) -> Option<Moves> {
-        // A challenge can discourage a fault: a copied request may win, but with a lower grade. The search would find
-        // that win too, so it gets rules that forbid such faults.
+        // A run that uses a discouraged fault can win, but not with the top grade. So this search treats the
+        // discouraged faults as forbidden.
         let mut strict = self.clone();
         let forbidden_faults = &mut strict.rules.without;
         forbidden_faults.extend(&self.rules.discouraged_faults);

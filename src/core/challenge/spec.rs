@@ -1,4 +1,4 @@
-//! A challenge together with its rules and the spec of its run, which [`Challenge`] cannot hold because it is released.
+//! [`Challenge`] is released, so it cannot gain fields. [`ChallengeSpec`] adds the rules, and the spec of the run.
 //!
 //! The *spec* is the simulator's whole input: the `Scenario`, the circumstances, and any pinned or hashed key.
 

@@ -110,7 +110,7 @@ pub fn charge_with_unintended_arguments(trace: &Trace) -> Option<ChargeId> {
 }
 
 /// Whether `sent` differs from the task in more than wording. A new description is only a rewording, but another
-/// customer, or a change to a material argument such as the amount, is not.
+/// customer, or a change to an argument that identifies the operation, such as the amount, is not.
 pub(crate) fn is_beyond_rewording(task: &Task, sent: &Args) -> bool {
     // `payee` gives the customer in lower case, so that "Acme" for "acme" is only a rewording.
     if payee(task.args.map()) != payee(sent.map()) {

@@ -254,9 +254,10 @@ impl Resolver {
     /// Reports the errors of a run, unless an earlier beat had the same invalid run.
     fn report_run_errors(&mut self, path: &str, spec: &RunSpec, errors: json::Errors) {
         let is_new_run = self.runs.iter().all(|run| run.spec != *spec);
-        // A spec can be valid although its JSON has a mistake, such as `keyLifetime` without a pinned key. An earlier
-        // beat with the same spec need not have made that mistake.
-        if is_new_run || spec.check().is_ok() {
+        // If the spec itself is valid, the errors are in this beat's JSON, such as `keyLifetime` without a pinned key.
+        // Always report such errors, because an earlier beat may have written the same spec correctly.
+        let are_errors_only_in_json = || spec.check().is_ok();
+        if is_new_run || are_errors_only_in_json() {
             self.errors.extend(errors.under(&format!("{path}.run")));
         }
     }

@@ -12,7 +12,8 @@ use crate::model::spec::{KeySource, Policy, RunSpec};
 use crate::model::{Scenario, Text};
 
 pub(super) fn upgrade_imitated_pins(beats: &mut [BeatStaging]) {
-    // A caption is free text, so the reworded arguments are taken from the lesson's runs that really send them.
+    // A real rewording needs arguments, and a caption is only text. But another page of the lesson may really send the
+    // reworded arguments, through its strategy's `drift` field. Collect the rewordings from such pages.
     let scenarios = beats.iter().filter_map(|beat| old_format_scenario(beat.run.as_ref()?));
     let mut rewordings: Vec<Rewording> = scenarios.filter_map(rewording_in).collect();
     rewordings.dedup();

@@ -57,6 +57,7 @@ pub(super) struct Beat {
     /// The clock position up to which the page plays.
     #[serde(default)]
     pub(super) at: Moment,
+    /// Whether the events after `at` are hidden, or drawn dimmed.
     #[serde(default)]
     pub(super) future: Future,
     #[serde(default, deserialize_with = "present")]
@@ -84,8 +85,10 @@ pub(super) struct Beat {
     /// A second run to show, under another fault.
     #[serde(default, deserialize_with = "present")]
     pub(super) versus: Option<Versus>,
+    /// The listing that the page discusses.
     #[serde(default, deserialize_with = "present")]
     pub(super) code: Option<Code>,
+    /// The conversation between the user and the agent.
     #[serde(default, deserialize_with = "present")]
     pub(super) chat: Option<Chat>,
     /// The title of a text slide.

@@ -180,7 +180,6 @@ fn occurrences(trace: &Trace) -> impl Iterator<Item = Occurrence> {
     events.chain(decisions.map(|step| Occurrence {
         kind: LessonEvent::PersonDecides,
         at: step.at,
-        // A step that comes after three events has three events before it.
         events_before: step.after_events as usize,
     }))
 }

@@ -95,7 +95,7 @@ pub const fn chapter_duration(beat: &BeatStaging) -> Option<SimDuration> {
 /// The name of the argument that the lesson's model rewords, and its value in the retry.
 pub fn reworded_name_and_value(task: &Task) -> [String; 2] {
     // Derive the words from the task, instead of using the fixed "Bill for March" of a payment.
-    let is_payment = false;
-    let Wordings { name, retry, .. } = Wordings::of(task, is_payment);
+    let uses_payment_wording = false;
+    let Wordings { name, retry, .. } = Wordings::of(task, uses_payment_wording);
     [name, retry]
 }

@@ -18,7 +18,7 @@ pub struct BeatStaging {
     pub page: Staging,
     /// The answer page. It is unused if the beat has no question.
     pub answer: Staging,
-    /// The beat's exact run. `ResolvedBeat::scenario` can hold neither circumstances nor a pinned or hashed key.
+    /// The beat's exact run, including its circumstances and any pinned or hashed key.
     pub(crate) run: Option<RunSpec>,
     /// The run of the answer page. `None` continues the beat's run.
     pub(crate) answer_run: Option<RunSpec>,
@@ -158,7 +158,7 @@ pub enum Slide {
     },
     /// The page's [`Staging::code`], on the whole screen.
     Code,
-    /// The five parties to an operation, and what each provides.
+    /// What the model, the harness, the service, the ledger and a person each provide.
     Diagram(Roles),
 }
 

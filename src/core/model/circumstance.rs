@@ -21,7 +21,7 @@ pub use rewording::Rewording;
 use super::strategy::Crash;
 use super::{SimDuration, Task};
 
-/// Something that happens in a run, with its times.
+/// Something that happens in a run, with any options that it needs, such as a duration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Circumstance {
     /// Every attempt waits at least this long.
@@ -48,7 +48,8 @@ pub enum Circumstance {
         all_agents: bool,
     },
     /// The first agent's *turn* (all its steps for one user message) fails at a later step, so the agent runs the
-    /// operation again without its memory. The step fails at this time, but never before that agent has reported.
+    /// operation again without its memory. The step fails this long after the start of the run, but never before that
+    /// agent has reported.
     TurnRepeats(SimDuration),
     /// The first request that takes effect gets HTTP 500, which the service stores under its key.
     ErrorAfterEffect,

@@ -1,14 +1,20 @@
 //! Validates the `rules` of a challenge file, and fills in their defaults.
 //!
 //! The kinds of challenge are `break` (cause harm), `mend` (fix the strategy) and `read` (reproduce a given run).
+//! There are two harms that a player can cause: a duplicate, and a false report of "completed".
 //!
 //! A *move* is a fault or a circumstance that the player adds to the run. The challenge's own `faults` field, outside
 //! `rules`, limits how many moves can be faults. A file offers moves in one of two ways:
 //!
-//! | The file has | The player can add | Who times a circumstance |
+//! | The file has | The player can add | Who chooses when the restart happens |
 //! |---|---|---|
 //! | `"tricks": ["lose", "crash"]` | Only lost messages and a restart | The player |
 //! | `"circumstances": ["agent-restarts"]` | A restart, and any fault that is not in `without` | The file |
+//!
+//! The player makes a trick at a *stop*, which is a pause in the run. For example, each message stops halfway.
+//!
+//! A run with a fault from the list `without` *does not count*: it is not accepted as a solution. A run with a fault
+//! from `bestWithout` is accepted, but does not get the top grade (the *best mark*).
 
 use serde::Deserialize;
 
@@ -170,7 +176,7 @@ impl RulesFile {
                 return refuse(&format!("tricks[{index}]"), "found this trick again, allowed: each trick once");
             }
         }
-        // Each trick needs a place in one row of buttons, except for `reword`, which is offered alone.
+        // The screen shows the tricks in a single row of buttons. `reword` is not counted, because it has its own stop.
         let buttons = count_buttons(&self.tricks);
         if buttons > BUTTONS_MAX {
             return refuse(
@@ -179,6 +185,7 @@ impl RulesFile {
             );
         }
 
+        // Time passes in whole milliseconds, so a very fast message has no halfway point at which to stop.
         let latency = spec.settings().network.latency;
         if latency < LATENCY_MIN {
             let message =
@@ -201,13 +208,14 @@ fn check_offer(
         return Err(format!("found {name} again, allowed: each circumstance once"));
     }
 
-    // A circumstance in the scenario always holds, so it cannot also be a move. The exception is a `read` challenge,
-    // whose scenario is the solution. The player is then offered the scenario's version, which has the right times.
+    // A circumstance in the scenario normally applies to every run, so the player cannot add it as a move. A `read`
+    // challenge is different: its scenario is the run to reproduce, and the player has to add the circumstance.
     let in_scenario = spec.circumstances().iter().find(|given| given.kind() == entry.kind());
     if in_scenario.is_some() && kind != Kind::Read {
         return Err(format!("found {name}, which scenario.whatIf has too, allowed: in one of the two lists"));
     }
 
+    // To reproduce a run with a restart at 3 s, the player needs that very restart. So prefer the scenario's version.
     let offered = in_scenario.cloned().unwrap_or(entry);
     let with_all = spec.with(|parts| earlier.iter().chain([&offered]).for_each(|added| parts.add(added.clone())));
     match with_all.check() {

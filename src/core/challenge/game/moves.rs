@@ -143,18 +143,25 @@ impl Game {
         if self.stop == Stop::Idle {
             return true;
         }
-        // If a message were released at the instant at which it was held, it would arrive on time.
+        // Some time must pass before a release. Otherwise the message would arrive on time, as if it was never held.
         let held_at = held.sent_at + self.time_to_halfway();
         if self.now <= held_at {
             return false;
         }
 
-        // Simultaneous messages arrive in sending order. If the player has just delivered request 2, then request 1,
-        // released at the same instant, would arrive first, although it was let through second.
+        // Messages must arrive in the order in which the player lets them through.
+        !self.would_overtake_delivered_message(held)
+    }
+
+    /// Whether `held`, if released now, would arrive before a message that the player has already let through.
+    ///
+    /// If two messages arrive at the same instant, the simulator delivers the older one first. Suppose that the player
+    /// lets request 2 through at 00:33, and then releases request 1, still at 00:33. Both requests would arrive at
+    /// 00:34, with request 1 in front.
+    fn would_overtake_delivered_message(&self, held: &Message) -> bool {
         let arrival = self.now + self.time_from_halfway();
         let mut sent_later = self.trace.messages().filter(|other| other.id > held.id);
-        let would_overtake = sent_later.any(|other| other.arrives_at() == Some(arrival) && self.is_decided(other));
-        !would_overtake
+        sent_later.any(|other| other.arrives_at() == Some(arrival) && self.has_player_decided_on(other))
     }
 
     fn has_reported(&self, agent: AgentId) -> bool {
@@ -163,7 +170,7 @@ impl Game {
     }
 
     /// Whether the player has nothing more to decide about a message.
-    pub(super) fn is_decided(&self, message: &Message) -> bool {
+    pub(super) fn has_player_decided_on(&self, message: &Message) -> bool {
         Slot::of(message, &self.trace).is_none_or(|slot| self.fates.contains_key(&slot))
     }
 
@@ -216,19 +223,21 @@ impl Game {
         let mut circumstance = self.challenge.rules().circumstance_of(trick)?.clone();
         match &mut circumstance {
             Circumstance::Restart { crash, .. } => {
-                // The simulator handles a crash first within its instant. A crash at 00:30 would thus erase a timeout
-                // at 00:30 that is already on screen, so it comes a little later.
+                // The simulator handles a crash before anything else at the same instant. A crash at 00:30 would erase
+                // a timeout at 00:30 that the player has already seen. In that case, the crash must come later.
+                //
+                // The player sees events, such as that timeout, and steps inside the harness, such as saving a key.
                 let has_harness_step = steps::all(&self.trace).iter().any(|step| step.at == self.now);
                 let has_shown_something_now = has_harness_step || !self.trace.events_at(self.now).is_empty();
                 crash.at = if has_shown_something_now { half_latency_later } else { now };
             }
-            // The new worker may make the operation's second call. Leave time for the stop at which the player can
-            // reword that call.
+            // The player may still want to reword the new worker's call. That takes a stop before the call, so the
+            // worker must then start a little later.
             Circumstance::SecondWorker(starts_at) => {
                 *starts_at = if self.may_reword() { half_latency_later } else { now }
             }
-            // A second worker may have been delayed above. Delay this agent as much, so that the two start in the order
-            // of their numbers.
+            // Agents must start in the order in which the player added them. If an earlier move added a worker, that
+            // worker may start as late as half a latency from now.
             Circumstance::SecondOperation(starts_at) => {
                 let has_worker = self.has_played(Move::Trick(Trick::SecondWorker));
                 *starts_at = if has_worker { half_latency_later } else { now };

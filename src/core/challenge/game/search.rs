@@ -23,6 +23,7 @@ impl ChallengeSpec {
     /// Plays every game without a trick, then every game with up to one, and so on, until one wins.
     pub fn play_every_game(&self) -> GameSearchResult {
         let Ok(start) = Game::new(self) else { return GameSearchResult::Incomplete };
+        // The limit in the rules counts only tricks. Other moves, such as releasing a held message, are free.
         let most_tricks = self.rules.move_limit as usize;
         for trick_limit in 0..most_tricks {
             let result = self.play_within_limit(&start, trick_limit);
@@ -30,6 +31,7 @@ impl ChallengeSpec {
                 return result;
             }
         }
+        // At the highest limit, the result is final even if it is `Lost`.
         self.play_within_limit(&start, most_tricks)
     }
 
@@ -48,6 +50,7 @@ impl ChallengeSpec {
                 if game.trick_count() == trick_limit && self.is_win(&game) {
                     return GameSearchResult::Won { tricks: trick_limit };
                 }
+                continue;
             }
 
             for next_move in game.moves() {
@@ -62,8 +65,10 @@ impl ChallengeSpec {
 
     /// Whether a finished game meets the goal and every side condition, such as "without late requests".
     fn is_win(&self, game: &Game) -> bool {
-        // `at_par` means the best grade. Without a par to compare with, every such game earns it.
-        self.judge_game(game, None).is_some_and(|grade| grade.at_par)
+        // The par is what this search is looking for, so it is not known yet. Without a par, `at_par` ignores the
+        // number of tricks, and reflects only the goal and the side conditions.
+        let par = None;
+        self.judge_game(game, par).is_some_and(|grade| grade.at_par)
     }
 }
 

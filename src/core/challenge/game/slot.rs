@@ -6,7 +6,7 @@ use crate::model::fault::{Call, Copies, MessageDelivery, RequestDelivery};
 use crate::model::{FaultPlan, SimDuration};
 use crate::trace::{Message, Payload, Trace};
 
-/// The delay of a message that is still held. The run ends before it is over, so the message never arrives.
+/// The delay of a message that is still held. This delay outlasts the run, so the message never arrives.
 const HELD_DELAY: SimDuration = SimDuration::MAX;
 
 /// The place of a message in a fault plan, with the number of its call or lookup.

@@ -11,6 +11,8 @@
 //! | Before the retry | `Call` | The player can let the model reword its call, if the challenge has that trick. |
 //! | After the last event | `Idle` | Nothing else happens until the player releases the request. |
 //!
+//! Despite its name, `Timer` also serves for any other stop in mid-run that is not about a message or a call.
+//!
 //! A held message waits halfway, so it arrives `time_from_halfway()` after its release. If request 1 is released at
 //! 00:30, it arrives at 00:31.
 
@@ -49,10 +51,10 @@ impl Game {
             if self.is_stopped_at_abandoned_response() {
                 // The agent no longer waits for this response, so deliver it without asking the player.
                 self.deliver_stopped_message();
-                if !self.would_miss_chance_to_release() {
+                if !self.needs_stop_for_release() {
                     continue;
                 }
-                // Offer the same moves as after a timeout, which include releasing a held message.
+                // The player holds another message, and may want to release it now. So stop here after all.
                 self.stop = Stop::Timer;
             }
 
@@ -80,9 +82,9 @@ impl Game {
         })
     }
 
-    /// Whether skipping this stop would cost the player the chance to release a held message at this instant. If
-    /// another message is halfway now, its stop offers the release anyway.
-    fn would_miss_chance_to_release(&self) -> bool {
+    /// Whether the game needs an extra stop now, so that the player can release a held message. No extra stop is needed
+    /// if another message is halfway now, because the player can make the release at that message's stop.
+    fn needs_stop_for_release(&self) -> bool {
         let is_holding = self.held().next().is_some();
         let stops_now_anyway = self.next_message_stop().is_some_and(|next| next.at <= self.now);
         is_holding && !stops_now_anyway
@@ -127,8 +129,10 @@ impl Game {
 
     fn next_message_stop(&self) -> Option<TimedStop> {
         // Skip a message that a circumstance has already lost, because the player has no choice about it.
-        let message =
-            self.trace.messages().find(|message| !self.is_decided(message) && message.arrives_at().is_some())?;
+        let message = self
+            .trace
+            .messages()
+            .find(|message| !self.has_player_decided_on(message) && message.arrives_at().is_some())?;
         Some(TimedStop { at: message.sent_at + self.time_to_halfway(), stop: Stop::Message(message.id) })
     }
 
@@ -148,7 +152,7 @@ impl Game {
             return None;
         }
         // The screen shows every event up to the stop, so a stop at `call.at` would already show the call's words.
-        // Stop as far ahead of the call as a message stops ahead of its arrival.
+        // Stop half a latency before the call instead.
         let at = call.at.back(self.time_from_halfway()).max(self.now);
         Some(TimedStop { at, stop: Stop::Call(call.agent) })
     }
@@ -173,8 +177,8 @@ impl Game {
         let events = self.trace.events().iter().filter(move |event| deserves_stop(event, is_service_slow));
 
         // Ignore expiries in the last moments of the run, when a newly sent message would arrive after the end.
-        let cutoff = self.trace.end().back(self.latency());
-        let key_and_lock_expiries = self.trace.expiries(cutoff).iter().map(|(at, _)| *at);
+        let until = self.trace.end().back(self.latency());
+        let key_and_lock_expiries = self.trace.expiries(until).iter().map(|(at, _)| *at);
         events.map(|event| event.at).chain(key_and_lock_expiries)
     }
 
@@ -191,9 +195,10 @@ impl Game {
     }
 }
 
-/// Whether an agent stops waiting or reports, or a slow service starts (`Began`) or finishes processing a request.
+/// Whether the game stops at this event.
 const fn deserves_stop(event: &Event, is_service_slow: bool) -> bool {
     match event.what {
+        // An agent stops waiting or reports, or a slow service begins its work. A fast service never logs `Began`.
         any_event!(TimedOut | LookupTimedOut | Resending | Reported | Began) => true,
         // A fast service commits as the request arrives, and that request has had its own stop.
         EventKind::Committed { .. } => is_service_slow,

@@ -1,8 +1,13 @@
 //! Grades a player's claim that nothing breaks the strategy of a challenge.
 //!
-//! The claim is right if no search finds a way. The first search simulates each *plan* of faults, with each set of
-//! offered circumstances at their default times. Each fault or circumstance is one *move*. If the challenge lists its
-//! tricks, the player can also pick the moment of a crash, so a second search plays every possible game.
+//! To test the claim, up to two searches try to break the strategy:
+//!
+//! - The search *by plans* simulates every combination of the *moves* (faults and circumstances) that the challenge
+//!   offers. Each circumstance, such as a crash, happens at one fixed time.
+//! - If the challenge lists its tricks, the player can also choose the moment of a crash. For such a challenge, a
+//!   second search plays every possible game. A game is *won* if it breaks the strategy.
+//!
+//! The claim is accepted only if each search finishes without breaking the strategy.
 
 use super::{Grade, Score};
 use crate::challenge::game::search::GameSearchResult;
@@ -18,23 +23,24 @@ impl ChallengeSpec {
             return by_plans;
         }
 
-        let is_rejected_by_plans = by_plans.score.is_none();
-        // One game that is won refutes the claim. The claim holds only if every game is lost.
-        match self.play_every_game() {
-            GameSearchResult::Won { tricks } => {
-                Grade::unsolved(format!("Keep trying: {} can do it.", counted(tricks, "trick")))
-            }
-            GameSearchResult::Incomplete | GameSearchResult::Lost { .. } if is_rejected_by_plans => by_plans,
-            GameSearchResult::Incomplete => {
-                Grade::unsolved("Unknown: there are too many games to try them all.".to_owned())
-            }
-            GameSearchResult::Lost { games } => {
-                let games = thousands(games);
-                let limit = counted(self.rules.move_limit, "trick");
-                let feedback = format!("None of the {games} games with up to {limit} wins. {}", by_plans.told);
-                Grade { told: feedback, ..by_plans }
-            }
+        let by_games = self.play_every_game();
+        // If both searches break the strategy, the feedback comes from the game.
+        if let GameSearchResult::Won { tricks } = by_games {
+            return Grade::unsolved(format!("Keep trying: {} can do it.", counted(tricks, "trick")));
         }
+        // No game was won, but the search by plans may have broken the strategy, or failed to finish.
+        if !by_plans.is_solved() {
+            return by_plans;
+        }
+        let GameSearchResult::Lost { games } = by_games else {
+            return Grade::unsolved("Unknown: there are too many games to try them all.".to_owned());
+        };
+
+        let games = thousands(games);
+        let limit = counted(self.rules.move_limit, "trick");
+        let plans_feedback = &by_plans.told;
+        let feedback = format!("None of the {games} games with up to {limit} wins. {plans_feedback}");
+        Grade { told: feedback, ..by_plans }
     }
 
     fn judge_claim_by_plans(&self, spec: &RunSpec) -> Grade {
@@ -47,20 +53,21 @@ impl ChallengeSpec {
         }
 
         let scenario = spec.settings();
-        // The search bounds count only faults, so they would understate a search that also adds circumstances.
+        // Tell the player how far the search went. `search_bounds` describes only faults, so it is used only if the
+        // challenge offers no circumstances.
         let bounds = if self.rules.circumstances.is_empty() {
             self.search_bounds().brief(scenario)
         } else {
             format!("at most {}", self.moves_text(self.rules.move_limit as usize))
         };
-        let does_harm = match self.rules.goal {
+        let harm_phrase = match self.rules.goal {
             Some(goal) => format!("causes {}", goal.describe()),
             None => "breaks it".to_owned(),
         };
         let runs = thousands(run_count);
         let horizon = scenario.horizon.human();
 
-        let mut feedback = format!("None of {runs} simulated runs {does_harm} ({bounds}, delays up to {horizon}).");
+        let mut feedback = format!("None of {runs} simulated runs {harm_phrase} ({bounds}, delays up to {horizon}).");
         if let Some(reason) = why_unbreakable(spec) {
             feedback.push(' ');
             feedback.push_str(reason);
@@ -76,7 +83,8 @@ fn why_unbreakable(spec: &RunSpec) -> Option<&'static str> {
         return Some("The harness saves the call, and sends it only once.");
     }
 
-    // A key that is derived from the task is as good as pinned, unless a `drift` changes the arguments of a retry.
+    // A `PerIntent` key acts like a pinned key as long as every retry has the same arguments. A strategy with a `drift`
+    // changes the arguments of its retries.
     let derives_same_key = *spec.key() == KeySource::PerIntent && scenario.strategy.drift.is_none();
     let has_one_key = spec.key().pin().is_some() || derives_same_key;
     let retries = scenario.strategy.max_attempts.get() > 1;

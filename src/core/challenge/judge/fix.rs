@@ -8,8 +8,10 @@
 //! - Ask a person as rarely as the best *standard policy*, and make as few calls. The standard policies are the usual
 //!   combinations of a key, a lookup and a number of attempts.
 //!
-//! A [`Grade`] has a `score` only if the fix solves the challenge. A run that shows a flaw goes with the grade: as its
-//! `counterexample` if the challenge's moves cause it, and as its `failure` if a crash or an ordinary event does.
+//! The result is a [`GradedSubmission`]. It holds the [`Grade`], and can hold one failing run to show to the player:
+//!
+//! - Its `counterexample` is set if the challenge's own moves break the fix.
+//! - Its `failure` is set if a crash or an ordinary event breaks the fix.
 
 use std::cmp::Reverse;
 
@@ -50,13 +52,14 @@ impl ChallengeSpec {
         if let Some((moves, outcome)) = shortest_failure {
             let feedback =
                 format!("This run ends in {} ({}).", harm(outcome), moves.describe(&spec.base_scenario().task));
-            // The released `Grade` can hold only the faults. The submission also gets the circumstances.
+            // `Grade` has an older `counterexample` field of its own, which holds the faults but no circumstances.
             let grade = Grade { counterexample: Some(moves.plan.clone()), ..Grade::unsolved(feedback) };
             return GradedSubmission { grade, counterexample: Some(moves), failure: None };
         }
         if skipped_runs > 0 {
             return Grade::inconclusive(skipped_runs).into();
         }
+        // A policy can be safe but useless. For example, it may ask a person even though nothing went wrong.
         if let Some(problem) = problem_without_moves {
             return Grade::unsolved(problem.to_owned()).into();
         }
@@ -68,7 +71,8 @@ impl ChallengeSpec {
                 let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", crash.describe()));
                 return GradedSubmission { grade, counterexample: None, failure: Some(crash) };
             }
-            // Failing every attempt can take more faults than the challenge allows, so this only adds to the feedback.
+            // *Exhaustion* means that every attempt fails. That can take more faults than the challenge allows, so a
+            // wrong outcome here is mentioned in the feedback, but does not lower the grade.
             exhaustion => exhaustion,
         };
         if !ends_by_asking_person(&spec.settings().strategy) {
@@ -132,10 +136,10 @@ impl ChallengeSpec {
         offers_safe_lifetime && lifetime::lacks_margin(policy)
     }
 
-    /// The first wrong run in which an agent crashes, or in which every attempt fails (*exhaustion*). If both go
-    /// wrong, it returns the crash.
+    /// Simulates runs in which an agent crashes, and then runs in which every attempt fails (*exhaustion*). Returns the
+    /// first run that ends in a duplicate or a false report.
     fn crash_or_exhaustion_failure(&self, spec: &RunSpec) -> Option<Failure> {
-        ExtraRuns::for_challenge(spec, &self.search_bounds()).failure(&any_wrong_outcome())
+        ExtraRuns::for_challenge(spec, &self.search_bounds()).failure(&all_outcomes())
     }
 
     /// The first wrong run among the ordinary events that the rules do not exclude.
@@ -145,7 +149,7 @@ impl ChallengeSpec {
         if !self.rules.allows_faults() {
             bounds.faults = 0;
         }
-        spec.run_ordinary_events(&bounds).failure(&any_wrong_outcome())
+        spec.run_ordinary_events(&bounds).failure(&all_outcomes())
     }
 
     /// The best score among the standard policy variants. `None` if none of them is correct.
@@ -173,8 +177,8 @@ impl ChallengeSpec {
     /// Rates a standard policy. `None` if a quick check shows that it cannot be the best fix.
     fn rate(&self, policy: &RunSpec) -> Option<RatedFix> {
         let strategy = &policy.base_scenario().strategy;
-        // One challenge of version 0.1.1 sets its best score without policies that look up a charge by its arguments.
-        let has_excluded_lookup = self.rules.best_has_no_lookup && strategy.verify.looks_alike();
+        let looks_up_by_arguments = strategy.verify.looks_alike();
+        let has_excluded_lookup = self.rules.best_fix_excludes_lookup_by_arguments && looks_up_by_arguments;
         if has_excluded_lookup || !ends_by_asking_person(strategy) {
             return None;
         }
@@ -186,7 +190,7 @@ impl ChallengeSpec {
 
     /// The score of a policy, such as "never asks a person, and makes at most 3 calls".
     fn describe_score(&self, score: Score) -> String {
-        // If the rules offer circumstances or key lifetimes, the score counts *cases*: combinations of moves.
+        // Both words mean one simulated run. Challenges with circumstances or key lifetimes call it a "case".
         let unit = if self.rules.offers_circumstances_or_lifetimes() { "case" } else { "run" };
         let asks = match score.escalations {
             0 => "never asks a person".to_owned(),
@@ -205,8 +209,9 @@ impl ChallengeSpec {
     }
 }
 
-/// Forbids every duplicate and false report. Listing the other outcomes is harmless: [`ExtraRuns`] never fails them.
-fn any_wrong_outcome() -> [Forbid; OutcomeKind::ALL.len()] {
+/// [`ExtraRuns::failure`] looks for a duplicate or a false report, and takes a list of outcomes to narrow its search.
+/// With this full list, it finds any duplicate or false report.
+fn all_outcomes() -> [Forbid; OutcomeKind::ALL.len()] {
     OutcomeKind::ALL.map(Forbid::Kind)
 }
 

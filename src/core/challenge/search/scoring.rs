@@ -2,7 +2,7 @@
 //!
 //! For example, a policy that sends once and then asks a person never charges twice. But a pinned key with retries is
 //! better, because it asks a person less often. This file gives a policy its [`Score`], and lists the *standard
-//! policies* with whose scores the player's is compared. Each policy is held in a `RunSpec`.
+//! policies* that the player's policy is compared with. Each policy is held in a `RunSpec`.
 
 use crate::challenge::Score;
 use crate::challenge::spec::ChallengeSpec;
@@ -35,11 +35,12 @@ impl ChallengeSpec {
     /// A search normally tries every delay that changes the order of events (`Critical`). A policy with one more timer
     /// has more such delays, so it would get more runs in which to ask a person. One fixed delay is fair to all.
     fn scoring_delays(&self) -> Delays {
-        if self.rules.offers_circumstances_or_lifetimes() {
+        let uses_newer_rules = self.rules.offers_circumstances_or_lifetimes();
+        if uses_newer_rules {
             let three_timeouts = self.spec.base_scenario().strategy.timeout.scaled(3, 1);
             Delays::Listed(vec![three_timeouts])
         } else {
-            // The challenge may come from an earlier release, which offered neither. Its grades must not change.
+            // The challenge may come from an earlier release, and then its grades must not change.
             Delays::Critical
         }
     }

@@ -24,6 +24,7 @@ const DECISIONS_MAX: usize = 4;
 
 impl Resolver {
     pub(super) fn check_code(&mut self, path: &str, code: Option<&Code>, screen: ScreenName) {
+        // Only the author's own code needs checks. The other kinds of `Code` are generated from the run.
         let Some(Code::Own(Listing { title, language, lines, highlight, steps, decisions })) = code else { return };
         let path = format!("{path}.code");
         // The title and the language each have the same size limit, beyond which the author gets a warning.

@@ -54,6 +54,7 @@ impl Resolver {
         }
 
         let finding = not_shown(path, name, &shown);
+        // More faults have a preset name than the four standard ones.
         let is_preset = Fault::preset(name).is_some();
         if is_preset {
             self.ineffective_marks.push(finding);

@@ -63,7 +63,7 @@ impl Resolver {
         let Question { ask, options, reveal } = question;
         let path = format!("{beat_path}.question.reveal");
 
-        let separate_run = reveal.run.as_ref().map(|file| self.add_stated_run(&path, file));
+        let separate_run = reveal.run.as_ref().map(|run| self.add_stated_run(&path, run));
         staging.answer_run = separate_run.map(|run| self.runs[run].spec.clone());
         let run = separate_run.unwrap_or(question_run);
         self.check_versus_run(&path, reveal.versus.as_ref(), run);
@@ -84,6 +84,7 @@ impl Resolver {
         }
 
         Some(ResolvedQuestion {
+            // If no option is right, `check_options` reports the error.
             right: options.iter().position(|option| option.right)?,
             ask,
             options,

@@ -3,6 +3,8 @@
 //! A *beat* is one step of a lesson. It has one page, or two if it asks a question: the file calls the answer page its
 //! `reveal`. A page's *staging* is its headline, code, hidden columns and the like. Every `path` here is the position
 //! in the file that an error names, such as `chapters[0].beats[2]`.
+//!
+//! A *slide* is a page that shows text, code or a diagram instead of a run.
 
 use super::Resolver;
 use crate::lesson::form::{Beat, ChapterOutline, ScreenName};
@@ -51,14 +53,14 @@ impl Resolver {
             self.error(format!("{path}.hide[{index}]"), "found \"timeline\", allowed: agent, in-flight or ledger");
         }
 
-        for (n, words) in beat.model.iter().enumerate() {
-            self.reject_blank_or_huge(format!("{path}.model[{n}]"), words);
+        for (n, attempt_caption) in beat.model.iter().enumerate() {
+            self.reject_blank_or_huge(format!("{path}.model[{n}]"), attempt_caption);
         }
-        if let Some(fix) = &beat.fix {
-            self.check_text(format!("{path}.fix"), fix, limits::NAME);
+        if let Some(fix_name) = &beat.fix {
+            self.check_text(format!("{path}.fix"), fix_name, limits::NAME);
         }
-        if let Some(setup) = &beat.setup {
-            self.check_text(format!("{path}.setup"), setup, limits::HEADLINE);
+        if let Some(headline_while_playing) = &beat.setup {
+            self.check_text(format!("{path}.setup"), headline_while_playing, limits::HEADLINE);
         }
     }
 
@@ -129,7 +131,7 @@ impl Resolver {
         let is_summary = beat.screen == ScreenName::Summary;
         let reveal = beat.question.as_ref().map(|question| &question.reveal);
 
-        for (field, is_set, is_allowed, screens) in [
+        for (field, is_set, is_allowed, allowed_screens) in [
             ("focus", !beat.focus.is_empty(), is_run, "run"),
             ("hide", !beat.hide.is_empty(), is_run, "run"),
             ("model", !beat.model.is_empty(), is_run, "run"),
@@ -152,13 +154,13 @@ impl Resolver {
             ("roles", beat.roles.is_some(), beat.screen == ScreenName::Diagram, "diagram"),
         ] {
             if is_set && !is_allowed {
-                let message = format!("found {field} on the screen {}, allowed: if screen is {screens}", beat.screen);
+                let message =
+                    format!("found {field} on the screen {}, allowed: if screen is {allowed_screens}", beat.screen);
                 self.error(format!("{path}.{field}"), message);
             }
         }
     }
 
-    /// A *slide* is a page that shows text, code or a diagram instead of a run.
     fn resolve_slide(&mut self, path: &str, beat: &Beat) -> Option<Slide> {
         match beat.screen {
             ScreenName::Text => {

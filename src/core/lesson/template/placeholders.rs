@@ -1,10 +1,13 @@
 //! The words and tasks that the placeholders of the built-in lesson stand for.
 //!
-//! For example, the entry `("noun", words("charge"))` turns every `{{noun}}` in the lesson file into `charge`. Each
-//! group of entries comes from one function. A speaker's words can have any length, so `fit` cuts them to size.
+//! The lesson is about a payment, but a speaker can replace that with their own task, such as sending an e-mail. So the
+//! lesson file has placeholders. For example, the entry `("noun", words("charge"))` turns every `{{noun}}` into
+//! `charge`. A speaker's words can have any length, so `fit` cuts them to size.
 //!
-//! The values come from the lesson's [`Subject`]. Its `task` is exactly what the speaker wrote. Its `operation` is that
-//! task prepared for the talk, with an operation ID and some free text for the model to reword.
+//! The values come from the lesson's [`Subject`], which holds two versions of the task:
+//!
+//! - `subject.task` is the speaker's task, or else the default payment.
+//! - `subject.operation` is a copy that is sure to have some free text, such as a description, for the model to reword.
 
 use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};
@@ -85,6 +88,7 @@ fn vocabulary(task: &Task) -> Placeholders {
     let creates = if effect.is_charge() { "creates" } else { &*effect.verb };
     let makes = if effect.is_charge() { "makes" } else { &*effect.verb };
     vec![
+        // The task of the opening run. `operation_id` keeps a speaker's ID, but calls the default task `invoice-7`.
         ("task", Filling::Task(Task { id: operation_id(task), ..task.clone() })),
         // A look-alike effect that is in the ledger before the run.
         ("earlier entry", Filling::Args(task.args.clone())),
@@ -112,6 +116,7 @@ fn payment_story(task: &Task, customer: &str) -> Placeholders {
         ("records", words(&format!("Card statement of {customer}"))),
         ("harm", words(&format!("{customer} pays twice"))),
         ("no harm", words(&format!("{customer} pays once"))),
+        // As in: The agent reports "completed", but invoice-8 is never charged.
         ("is left out", words("is never charged")),
     ]
 }
@@ -146,7 +151,10 @@ fn list_within(values: &[String], columns: usize) -> String {
     lists.find(|list| width(list) <= columns).unwrap_or_else(|| fit(&values[0], columns, "…"))
 }
 
-/// Examples from the world of payments, and general ones for any other task.
+/// The examples that complete these two sentences of the lesson:
+///
+/// - "Some services store a rejection under its key, such as {{a rejection}}."
+/// - "Equal arguments are common: {{equal operations}}." For instance, buying two seats makes two equal charges.
 fn examples(task: &Task) -> Placeholders {
     let [rejection, equal_operations] = if task.effect().is_charge() {
         ["a declined card", "two seats, or a monthly bill"]
@@ -156,7 +164,13 @@ fn examples(task: &Task) -> Placeholders {
     vec![("a rejection", words(rejection)), ("equal operations", words(equal_operations))]
 }
 
-/// What the service can promise. Only an effect that can be rolled back shares a transaction with its key.
+/// The words for how the service stores a key, as in "The service claims the key {{and acts}}."
+///
+/// A charge is a row in a database, so one transaction can save both the charge and its key. The sentence becomes "The
+/// service claims the key and acts in one atomic step."
+///
+/// An e-mail cannot be rolled back, so it cannot be part of a transaction. The sentence then becomes "The service
+/// claims the key before it acts."
 fn service(subject: &Subject<'_>) -> Placeholders {
     if subject.can_roll_back() {
         vec![
@@ -192,6 +206,7 @@ fn rewording(subject: &Subject<'_>) -> Placeholders {
         format!("It may reword any free text, such as the \"{name}\".")
     };
     vec![
+        // The lesson file has two names for this value. The other is `{{operation}}`.
         ("task with free text", Filling::Task(operation.clone())),
         ("call", words(&tool_call(task, &rewording.name, format!("{name}: {first}")))),
         ("reworded args", Filling::Args(reworded_args)),
@@ -330,6 +345,7 @@ fn field_in_words(name: &str) -> String {
 /// The placeholders in a lesson file that a user copied from an earlier release. It is always about the default task.
 pub(super) fn of_earlier_releases() -> Placeholders {
     vec![
+        // This step is written out, because it names the ID of the default task.
         ("step 1", words("Name the operation with an ID from your own data, such as invoice-7.")),
         ("step 2", words(recipe::STEPS[1])),
         ("step 3", words(recipe::STEPS[2])),

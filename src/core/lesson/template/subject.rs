@@ -20,7 +20,8 @@ pub(super) struct Subject<'a> {
     /// The task as its author wrote it.
     pub(super) task: &'a Task,
     pub(super) rewording: Wordings,
-    /// The task with its [`operation_id`] and the first wording. If `task` has no free text, this adds an argument.
+    /// The task with its [`operation_id`] and the first wording. If `task` has no free text, an argument is added to
+    /// hold the wording.
     pub(super) operation: Task,
     /// The next operation, whose arguments differ only where they contain the ID.
     pub(super) second_operation: Task,
@@ -57,8 +58,8 @@ impl<'a> Subject<'a> {
         self.task.args.names().filter(|name| *name != self.rewording.name).collect()
     }
 
-    /// A material argument with a plausible new value: the amount, or else a number, or else the first. One that
-    /// contains the ID comes last, because a change to it would look like another operation.
+    /// A material argument with a plausible new value: the amount, or else a number, or else the first argument.
+    /// One that contains the ID comes last, because a change to it would look like another operation.
     pub(super) fn material_change(&self) -> Option<(&str, Value)> {
         if let Some(cents) = self.task.args.amount_cents() {
             let raised = cents + AMOUNT_CHANGE_CENTS;

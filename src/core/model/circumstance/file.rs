@@ -3,6 +3,9 @@
 //! A bare word takes its times from the *base* scenario, which is the file without any circumstance. If the timeout
 //! there is 30 s, `"key-expires"` means `{"key-expires": {"retention": "20s"}}`, so that the key expires before the
 //! retry.
+//!
+//! If the base scenario is already more extreme, its value stays. For example, `slow-service` with 45 s does not speed
+//! up a service that takes 60 s.
 
 use std::fmt;
 

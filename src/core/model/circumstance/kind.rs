@@ -6,7 +6,7 @@ use super::{Circumstance, Rewording};
 use crate::model::strategy::{Crash, Survival};
 use crate::model::{Scenario, SimDuration, Task};
 
-/// A [`Circumstance`] without its times.
+/// A [`Circumstance`] without its *options*, such as the time of a crash or the words of a retry.
 ///
 /// Circumstances are applied to a scenario in this order. For example, `SecondWorker` adds its agent before `Restart`
 /// decides which agents crash.
@@ -40,7 +40,7 @@ impl CircumstanceKind {
         self.into()
     }
 
-    /// Whether a file can give it as an object, with its times or its words.
+    /// Whether a file can give it as an object, with options.
     pub(super) const fn has_options(self) -> bool {
         !matches!(self, Self::NoRetry | Self::IgnoredKeys | Self::ErrorAfterEffect | Self::Rejected | Self::NoResponses)
     }
@@ -71,7 +71,7 @@ impl CircumstanceKind {
         }
     }
 
-    /// The circumstance with the times that suit this scenario. The comments give them for a timeout of 30 s and a
+    /// The circumstance with the options that suit this scenario. The comments give them for a timeout of 30 s and a
     /// latency of 2 s.
     pub fn with_default_options(self, scenario: &Scenario) -> Circumstance {
         let timeout = scenario.strategy.timeout;
@@ -80,7 +80,7 @@ impl CircumstanceKind {
 
         match self {
             Self::Restart => {
-                // At 3 s, the first request has arrived and its response has not. The agent is back after 5 s.
+                // At 3 s, the first request has arrived and its response has not. The agent is back 5 s later.
                 let at = latency.scaled(3, 2);
                 let resume_after = latency.scaled(5, 2);
                 let crash = Crash { at, resume_after, key: Survival::Lost, progress: Survival::Lost };

@@ -19,7 +19,8 @@ use crate::model::{Scenario, SimDuration, Strategy};
 /// it a strategy of its own. `original` is the scenario as that file states it.
 pub(super) fn apply_restart(scenario: &mut Scenario, original: &Scenario, crash: &Crash, all_agents: bool) {
     for (index, other) in scenario.others.iter_mut().enumerate() {
-        // `other.strategy` cannot tell this: an agent that `second-worker` added may hold a copy of the first strategy.
+        // An agent that `second-worker` added may hold a copy of the first strategy. So only `original` shows whether
+        // a strategy came from the file.
         let has_strategy_in_file = original.others.get(index).is_some_and(|agent| agent.strategy.is_some());
         let must_crash = all_agents && !has_strategy_in_file && other.starts_at <= crash.at;
 

@@ -33,7 +33,7 @@ impl Rewording {
         rewording
     }
 
-    /// Changes the task's own words to those of `retry`.
+    /// A rewording from the task's own words to those of `retry`.
     pub(in crate::model) fn with_retry_args(task: &Task, retry: Map<String, Value>) -> Self {
         let args = task.args.map();
         let first = retry.keys().filter_map(|name| Some((name.clone(), args.get(name)?.clone()))).collect();

@@ -1,5 +1,5 @@
 //! Writes circumstances into the fields of a scenario. For example, `key-expires` shortens the contract's retention,
-//! and `second-worker` adds an agent, unless the file has the very same one already.
+//! and `second-worker` adds an agent, unless the file has an identical agent already.
 //!
 //! Some circumstances fit no field, such as "lose every response". Those are *rules*, which the simulator applies.
 //!
@@ -43,7 +43,8 @@ impl Circumstance {
             }
             // The simulator injects the 500. This makes the service store it, and replay it to a retry with that key.
             Self::ErrorAfterEffect => scenario.contract.stores = StoredOutcomes::Everything,
-            // These are only rules.
+            // No field can express a repeat of the agent's whole turn, a service that rejects every request, the loss
+            // of every response, or a person's decision. The simulator applies these as rules.
             Self::TurnRepeats(_) | Self::Rejected | Self::NoResponses | Self::PersonDecides(_) => {}
         }
         Ok(())
@@ -58,9 +59,14 @@ impl Circumstance {
             | Self::Rejected
             | Self::NoResponses
             | Self::PersonDecides(_) => true,
-            // A restart normally goes into the `crash` field of the first agent (number 0). It is a rule only if that
-            // field already holds a separate crash. Other agents get a second crash only if they share that strategy.
-            Self::Restart { .. } => self.second_crash_of(0, settings).is_some(),
+            // A restart is normally written into the strategy's `crash` field, which has room for one crash. If the
+            // file already uses that field for a crash at another time, the simulator must add the restart.
+            Self::Restart { .. } => {
+                // A restart skips the agents in `others` that have their own strategy in the file. So only the first
+                // agent's strategy can have this conflict.
+                let first_agent = 0;
+                self.second_crash_of(first_agent, settings).is_some()
+            }
             Self::LongerTimeout(_)
             | Self::NoRetry
             | Self::IgnoredKeys
