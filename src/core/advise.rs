@@ -38,7 +38,7 @@ pub fn judge(scenario: &Scenario, stop: &AtomicBool) -> Advice {
     }
 }
 
-/// Judges the scenario's policy and checks the recipe for it. If `stop` is raised, the result is incomplete.
+/// Judges the scenario's policy and looks for a fix. If `stop` is raised, the result is incomplete.
 pub fn advise(scenario: &Scenario, stop: &AtomicBool) -> Advice {
     Advice {
         scenario: scenario.clone(),

@@ -1,4 +1,4 @@
-//! Searches fault plans, computes the probabilities of outcomes, and maps parameters.
+//! Searches fault plans, computes the probabilities of outcomes, and plots outcomes against two parameters.
 //!
 //! A *fault plan* says which calls get which faults, such as "the response to call 1 is lost".
 //!

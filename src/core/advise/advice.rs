@@ -1,7 +1,8 @@
 //! The result of `retryscope advise`: whether the user's retry policy is safe, and what to change if it is not.
 //!
-//! For example, a user's client retries after a timeout, and their service ignores keys.
-//! [`advise`](super::advise()) simulates that under many faults, and fills in an [`Advice`]:
+//! The user describes their client and their service by answering a questionnaire. Suppose that the client retries
+//! after a timeout, and the service ignores keys. [`advise`](super::advise()) simulates both under many faults, and
+//! fills in an [`Advice`]:
 //!
 //! | Field | Says | In the example |
 //! |---|---|---|
@@ -11,11 +12,12 @@
 //!
 //! A user may have to wait for the service's owner, so the *recommended* policy is always one for today's service:
 //!
-//! | `mend` | The recommended policy | Is it safe? |
-//! |---|---|---|
-//! | `Unneeded` | The current one | Yes |
-//! | `Policy(fix)` | `fix` | Yes |
-//! | `Answers` (the service has to change too), or `Remedy::None` | `meanwhile` | No |
+//! | `mend` | Who has to change | The recommended policy | Is it safe? |
+//! |---|---|---|---|
+//! | `Remedy::Unneeded` | Nobody | The current policy | Yes |
+//! | `Remedy::Policy(fix)` | Only the client | `fix` | Yes |
+//! | `Remedy::Answers` | The service too | `meanwhile` | No |
+//! | `Remedy::None` | No change that was tried is enough. | `meanwhile` | No |
 //!
 //! These types are released. Newer code wraps them in a [`SpecAdvice`], to which some methods forward.
 
@@ -44,7 +46,8 @@ pub enum Remedy {
     Unneeded,
     /// Only the retry policy. The [`Fix`] holds the new policy and its outcomes.
     Policy(Fix),
-    /// The retry policy, and some of the answers with which the user described their system.
+    /// The retry policy, and something else that the questionnaire asks about. In a result of `advise`, that is always
+    /// the service.
     Answers {
         /// The new answers, such as that the service honours keys.
         answers: Vec<Answer>,
@@ -68,9 +71,14 @@ impl Advice {
         SpecAdvice::from(self).counterexample().map(|run| run.to_scenario())
     }
 
-    /// The user's scenario with the recommended policy. It has a `per-intent` key in place of a pinned one, because a
-    /// [`Scenario`] cannot hold a record. A client that sends once has no key if the service stores none.
+    /// The user's scenario with the recommended policy.
+    ///
+    /// A [`Scenario`] cannot express a pinned key, so it holds the closest strategy:
+    ///
+    /// - A client that resends has a `per-intent` key.
+    /// - A client that sends once has a single attempt. If the service stores no keys, that attempt carries no key.
     pub fn recommended(&self) -> Scenario {
+        // `recommended_scenario` comes without a fault, so put the user's fault back.
         Scenario { fault: self.scenario.fault.clone(), ..SpecAdvice::from(self).recommended_scenario() }
     }
 
@@ -87,13 +95,17 @@ impl Advice {
         }
     }
 
-    /// Whether the recommended policy is safe. `judge` recommends no change, so there it is the current policy.
+    /// Whether the recommended policy is safe with today's service.
     pub fn is_recommendation_safe(&self) -> bool {
         match &self.mend {
             Remedy::Policy(_) => true,
-            // This is false for every result of `advise`. The condition is kept for compatibility with callers that
-            // fill in the public fields themselves.
-            Remedy::Answers { answers, .. } => !answers.iter().any(Answer::is_of_service),
+            // The user can change their client today, but may have to wait for a change to the service. (`advise` lists
+            // only changes to the service here, but a caller may build an `Advice` with other answers.)
+            Remedy::Answers { answers, .. } => {
+                let service_must_change = answers.iter().any(Answer::is_of_service);
+                !service_must_change
+            }
+            // There is no fix, so the verdict on the current policy stands.
             Remedy::Unneeded | Remedy::None => self.is_safe(),
         }
     }

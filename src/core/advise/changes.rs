@@ -22,20 +22,23 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
     let mut new_answers = Vec::new();
     let mut has_key_instruction = false;
     for question in &questions {
-        let Some(answer_index) = question.given(&fixed) else { continue };
-        if question.given(scenario) == Some(answer_index) {
+        let Some(new_answer_index) = question.given(&fixed) else { continue };
+        let old_answer_index = question.given(scenario);
+        if old_answer_index == Some(new_answer_index) {
             continue;
         }
         instructions.push(instruction(question, scenario, &fixed));
-        new_answers.push(&question.answers[answer_index]);
+        new_answers.push(&question.answers[new_answer_index]);
         has_key_instruction |= question.id.as_str() == CLIENT_KEY;
     }
 
     // This is the user's strategy after following the instructions so far. Each step below brings it closer to the fix.
-    // The answers are applied together, because some are invalid on their own.
+    // The answers are applied together, because some are invalid on their own. If they are invalid even together, the
+    // steps below start from the unchanged strategy, so that no difference is missed.
     let mut partly_fixed = answered(scenario, &new_answers).unwrap_or_else(|_| scenario.clone()).strategy;
 
-    // A `drift` changes the arguments in a retry. To remove it and keep one key amounts to pinning the key.
+    // A `drift` changes the arguments in a retry. A fix that removes the drift and uses one key sends the same request
+    // every time. The user achieves that by pinning the key.
     let stops_changing_arguments = partly_fixed.drift.is_some() && fix.strategy.drift.is_none();
     if stops_changing_arguments && fix.strategy.key == KeyPolicy::PerIntent {
         if !has_key_instruction {

@@ -38,7 +38,7 @@ impl SpecAdvice {
         let uses_key = uses_key(scenario);
         let mut items = record_precautions(&run);
 
-        // A key that reaches the service twice.
+        // These precautions apply if the same key can reach the service twice.
         let sdk_resends_key = strategy.transport.as_ref().is_some_and(|sdk| sdk.repeats_key);
         if uses_key && (sdk_resends_key || harness_may_resend_key(&run)) {
             if !self.fix_states_key_lifetime() {
@@ -72,6 +72,7 @@ impl SpecAdvice {
 
         let may_ask_person = self.results().recommended_results().escalations > 0;
         if may_ask_person {
+            // After a report of "unknown", a person searches the ledger, and needs to know what to look for.
             let sought_charge = "a charge of the same customer and amount since the first request";
             let key_suffix = if uses_key { ", and its key" } else { "" };
             items.push(format!("Tell the person who decides what to look for: {sought_charge}{key_suffix}."));

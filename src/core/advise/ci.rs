@@ -49,8 +49,8 @@ impl SpecAdvice {
 
         let delays = match key_expiry_margin(run.settings()) {
             // If keys are kept for 24 h, the recommended client resends for 23 h, which leaves a margin of 1 h. A
-            // resend that is delayed for longer can arrive after its key has expired, and take effect again. The client
-            // cannot stop a request in flight, so such delays would always fail CI. Try only the margin itself.
+            // resend that is delayed by more than 1 h can arrive after its key has expired, and take effect again. The
+            // client cannot prevent that, so the search tries only a delay of exactly 1 h.
             //
             // A client that never resends needs no such limit: its one request takes effect once, however late.
             Some(margin) if must_keep_keys_longer && !never_resends => Delays::Listed(vec![margin]),
@@ -58,9 +58,11 @@ impl SpecAdvice {
             _ => Delays::Critical,
         };
 
-        // No client survives a copy if the service may miss the repeat, which is why a client is told never to resend.
-        // The same holds if the service runs the copy while the original is still running.
-        let skips_copies = never_resends || runs_repeats_concurrently(&run.settings().contract);
+        // The recipe tells a client never to resend only if its service takes no keys, or forgets them too soon.
+        let service_may_miss_repeat = never_resends;
+        // A copy takes effect again if the service misses the repeat, or runs the copy while the original is still
+        // running. No client can prevent either duplicate.
+        let skips_copies = service_may_miss_repeat || runs_repeats_concurrently(&run.settings().contract);
         CiSearch { bounds: Bounds { delays, ..self.bounds() }, skips_copies }
     }
 }
@@ -101,7 +103,8 @@ impl CiSearch {
     /// A sentence that names the faults that this search leaves out. `None` if it leaves out none.
     pub fn limits(&self) -> Option<String> {
         if self.bounds.kinds == LOSSES {
-            // The *ordinary events* are everyday faults, such as a 503, that a full search also tries.
+            // A full search adds runs with a crash, and runs with *ordinary events*, such as a 503. `explore` skips
+            // those extra runs if it is restricted to a few kinds of fault, as it is here.
             let left_out = "late and copied requests, crashes and the ordinary events";
             return Some(format!(
                 "The search leaves out {left_out}, because some of them need a change to the service."

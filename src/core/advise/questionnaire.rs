@@ -61,7 +61,9 @@ pub struct Answer {
     pub(super) set: Value,
 }
 
-/// The questions without the answer that pins the key, because a `Scenario` cannot distinguish it from a reused key.
+/// All questions, for use with a `Scenario`.
+///
+/// The answer `pinned` is left out of the question about the client's key, because a `Scenario` cannot express it.
 pub fn questions() -> Vec<Question> {
     let mut questions = all_questions();
     for question in &mut questions {
@@ -116,14 +118,19 @@ impl Question {
     }
 
     /// The text of the matching answer, or the scenario's own value if none matches.
+    ///
+    /// The texts are written for a payment. If the task sends an e-mail, `substitute_nouns` turns "charge" into
+    /// "e-mail".
     pub fn answer_text(&self, scenario: &Scenario) -> String {
         let effect = scenario.task.effect();
 
-        // A file may change the amount in a retry. The listed answers would hide that change, so check for it first.
+        // A strategy's `drift` lists the arguments that change in a retry. The question about the key covers the drift
+        // too: its answer `hashed` includes a reworded description. But a file can have any drift, such as a new
+        // amount. No listed answer mentions a new amount, so such a file gets a text of its own.
         if self.id == CLIENT_KEY
             && let Some(text) = custom_drift_text(&scenario.strategy)
         {
-            return effect.substitute_nouns(text);
+            return text.to_owned();
         }
         if let Some(index) = self.given(scenario) {
             return effect.substitute_nouns(&self.answers[index].say);
@@ -136,14 +143,14 @@ impl Question {
         let strategy = &scenario.strategy;
         let effect = scenario.task.effect();
         match self.id.as_str() {
-            CLIENT_KEY if strategy.key == KeyPolicy::AfterFirst => effect.substitute_nouns("a key on retries only"),
+            CLIENT_KEY if strategy.key == KeyPolicy::AfterFirst => "a key on retries only".to_owned(),
             ATTEMPTS => {
                 let last_resort = match strategy.on_exhausted {
                     OnExhausted::Failed => "report failed",
                     OnExhausted::Escalate => "ask a person",
                     OnExhausted::Completed => "report completed",
                 };
-                effect.substitute_nouns(&format!("{}, then {last_resort}", strategy.max_attempts))
+                format!("{}, then {last_resort}", strategy.max_attempts)
             }
             // `Verify::LookAlikeSince` is the only unlisted lookup, so this text describes it.
             LOOKUP => effect.substitute_nouns("looks for a recent matching charge"),
@@ -197,14 +204,14 @@ impl Answer {
     }
 }
 
-/// Describes the key of a strategy with a `drift` of its own, which changes arguments such as the amount in a retry.
+/// The text for a `PerIntent` key with a drift that no listed answer describes. `None` for any other strategy.
 fn custom_drift_text(strategy: &Strategy) -> Option<&'static str> {
     let drift = strategy.drift.as_ref()?;
-    // `rewording::drift()` is the standard rewording, which has a listed answer.
+    // `rewording::drift()` is the drift of the listed answer `hashed`.
     if strategy.key != KeyPolicy::PerIntent || *drift == rewording::drift() {
         return None;
     }
-    // With `key_follows`, even a `PerIntent` key is computed again from the changed arguments.
+    // A `Scenario` represents a hashed key as `PerIntent` with the flag `key_follows`.
     Some(if drift.key_follows { "a hash of arguments that change" } else { "one key, with arguments that change" })
 }
 

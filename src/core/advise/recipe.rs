@@ -7,6 +7,8 @@
 //! 1. Only the client changes: it sends once. The network can still deliver that request twice, so this is a stopgap.
 //! 2. The service honours keys too, and the client resends a pinned key. This passes, so it is the remedy.
 //!
+//! Each check returns a [`Fix`]: the changed policy (`strategy`) and its results (`swept`), whether or not it passed.
+//!
 //! A model may reword its retries, which the recipe is meant to survive. So both checks add a rewording if they can.
 
 use std::sync::atomic::{AtomicBool, AtomicU64};
@@ -34,8 +36,8 @@ pub(super) fn check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> 
     let client_fix = run_safety_check(&fixed_client(spec), stop, progress);
     let changes = Changes::to_pass_safety_check(spec);
     if changes.service().is_empty() {
-        let is_safe = client_fix.swept.is_right();
-        return if is_safe {
+        let completes_without_faults = client_fix.swept.never_works.is_none();
+        return if rules_out_harm(&client_fix.swept) && completes_without_faults {
             RecipeCheck { remedy: Remedy::Policy(client_fix), stopgap: None }
         } else {
             RecipeCheck { remedy: Remedy::None, stopgap: Some(client_fix) }
@@ -45,6 +47,7 @@ pub(super) fn check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> 
     // 2. The service changes too.
     let spec_with_all_changes = changes.spec_with_all_changes();
     let full_fix = run_safety_check(&named_and_reworded(&spec_with_all_changes), stop, progress);
+    // A change to the service counts as a remedy if it stops the harm, even if the client always has to ask a person.
     let remedy = if rules_out_harm(&full_fix.swept) {
         service_remedy(spec, &spec_with_all_changes, changes.service(), full_fix)
     } else {
@@ -53,16 +56,12 @@ pub(super) fn check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> 
     RecipeCheck { remedy, stopgap: Some(client_fix) }
 }
 
-/// Returns the policy of `spec`, with the check's results in the field `swept`.
 fn run_safety_check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Fix {
     let swept = sweep::check(spec, &bounds(spec.settings()), stop, progress);
     Fix { strategy: closest_scenario(spec).strategy, swept }
 }
 
 /// Whether every run was simulated, and none has a duplicate or a false report.
-///
-/// Step 1 also demands a report of "completed" in a run without faults. Step 2 does not, so a change that stops the
-/// service's duplicates is a remedy even if the client still has to ask a person.
 const fn rules_out_harm(results: &SweepResult) -> bool {
     let SweepResult { wrong: harmful_run, too_long: skipped_runs, .. } = results;
     harmful_run.is_none() && *skipped_runs == 0
@@ -71,7 +70,7 @@ const fn rules_out_harm(results: &SweepResult) -> bool {
 /// The user described the service in a questionnaire, so this remedy lists the answers that have to change.
 fn service_remedy(before: &RunSpec, after: &RunSpec, changes: &[ServiceChange], new_policy: Fix) -> Remedy {
     let answers = changes.iter().map(|change| as_answer(*change, before, after)).collect();
-    // `scenario` shows only what the answers change. It keeps the old client, as the new policy has its own field.
+    // The remedy holds the new policy separately, so its `scenario` has the new service with the old client.
     let contract = after.settings().contract.clone();
     let scenario = Box::new(Scenario { contract, ..super::without_fault(&before.to_scenario()) });
     Remedy::Answers { answers, scenario, mend: new_policy }
@@ -117,12 +116,13 @@ pub(super) fn without_rewording(run: &RunSpec) -> RunSpec {
 
 /// Converts a run that follows the recipe to a `Scenario`, which the released types need.
 pub(super) fn closest_scenario(recipe: &RunSpec) -> Scenario {
-    // A `Scenario` cannot hold a record, so a rewording could break its policy.
+    // The recipe survives changed arguments because its record resends the first ones. A `Scenario` has no record. To
+    // get the same requests without one, remove both settings that change a retry's arguments: the rewording, and each
+    // strategy's `drift`.
     let mut scenario = without_rewording(recipe).to_scenario();
     for strategy in scenario.strategies_mut() {
-        // The strategy's `drift` option would change the arguments in a retry, but the record resends the first ones.
         strategy.drift = None;
-        // Earlier releases print this name in their JSON output, so it replaces the "recipe" of a saved file.
+        // JSON reports call this strategy "mended", as they did in earlier releases.
         strategy.name = Text::new("mended");
     }
     scenario

@@ -57,12 +57,12 @@ impl SpecAdvice {
         Self::new(spec.clone(), Advice { scenario, now: outcomes, mend: Remedy::Unneeded, meanwhile: None })
     }
 
-    /// Judges the policy, and checks the recipe for it. If `stop` is raised, the result is incomplete.
+    /// Judges the policy, and looks for a fix if it is unsafe. If `stop` is raised, the result is incomplete.
     pub fn advise(spec: &RunSpec, stop: &AtomicBool) -> Self {
         Self::judge(spec, stop).with_fix(stop, &AtomicU64::default())
     }
 
-    /// Checks the recipe for a policy that has been judged. It adds each simulated run to `progress`.
+    /// If the policy was judged unsafe, works out a fix and tests it. It adds each simulated run to `progress`.
     pub fn with_fix(mut self, stop: &AtomicBool, progress: &AtomicU64) -> Self {
         if !self.results.is_safe() && !stop.load(Ordering::Relaxed) {
             let checked = recipe::check(&self.spec, stop, progress);
@@ -93,11 +93,11 @@ impl SpecAdvice {
 
     /// What has to change. `None` if the policy is safe, or if [`Self::with_fix`] has not run.
     pub fn changes(&self) -> Option<Changes> {
-        self.has_checked_recipe().then(|| Changes::to_pass_safety_check(&self.spec))
+        self.has_tried_fix().then(|| Changes::to_pass_safety_check(&self.spec))
     }
 
-    /// False for a safe policy, and for any policy before [`Self::with_fix`].
-    const fn has_checked_recipe(&self) -> bool {
+    /// Whether [`Self::with_fix`] has worked out and tested a fix. It does so only for an unsafe policy.
+    const fn has_tried_fix(&self) -> bool {
         !matches!(self.results.mend, Remedy::Unneeded)
     }
 
@@ -116,8 +116,9 @@ impl SpecAdvice {
 
     /// The conditions that the current policy relies on, such as unexpired keys, and which of them have failed.
     pub fn assumptions(&self) -> Assumptions {
-        // The assumptions that explain the failing example are listed first. If no run did harm, but only because the
-        // service refuses every request, such a refused run is the example.
+        // The assumptions that explain an example of a failure are listed first. Usually the example is a duplicate or
+        // a false report. But a policy can also fail without doing harm, because the service refuses all its requests.
+        // The example is then a run with such a refusal.
         let example = self.failure().or_else(|| self.extra_runs().failure_if_never_works(&DUPLICATE_OR_FALSE_REPORT));
         self.extra_runs().judge_assumptions(&self.run_with_file_fault(), &DUPLICATE_OR_FALSE_REPORT, example.as_ref())
     }
@@ -142,19 +143,15 @@ impl SpecAdvice {
 
     /// The run to save and to check in CI: the fixed client, or else the current policy.
     pub fn recommended(&self) -> RunSpec {
-        let policy = if self.has_checked_recipe() {
-            recipe::fixed_client(&self.spec)
-        } else {
-            ready_for_fault_injection(&self.spec)
-        };
+        let policy =
+            if self.has_tried_fix() { recipe::fixed_client(&self.spec) } else { ready_for_fault_injection(&self.spec) };
         if self.results.is_recommendation_safe() {
             return policy;
         }
 
-        // Even the recommended client is unsafe, for example until the service changes, so a full search with `explore`
-        // would always fail in CI. Give the saved file one lost response instead, if the client survives that.
-        // `retryscope check` judges only the file's own run, so it passes now, and fails if the client later retries
-        // unsafely.
+        // Even the recommended client is unsafe, so a full search with `explore` would always fail in CI. The user can
+        // still run `retryscope check`, which simulates only the fault in the saved file. If the client survives a lost
+        // response, save that fault. CI then passes today, and fails if someone adds an unsafe retry.
         let with_fault = policy.with_fault(lost_response());
         let passes_check = with_fault.simulate().is_ok_and(|run| run.unmet_expectations().is_empty());
         if passes_check { with_fault } else { policy }
@@ -163,7 +160,7 @@ impl SpecAdvice {
     /// The `Scenario` that comes closest to [`Self::recommended`].
     pub fn recommended_scenario(&self) -> Scenario {
         let recommended = faultless(&self.recommended());
-        if self.has_checked_recipe() { recipe::closest_scenario(&recommended) } else { recommended.to_scenario() }
+        if self.has_tried_fix() { recipe::closest_scenario(&recommended) } else { recommended.to_scenario() }
     }
 }
 
@@ -215,7 +212,7 @@ fn add_failure_under_file_fault(results: &mut SweepResult, file_run: &RunSpec) {
     if file_plan.is_empty() {
         return;
     }
-    // `results.wrong` holds the example. Keep it if it is of kind 1.
+    // `results.wrong` is the search's example. Keep it if the client can prevent that failure.
     if let Some((example_plan, _)) = &results.wrong
         && !needs_service_change(file_run.settings(), example_plan)
     {
@@ -228,8 +225,9 @@ fn add_failure_under_file_fault(results: &mut SweepResult, file_run: &RunSpec) {
         return;
     }
 
+    // Count this plan only if it is certainly new. A search without failures cannot have tried it, but a search with
+    // failures may have counted it already.
     if results.wrong.is_none() {
-        // The search found no failure, so it cannot have tried this plan.
         let SweepResult { plans: tried_plans, wrongs: failed_plans, .. } = results;
         *tried_plans += 1;
         *failed_plans += 1;

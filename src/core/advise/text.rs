@@ -36,7 +36,7 @@ impl Advice {
     }
 }
 
-/// The caveats that keys never expire and that a person waits before deciding, if they apply, each after a space.
+/// Sentences to append to a claim of safety, in the verdict or in the fix. Each sentence starts with a space.
 fn general_caveats(scenario: &Scenario, results: &SweepResult) -> String {
     let mut caveats = String::new();
 

@@ -1,8 +1,12 @@
 //! Finds the fix for one run that went wrong.
 //!
-//! [`Changes`] lists everything that the run's client and service should change, whatever the fault. This module sorts
-//! those changes into the three lists of a [`RunFix`], by simulating the run again with some of them. A set of changes
-//! *corrects* the run if the outcome is then right, or an honest unknown.
+//! [`Changes`] lists everything that the run's client and service should change, whatever the fault. A set of changes
+//! *corrects* the run if the outcome is then right, or an honest unknown. By simulating the run again, this module
+//! sorts the changes into the three lists of a [`RunFix`]:
+//!
+//! - The changes that are needed to correct this run.
+//! - Further changes, which help against other faults.
+//! - Changes to the service that can be postponed, because the client corrects this run alone.
 //!
 //! For example, take a client that has a pinned key, but reports a timeout as "completed". Its fix is the one change
 //! `After a timeout, retry instead of reporting "completed".`
@@ -35,7 +39,7 @@ pub struct RunFix {
     pub spec: RunSpec,
     /// The changes that correct this run, as sentences. It is empty only if nothing has to change.
     pub needed: Vec<String>,
-    /// The remaining changes in `spec`. This run does not need them, but other faults would.
+    /// The other changes in `spec`. This run does not need them, but other faults would.
     pub further: Vec<String>,
     /// A closing remark. For a fix of the client alone, it is about keys: "The service already honours keys." If the
     /// service has to change, it is about the client's limits: "The client cannot fix this alone."
@@ -106,7 +110,8 @@ pub fn fails_because_of_stored_error(trace: &Trace) -> bool {
 fn split_by_need(run: &RunSpec, changes: &[FixChange]) -> (Vec<FixChange>, Vec<FixChange>) {
     let (mut needed, mut further): (Vec<FixChange>, Vec<FixChange>) =
         changes.iter().partition(|change| !is_corrected_by(run, &without(changes, **change)));
-    // If either of two changes corrects the run, neither is missed when it alone is left out. So pick one.
+    // The run went wrong, so it needs at least one change. But if two changes each correct it alone, the test above
+    // finds neither of them necessary. Pick one in that case.
     if needed.is_empty() && !further.is_empty() {
         let index = best_single_change(run, &further).unwrap_or(0);
         needed.push(further.remove(index));

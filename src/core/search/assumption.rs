@@ -1,8 +1,8 @@
 //! The argument behind "safe": what a policy assumes, and the runs that test each assumption.
 //!
-//! No list of runs covers everything, so every value of a strategy and a contract is classified as harmless, or as
-//! needing an [`Assumption`]. For example, a service that locks a key for 1 min needs the assumption "the service's
-//! work never outlasts its 60 s lock".
+//! No list of runs covers everything. So each setting of a strategy and a contract is examined: its value is either
+//! harmless, or safe only under an [`Assumption`]. For example, a service that locks a key for 60 s needs the
+//! assumption "the service's work never outlasts its 60 s lock".
 //!
 //! A *witness* is a run in which an assumption is false: here, the work outlasts the lock, and a copy of the request
 //! arrives meanwhile. If that causes a duplicate, the verdict depends on how plausible the run is:
@@ -61,8 +61,8 @@ pub enum AssumptionKind {
     CompletedIsTrue,
     /// If the agent reports "failed", for example after a timeout, nothing has taken effect.
     FailedIsTrue,
-    /// No resend by the SDK meets a refused connection. If the first request has charged and the resend cannot connect,
-    /// the SDK reports only that error.
+    /// If an SDK resends a request on its own, the connection is never refused. Otherwise the SDK would report only the
+    /// refused connection, and hide that its first request may have charged.
     ResendsConnect,
     /// No other worker runs the operation after a report of "failed".
     FailedIsFinal,
@@ -70,10 +70,14 @@ pub enum AssumptionKind {
     OneKeySource,
     /// Every request ends before a person decides an unknown outcome.
     PersonWaits,
-    /// The last resend of a pinned key arrives and ends before the service forgets that key.
+    /// No request is so slow that its key expires on the way.
+    ///
+    /// This is for a client that stops resending its pinned key in time. If it resends for 23 h and the service keeps
+    /// keys for 24 h, a request may take 1 h.
     RequestTime,
-    /// Every retry arrives while the service still has its key. This takes the place of `RequestTime` unless a pinned
-    /// key's resends end before that expiry.
+    /// Every retry arrives while the service still has its key.
+    ///
+    /// This is for any other client whose keys expire, such as a client with no time limit on its retries.
     KeyRetention,
     /// Two requests with one key never overlap.
     NoOverlap,
@@ -134,7 +138,8 @@ impl Assumption {
     pub fn breaking_run(&self) -> Option<RunSpec> {
         let mut runs = self.witnesses().filter_map(Witness::run_ignoring_search_limits);
         let run = match self.kind {
-            // Only a client whose requests are all rejected has this assumption. It is broken even without harm.
+            // This assumption is listed only if it is already false: the service rejects all of the client's requests.
+            // Any witness shows that, although a rejected request does no harm.
             AssumptionKind::RequestsAccepted => runs.next(),
             kind => runs.find(|run| run.outcomes.iter().any(|outcome| kind.can_cause(*outcome))),
         };

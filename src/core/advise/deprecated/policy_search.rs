@@ -3,7 +3,7 @@
 //! The fixes are preferred in this order:
 //!
 //! 1. Another retry policy, such as one key for all attempts.
-//! 2. Another change to the client as well, such as turning off SDK retries.
+//! 2. Another policy plus one other change to the client, such as turning off SDK retries.
 //! 3. A policy with a *look-alike lookup*, which searches the ledger for a charge with the same arguments. It ranks low
 //!    because it can match another task's charge, which the search does not simulate.
 //! 4. Any one or two changes, including those to the service, such as keeping keys for 24 hours.
@@ -49,10 +49,11 @@ enum Wanted {
 /// The first set of new answers with which some policy is safe.
 fn find_answers(scenario: &Scenario, wanted: Wanted, stop: &AtomicBool) -> Option<Remedy> {
     let bounds = bounds(scenario);
-    let ready_for_keys = with_default_key_handling(scenario);
+    // An answer may make the service support keys. That service then starts with the default retention and locking.
+    let base_for_service_changes = with_default_key_handling(scenario);
     let mut tried = vec![scenario.clone()];
     for answers in answer_sets(scenario, wanted) {
-        let base = if answers.iter().any(Answer::is_of_service) { &ready_for_keys } else { scenario };
+        let base = if answers.iter().any(Answer::is_of_service) { &base_for_service_changes } else { scenario };
         let Ok(changed) = answered(base, &answers.iter().collect::<Vec<_>>()) else { continue };
         let was_tried = tried.iter().any(|earlier| is_same(earlier, &changed));
         if was_tried || !is_acceptable(scenario, &changed, wanted) {
@@ -77,9 +78,8 @@ pub(super) fn least_harmful(scenario: &Scenario, stop: &AtomicBool) -> Option<Fi
     // The search injects two faults, so a policy with three attempts may never have run out of them. If it does run
     // out, the only truthful report is "unknown".
     scenario.strategy = Strategy { on_exhausted: OnExhausted::Escalate, ..best };
-    let outcomes =
-        safety::sweep::check(&RunSpec::from_scenario(scenario.clone()), &bounds, stop, &AtomicU64::default());
-    Some(with_strategy_name(Fix { strategy: scenario.strategy, swept: outcomes }))
+    let swept = safety::sweep::check(&RunSpec::from_scenario(scenario.clone()), &bounds, stop, &AtomicU64::default());
+    Some(with_strategy_name(Fix { strategy: scenario.strategy, swept }))
 }
 
 /// The safe policy that differs least from the current one. It has a look-alike lookup only if all safe ones do.

@@ -19,9 +19,7 @@ use crate::advise::{Answer, Remedy, bounds, changes, is_affordable};
 use crate::model::number::thousands;
 use crate::model::spec::RunSpec;
 use crate::model::{AgentId, Scenario};
-use crate::search::fix::{
-    Fix, SweepResult, all_right as variants_passing_search, is_unsafe, is_wrong as is_duplicate_or_false_report,
-};
+use crate::search::fix::{Fix, SweepResult, all_right, is_unsafe, is_wrong};
 use crate::search::{Bounds, safety};
 use crate::sim::simulate;
 use crate::trace::{OutcomeKind, Trace};
@@ -38,9 +36,11 @@ pub struct Prevention {
 
 /// Finds a change after which the scenario `run` has no duplicate and no false report.
 ///
-/// It prefers the smallest change to the retry policy that also holds under other faults. Next it tries other answers
-/// to the questions of `retryscope advise`, such as a service that supports keys. The last resort is the policy that
-/// fails least often.
+/// It returns the first of these whose rerun goes well:
+///
+/// 1. The smallest variant of the retry policy that passes the search.
+/// 2. A larger change, such as a service that supports keys.
+/// 3. The variant that fails least often in the search.
 #[deprecated(note = "use `advise`")]
 pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
     for fix in policy_fixes_smallest_first(run, stop) {
@@ -53,14 +53,23 @@ pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
         return None;
     }
 
-    let with_new_answers_allowed = match policy_search::find(run, stop) {
+    if let Some(prevention) = try_larger_change(run, stop) {
+        return Some(prevention);
+    }
+    let last_resort = policy_search::least_harmful(run, stop)?;
+    rerun(run, last_resort, Vec::new())
+}
+
+/// Looks beyond the variants that [`prevent`] tries first.
+fn try_larger_change(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
+    match policy_search::find(run, stop) {
+        // `find` tries additional policies, such as one that asks a person after a timeout instead of reporting
+        // "failed".
         Remedy::Policy(fix) => rerun(run, fix, Vec::new()),
-        Remedy::Answers { answers, scenario, mend: fix } => {
-            rerun(&scenario, fix, required_actions(&answers, &scenario))
-        }
+        // The system around the policy changes too. Each change is a new answer to a question of `retryscope advise`.
+        Remedy::Answers { answers, scenario, mend } => rerun(&scenario, mend, required_actions(&answers, &scenario)),
         Remedy::Unneeded | Remedy::None => None,
-    };
-    with_new_answers_allowed.or_else(|| rerun(run, policy_search::least_harmful(run, stop)?, Vec::new()))
+    }
 }
 
 /// Test 1: the variants of the scenario's policy that pass the search.
@@ -70,10 +79,12 @@ fn policy_fixes_smallest_first(scenario: &Scenario, stop: &AtomicBool) -> Vec<Fi
     // and the search would miss that.
     let searched = with_time_for_requests_to_overlap(scenario);
     let mut fixes = if is_affordable(scenario) {
+        // The full search tries every fault plan within the bounds, and some extra runs, such as an agent crash.
         safety::variants::passing_safety_check(&searched, &bounds(scenario), is_forbidden, stop)
     } else {
-        // The full search would take too long, so try no other faults. A fix for this one run is still useful.
-        variants_passing_search(&searched, &Bounds { faults: 0, ..bounds(scenario) }, is_forbidden, stop)
+        // The full search would take too long, but a fix for this one run is still useful. So settle for all variants
+        // that are right in a run without faults, and skip the extra runs.
+        all_right(&searched, &Bounds { faults: 0, ..bounds(scenario) }, is_forbidden, stop)
     };
 
     // A lookup that compares arguments can match another task's charge of the same amount, so never introduce one.
@@ -86,18 +97,16 @@ fn policy_fixes_smallest_first(scenario: &Scenario, stop: &AtomicBool) -> Vec<Fi
     fixes
 }
 
-/// The outcomes that make a variant fail the search.
+/// The outcomes that make a variant fail the search. There are two choices:
+///
+/// - [`is_unsafe`] forbids a duplicate and a false "completed".
+/// - [`is_wrong`] also forbids a false "failed".
 ///
 /// If the original run charged twice, a variant that stops duplicates is worth having, even if it wrongly reports
 /// "failed" under some other fault. But if a false "failed" was itself the problem, the search has to forbid that too.
 fn forbidden_in_search(scenario: &Scenario) -> fn(OutcomeKind) -> bool {
-    let is_duplicate_or_false_success = is_unsafe;
     let original_outcomes = simulate(scenario).map(|trace| trace.kinds()).unwrap_or_default();
-    if original_outcomes.into_iter().any(is_duplicate_or_false_success) {
-        is_duplicate_or_false_success
-    } else {
-        is_duplicate_or_false_report
-    }
+    if original_outcomes.into_iter().any(is_unsafe) { is_unsafe } else { is_wrong }
 }
 
 /// Test 2: simulates the scenario with the policy of `fix`. `None` if it still goes wrong.
@@ -105,11 +114,12 @@ fn forbidden_in_search(scenario: &Scenario) -> fn(OutcomeKind) -> bool {
 /// `earlier_changes` describes the changes that `scenario` already has, such as a service that supports keys.
 fn rerun(scenario: &Scenario, fix: Fix, earlier_changes: Vec<String>) -> Option<Prevention> {
     let trace = simulate(&Scenario { strategy: fix.strategy.clone(), ..scenario.clone() }).ok()?;
-    if trace.kinds().into_iter().any(is_duplicate_or_false_report) {
+    if trace.kinds().into_iter().any(is_wrong) {
         return None;
     }
 
-    // The fix changes the first agent's policy. Unless all agents share that policy, name the agents that do.
+    // The fix changes the first agent's policy, which other agents may share. If any agent has a policy of its own, the
+    // text has to say which agents are affected.
     let (affected, unaffected): (Vec<AgentId>, Vec<AgentId>) =
         trace.agents().partition(|agent| uses_first_policy(scenario, *agent));
     let prefix = if unaffected.is_empty() { String::new() } else { format!("{}: ", AgentId::named(&affected)) };
@@ -141,6 +151,7 @@ impl Prevention {
         let reported = match self.run.worst() {
             OutcomeKind::Right => "",
             OutcomeKind::HonestUnknown => " and is escalated",
+            // `rerun` rules out duplicates and false reports, which leaves only `HonestFailure`.
             _ => " and is reported as failed",
         };
         let effects = scenario.task.effect().counted_each(&self.run.tally().charged_each(scenario));

@@ -17,7 +17,7 @@ use crate::model::{SimDuration, Text, json};
 /// The name of a strategy that matches no preset.
 const CUSTOM_CLIENT_NAME: &str = "your-client";
 
-/// The questions with all of their answers, including the pinned key, which needs a `RunSpec`.
+/// The questions with all of their answers. Unlike [`super::questions`], this includes the answer `pinned`.
 pub fn all_questions() -> Vec<Question> {
     serde_json::from_str(include_str!("../../assets/advise.json")).expect("the questions are read in a test")
 }

@@ -66,7 +66,8 @@ impl SpecAdvice {
             return vec![describe_safe_fix(&fixed_client, outcomes), self.not_tested_after_fix(changes, &fixed_client)];
         }
 
-        // The check may have reworded the retries. First simulate its failure without that, for a simpler example.
+        // The check may have reworded the retries. Try the same faults without the rewording first, because that gives
+        // a simpler example.
         let remaining_harm = describe_remaining_harm(&without_rewording(&fixed_client), outcomes)
             .or_else(|| describe_remaining_harm(&fixed_client, outcomes));
         // For example, "It escalates to a person even without faults."
@@ -104,6 +105,7 @@ impl SpecAdvice {
 fn describe_safe_fix(fixed_client: &RunSpec, outcomes: &SweepResult) -> String {
     let runs = thousands(outcomes.plans);
     let also_tried = if fixed_client.rewording().is_some() { "a reworded retry and a restart" } else { "a restart" };
+    // This is empty, or starts with its own comma: ", if …".
     let if_clauses = proviso(&assumption::of(fixed_client));
     let caveats = general_caveats(fixed_client.settings(), outcomes);
     format!("With these changes it is safe in all {runs} simulated runs, with {also_tried}{if_clauses}.{caveats}")

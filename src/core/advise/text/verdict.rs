@@ -52,14 +52,15 @@ impl SpecAdvice {
 
     /// The first line of the verdicts "Not safe" and "Unknown".
     pub fn negative_verdict(&self) -> String {
-        let outcomes = &self.results().now;
-        if let Some(problem_without_faults) = outcomes.baseline_problem() {
+        let current_policy_results = &self.results().now;
+        if let Some(problem_without_faults) = current_policy_results.baseline_problem() {
             return format!("Not safe. {problem_without_faults}");
         }
-        let Some((_plan, wrong_outcome)) = &outcomes.wrong else {
+        let Some((_plan, wrong_outcome)) = &current_policy_results.wrong else {
             return "Unknown: some runs have too many events to simulate.".to_owned();
         };
-        // `failure()` simulates the stored plan again. If that does not reproduce it, go by the stored outcome.
+        // The results hold only a plan and its outcome. `failure()` rebuilds the whole run, from which the harm can be
+        // described more exactly. The stored outcome is the fallback.
         let harm = match self.failure() {
             Some(failure) => harm_of(&failure),
             None => words(*wrong_outcome).verb_phrase,
@@ -70,8 +71,8 @@ impl SpecAdvice {
 
     /// What "safe" promises for this policy.
     pub fn meaning_of_safe(&self) -> String {
-        let outcomes = &self.results().now;
-        let caveats = general_caveats(self.spec().settings(), outcomes);
+        let current_policy_results = &self.results().now;
+        let caveats = general_caveats(self.spec().settings(), current_policy_results);
         format!("It causes no duplicate and no false report.{caveats}")
     }
 

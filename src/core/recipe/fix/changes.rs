@@ -68,7 +68,7 @@ impl Changes {
                 return true;
             }
             // `removes_a_risk` assumes limited delays, which the file's own fault may exceed. So also keep a change if
-            // that run is corrected with it, but not without it.
+            // the file's own run is corrected with it, but not without it.
             let all_others = without(&all, FixChange::Service(*change));
             !is_corrected_by(run, &all_others) && is_corrected_by(run, &all)
         });
@@ -190,13 +190,16 @@ impl Changes {
 
     /// The change that lets a client resend, if it has to send once only until the service has changed.
     fn resend_after_service_changes(&self) -> Option<FixChange> {
-        // There is nothing to add if the client may already resend.
-        self.reason_to_send_once()?;
+        let may_already_resend = self.reason_to_send_once().is_none();
+        if may_already_resend {
+            return None;
+        }
 
         let service = self.service.iter().copied().map(FixChange::Service);
         let changed = with_fix(&self.run, &self.client_steps().chain(service).collect::<Vec<_>>());
-        // `longest` is `None` if keys never expire. The default lifetime then applies.
-        let lifetime = lifetime::longest(&changed).unwrap_or(Pin::KEY_LIFETIME).min(Pin::KEY_LIFETIME);
+        let safe_resend_period = lifetime::longest(&changed);
+        // The period is `None` if keys never expire. The default lifetime then applies.
+        let lifetime = safe_resend_period.unwrap_or(Pin::KEY_LIFETIME).min(Pin::KEY_LIFETIME);
         if lifetime.is_zero() { None } else { Some(FixChange::Client(ClientChange::Resend(lifetime))) }
     }
 

@@ -33,7 +33,7 @@ pub(crate) fn recipe_for_own_fault(run: &RunSpec) -> Vec<ClientChange> {
     let with_timeout = with_changes(run, timeout_change.as_slice());
 
     let mut changes = match lifetime::longest(&with_timeout) {
-        // Without a resend, no other change depends on the timeout.
+        // The recipe for sending once is the same with either timeout.
         Some(SimDuration::ZERO) => recipe_for_sending_once(run),
         longest => recipe_for_resending(&with_timeout, longest),
     };
@@ -51,11 +51,12 @@ pub(crate) fn recipe_for_own_fault(run: &RunSpec) -> Vec<ClientChange> {
 /// The changes with which the client survives all the faults that `explore` tries, and not only this run's fault.
 pub(super) fn recipe_for_all_faults(run: &RunSpec) -> Vec<ClientChange> {
     let mut changes = recipe_for_own_fault(run);
-    // `explore` also tries a first call that cannot connect. Nothing has taken effect then, so even a pinned key lets
-    // the retry charge $99 instead of $49. The client itself has to keep the amount.
+    // Suppose that the client's retry changes the amount from $49 to $99. Usually the record stops that retry. But
+    // `explore` also tries a first call that cannot connect. The record then knows that nothing was charged, and
+    // accepts new arguments, so the customer pays $99. Only a client that keeps its arguments avoids this.
     changes.extend(without_no_ops(run, vec![ClientChange::KeepArguments]));
 
-    // `explore` also chooses its own delays, so the person's wait has to fit those instead.
+    // So far, the person's wait covers the delays of this run. It has to cover the delays that `explore` tries.
     let changed_run = with_changes(run, &changes);
     if let Some(wait) = person::wait_for_all_faults(&changed_run) {
         changes.retain(|change| !matches!(change, ClientChange::LetPersonWait(_)));
@@ -98,8 +99,9 @@ fn recipe_for_resending(run: &RunSpec, lifetime: Option<SimDuration>) -> Vec<Cli
 
     let pinned_run = with_changes(run, &candidates);
     candidates.extend(changes_for_honest_reports(&pinned_run));
-    // Resending a refused request is useless but harmless, so safety does not need this change. It is included in the
-    // advice for a client that has to adopt a stable key anyway, and other clients are spared the extra step.
+    // A client without a stable key gets the complete advice on using one, which includes stopping when the service
+    // refuses the key. A client with a stable key is told only what safety requires, and retrying a refusal is useless
+    // but harmless.
     if !sends_stable_keys(run) {
         candidates.push(StopRetryingRefusal);
     }
@@ -109,16 +111,21 @@ fn recipe_for_resending(run: &RunSpec, lifetime: Option<SimDuration>) -> Vec<Cli
 
 /// The recipe for a service that takes no keys, or forgets them too soon.
 pub(super) fn recipe_for_sending_once(run: &RunSpec) -> Vec<ClientChange> {
-    use ClientChange::{DropLookupByKey, EscalateAtEnd, SendOnce, TurnOffSdk};
+    use ClientChange::{DropLookupByKey, EscalateAtEnd, SendOnce, TurnOffSdkRetries};
     // `SendOnce` restrains only the harness. An SDK would still resend, and a lookup cannot rely on stored keys.
-    let mut candidates = vec![SendOnce, TurnOffSdk, DropLookupByKey];
-    candidates.extend(changes_for_honest_reports(&with_changes(run, &[SendOnce])));
+    let mut candidates = vec![SendOnce, TurnOffSdkRetries, DropLookupByKey];
+    // `SendOnce` also pins the key, with a lifetime of zero.
+    let pinned_run = with_changes(run, &[SendOnce]);
+    candidates.extend(changes_for_honest_reports(&pinned_run));
     candidates.push(EscalateAtEnd);
     without_no_ops(run, candidates)
 }
 
-/// The changes that remove every source of a false report, except the report after the last attempt.
-/// The run must already have its pinned key, whose lifetime decides whether a retry can replace a guessed report.
+/// The changes that prevent false reports. The report after the last attempt has its own change, `EscalateAtEnd`.
+///
+/// For example, a client that reports "completed" after a timeout is *guessing*. It should retry instead, or report
+/// unknown if its key's lifetime leaves no time for a retry. That lifetime is read from `pinned_run`, the run in which
+/// the key has already been pinned.
 fn changes_for_honest_reports(pinned_run: &RunSpec) -> Vec<ClientChange> {
     let mut changes = vec![ClientChange::DropArgumentCache, ClientChange::DropLookupByArguments];
     changes.extend(GuessedReportFix::all_for(pinned_run).map(ClientChange::StopGuessing));

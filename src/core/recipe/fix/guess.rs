@@ -1,7 +1,10 @@
 //! What a client does instead of guessing "completed" or "failed" after an attempt with no clear outcome.
 //!
 //! It retries if a retry can succeed, and otherwise reports unknown. For example, a service may answer every repeat of
-//! a finished request with a conflict. A retry after that conflict would only get the same one.
+//! a finished request with a conflict (409). A retry would only get another conflict.
+//!
+//! The choice is made for the `pinned_run`: the user's run after the earlier steps of the fix have pinned its key.
+//! Those steps also set the key's *lifetime*, which is how long the harness may resend it.
 
 use crate::model::contract::{InProgress, ReadPath, Repeat, StoredOutcomes};
 use crate::model::spec::RunSpec;
@@ -71,7 +74,7 @@ impl UnclearEvent {
         let shortest_backoff = strategy.backoff.pause(earlier_pauses, |shortest, _longest| shortest);
         let earliest_retry = shortest_attempt + shortest_backoff;
         let is_in_time = pinned_run.key_of(agent).pin().is_none_or(|pin| earliest_retry < pin.key_lifetime);
-        is_in_time && strategy.max_attempts.get() != 1
+        is_in_time && strategy.max_attempts.get() > 1
     }
 
     fn can_retry_reveal_outcome(self, pinned_run: &RunSpec, agent: AgentId) -> bool {
@@ -79,8 +82,14 @@ impl UnclearEvent {
         let (_, strategy, _) = pinned_run.settings().agent_settings(agent.index());
 
         let response_can_change = match self {
-            // It changes if a finished request is replayed, or if the conflict is with a running one, which may fail.
-            Self::Conflict => contract.repeat == Repeat::Replay || contract.in_progress == InProgress::Conflict,
+            Self::Conflict => {
+                // A conflict can mean that the first request is still running. If that request then fails, a later
+                // retry can run afresh.
+                let may_mean_still_running = contract.in_progress == InProgress::Conflict;
+                // If the first request succeeds, a service that replays responses gives a later retry that success.
+                let replays_success = contract.repeat == Repeat::Replay;
+                may_mean_still_running || replays_success
+            }
             // If only successes are stored under the key, the service processes the retry afresh.
             Self::ServerError => contract.stores == StoredOutcomes::Successes,
             Self::Timeout | Self::BrokenConnection | Self::Unavailable => true,
@@ -112,8 +121,7 @@ pub(crate) struct GuessedReportFix {
 }
 
 impl GuessedReportFix {
-    /// All fixes for a run whose keys are pinned with their advised lifetime. The caller drops those that change
-    /// nothing.
+    /// One fix for each pair of a guess and a replacement. The caller drops the fixes that change nothing.
     pub(super) fn all_for(pinned_run: &RunSpec) -> [Self; 4] {
         let honest_reactions = UnclearEvent::ALL.map(|event| event.honest_reaction(pinned_run));
         [

@@ -15,7 +15,8 @@ use crate::trace::{Message, Payload, Trace};
 pub(super) fn wait_for_own_fault(run: &RunSpec) -> Option<SimDuration> {
     let current_wait = run.person_waits()?;
     let trace = run.simulate().ok()?;
-    // The operation runs again only if its record accepts the decision.
+    // The operation runs again only if its record accepts the person's decision. For example, the record refuses while
+    // the harness is still waiting for a response.
     let person_finds_no_effect = steps::all(&trace)
         .iter()
         .any(|step| matches!(step.what, StepKind::PersonDecides { found: None, is_accepted: true }));
@@ -41,7 +42,10 @@ fn request_transit_time(trace: &Trace, message: &Message) -> Option<SimDuration>
 /// person already waits that long, or if no person decides.
 pub(super) fn wait_for_all_faults(run: &RunSpec) -> Option<SimDuration> {
     let settings = run.settings();
-    // The slowest request that `explore` tries is one of these two. The `horizon` is its longest delay.
+    // The slowest request that `explore` tries is one of these two:
+    //
+    // - A request that is delayed by the `horizon`, which is the longest delay that `explore` tries.
+    // - A late request to a slow service. With a timeout of 30 s, that is usually 90 s of delay and 45 s of work.
     let most_delayed = settings.horizon + settings.contract.processing;
     let late_request_to_slow_service = usual_delay(settings) + slow_processing(settings);
     let longest = most_delayed.max(late_request_to_slow_service).min(SimDuration::MAX);

@@ -45,31 +45,34 @@ impl ServiceChange {
     }
 
     /// Whether a fault can turn the lack of this guarantee into harm, although the client follows the recipe.
-    /// `fixed` is the run with that client.
-    pub(super) fn removes_a_risk(self, fixed: &RunSpec) -> bool {
-        let contract = &fixed.settings().contract;
+    pub(super) fn removes_a_risk(self, run_with_fixed_client: &RunSpec) -> bool {
+        let contract = &run_with_fixed_client.settings().contract;
         match self {
             Self::HonourKeys | Self::LockKey => true,
-            Self::KeepKeys => {
-                contract.retention.limit().is_some_and(|retention| can_outlast_retention(fixed, retention))
-            }
+            Self::KeepKeys => contract
+                .retention
+                .limit()
+                .is_some_and(|retention| can_outlast_retention(run_with_fixed_client, retention)),
             // An expiring lock is a risk only if a slow request can outlast it.
             Self::HoldLock => {
-                // If there is no lock yet, the fix also adds one (`LockKey`), so test that lock's expiry.
-                let has_no_lock_yet = contract.in_progress == InProgress::BothRun;
-                let processing_min = if has_no_lock_yet { UNLOCKED_PROCESSING_MIN } else { SimDuration::ZERO };
-                let longest_processing = slow_processing(fixed.settings()).max(processing_min);
-                !contract.lock.holds(longest_processing)
+                // Every contract states a lifetime for locks, even if its service does not lock keys yet. That lifetime
+                // applies as soon as the fix adds locking (`LockKey`).
+                let lock_lifetime = contract.lock;
+                let locks_keys = contract.in_progress != InProgress::BothRun;
+                let processing_min = if locks_keys { SimDuration::ZERO } else { UNLOCKED_PROCESSING_MIN };
+                let longest_processing = slow_processing(run_with_fixed_client.settings()).max(processing_min);
+                !lock_lifetime.holds(longest_processing)
             }
-            // A crash can leave an effect without its key (`After`), or a key without its effect. The second does harm
-            // only if the service answers a retry of that key with a success.
+            // If the key is saved after the effect, a crash can lose the key, and a retry takes effect again. If the
+            // key is saved first, a crash can leave an *unfinished* key, which has no effect. An unfinished key does
+            // harm only if the service answers its retry with a success.
             Self::SaveAtomically => {
                 contract.recorded == KeyRecording::After || contract.unfinished == UnfinishedKey::Success
             }
             // A missing replay counts as harm only if the client cannot complete even in a run without faults.
             Self::ReplayResponse => {
                 let completes = |run: &RunSpec| run.simulate().is_ok_and(|trace| trace.worst() == OutcomeKind::Right);
-                let faultless = without_faults(fixed);
+                let faultless = without_faults(run_with_fixed_client);
                 !completes(&faultless) && completes(&faultless.with(|parts| self.apply(parts)))
             }
         }
@@ -140,12 +143,15 @@ impl ServiceChange {
     }
 }
 
-/// Whether a delayed request can arrive after the first key has expired. Messages can arrive for the duration `horizon`
-/// after the last report, so a run of 90 s with a horizon of 10 min outlasts a retention of 5 min.
-fn can_outlast_retention(fixed: &RunSpec, retention: SimDuration) -> bool {
+/// Whether a delayed request can arrive after the service has forgotten its key.
+///
+/// A scenario's `horizon` says how long after the agent's report a request can still arrive. If the agent reports after
+/// 90 s and the horizon is 10 min, a request can arrive after 11.5 min. That outlasts a retention of 5 min.
+fn can_outlast_retention(run_with_fixed_client: &RunSpec, retention: SimDuration) -> bool {
     // No run lasts longer than the one in which every attempt waits in vain.
-    let longest = without_faults(fixed).with(|parts| {
-        // Let the client resend for the default lifetime of a pinned key, even if the fix told it to send once.
+    let longest = without_faults(run_with_fixed_client).with(|parts| {
+        // The fix may have told the client to send once, but only until the service keeps keys long enough. The
+        // retention has to suit a client that resends, so allow resends here.
         ClientChange::Resend(Pin::KEY_LIFETIME).apply(parts);
         parts.add(Circumstance::NoResponses);
         for strategy in parts.base_scenario.strategies_mut() {
@@ -156,7 +162,7 @@ fn can_outlast_retention(fixed: &RunSpec, retention: SimDuration) -> bool {
     });
     // A run with too many events to simulate counts as outlasting the retention.
     let Ok(trace) = longest.simulate() else { return true };
-    let last_arrival = trace.end().since(Time::ZERO) + fixed.settings().horizon;
+    let last_arrival = trace.end().since(Time::ZERO) + run_with_fixed_client.settings().horizon;
     last_arrival >= retention
 }
 

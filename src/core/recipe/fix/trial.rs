@@ -66,7 +66,8 @@ pub(super) fn ends_no_worse_than(spec: &RunSpec, limit: OutcomeKind) -> bool {
 
     let Ok(trace) = spec.simulate() else { return false };
     match caveat::late_request(&trace) {
-        // There is no outcome if the longer run has too many events to simulate.
+        // `late.outcome` comes from extending the run until the request arrives. It is `None` if the extended run has
+        // too many events to simulate.
         Some(late) => late.outcome.is_some_and(|kind| kind <= limit),
         None => true,
     }
@@ -109,6 +110,7 @@ fn fixed_strategy_name(key: &KeySource) -> Text {
     match key.pin() {
         Some(pin) if pin.sends_once() => Text::new("send-once"),
         Some(pin) if pin.key_lifetime != Pin::KEY_LIFETIME => Text::new(&format!("pinned-for-{}", pin.key_lifetime)),
+        // A complete fix always pins the key, so the plain name is that of the recipe.
         _ => Policy::recipe().strategy.name.clone(),
     }
 }

@@ -83,6 +83,8 @@ fn blamed_by_origin(duplicate: Duplicate, assumptions: &[Assumption]) -> Vec<Ass
     }
     let candidates: &[AssumptionKind] = match duplicate.origin {
         Origin::Copy | Origin::Lease(_) => &[AssumptionKind::NoCopies],
+        // Two workers ran the operation. The policy may assume that there is no second worker, or that all workers make
+        // their keys in the same way.
         Origin::Workers(..) => &[AssumptionKind::StartedOnce, AssumptionKind::OneKeySource],
         Origin::Restart => &[AssumptionKind::StartedOnce],
         Origin::Person => &[AssumptionKind::PersonWaits],
@@ -165,8 +167,72 @@ impl Trial<'_> {
 }
 
 impl AssumptionKind {
-    /// Whether the failure of this assumption can cause the outcome. A run that tests it may go wrong for another
-    /// reason.
+    /// Changes a run so that the assumption holds, or so that the client no longer depends on it. The comments quote
+    /// what is assumed.
+    fn enforce(self, parts: &mut Parts) {
+        match self {
+            // These need no trial. If `RequestsAccepted` is false, nothing takes effect at all. The other three are
+            // handled by `blamed_by_origin`.
+            Self::RequestsAccepted | Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies => {}
+            // "A retry has the same arguments", and "a retry that changes the amount is meant to do so". Only a
+            // rewording or a strategy's `drift` changes the arguments.
+            Self::SameArguments | Self::ChangeIntended => {
+                remove_circumstance(parts, CircumstanceKind::Rewording);
+                change_strategies(parts, |strategy| strategy.drift = None);
+            }
+            // "No other operation has the same arguments." Remove everything that could mistake such an operation for a
+            // retry: the lookup, the cache of successes (`memo`), and a key that hashes only the arguments.
+            Self::UniqueArguments => parts.change_policies(|strategy, key| {
+                strategy.verify = Verify::None;
+                strategy.memo = SuccessCache::None;
+                if *key == KeySource::Hashed {
+                    *key = KeySource::HashedWithId;
+                }
+            }),
+            // "If the agent reports completed without having seen a success, the operation has taken effect."
+            Self::CompletedIsTrue => {
+                change_strategies(parts, |strategy| report_unknown_instead(strategy, Reaction::Completed));
+            }
+            // "If the agent reports failed, nothing has taken effect."
+            Self::FailedIsTrue => change_strategies(parts, |strategy| {
+                // A service may reject a reworded retry under the same key, although the first request has charged. The
+                // agent then wrongly reports "failed". The real cause is the rewording, which `SameArguments` covers.
+                // Keep the reaction to a rejection (`on_refused`), so that `FailedIsTrue` is not blamed too.
+                let on_refused = strategy.on_refused;
+                report_unknown_instead(strategy, Reaction::Fail);
+                strategy.on_refused = on_refused;
+            }),
+            // "An SDK's own resend can always connect."
+            Self::ResendsConnect => {
+                // Suppose that a request charges, its response is lost, and the SDK's resend cannot connect. The
+                // harness sees only the last error, and concludes that nothing was charged. A connection that is reset
+                // allows no such conclusion, so replace each refused connection with a reset.
+                let faults = parts.base_scenario.fault.plan.calls.iter_mut();
+                for fault in faults.filter(|fault| fault.request == RequestDelivery::Refused) {
+                    fault.request = RequestDelivery::Once(MessageDelivery::Reset);
+                }
+            }
+            // "No other worker runs the operation after a report of failed", and "all workers make their keys in the
+            // same way". With a single worker, both are true.
+            Self::FailedIsFinal | Self::OneKeySource => remove_workers(parts),
+            // "Every request ends before a person looks in the ledger."
+            Self::PersonWaits => remove_circumstance(parts, CircumstanceKind::PersonDecides),
+            // "A request arrives before its key expires."
+            Self::RequestTime | Self::KeyRetention => parts.base_scenario.contract.retention = Retention::Forever,
+            // "Two requests with one key never run at the same time."
+            Self::NoOverlap => {
+                parts.base_scenario.contract.in_progress = InProgress::Conflict;
+                parts.base_scenario.contract.lock = Retention::Forever;
+            }
+            // "The service's work never outlasts its lock on the key."
+            Self::LockHolds => parts.base_scenario.contract.lock = Retention::Forever,
+            // "The service never crashes between storing the key and the effect." So store them together.
+            Self::NoServiceCrash => parts.base_scenario.contract.recorded = KeyRecording::WithEffect,
+        }
+    }
+
+    /// Whether the failure of this assumption can cause the outcome. For example, a copied request can cause a
+    /// duplicate, but is never to blame for a false report.
     pub(in crate::search) const fn can_cause(self, kind: OutcomeKind) -> bool {
         match self {
             Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies | Self::NoOverlap | Self::LockHolds => {
@@ -184,55 +250,6 @@ impl AssumptionKind {
             | Self::RequestTime
             | Self::KeyRetention
             | Self::NoServiceCrash => is_wrong(kind),
-        }
-    }
-
-    /// Changes a run so that the assumption holds, or so that the client no longer depends on it.
-    fn enforce(self, parts: &mut Parts) {
-        match self {
-            // These need no trial. Rejected requests are harmless, and the other three are blamed by origin.
-            Self::RequestsAccepted | Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies => {}
-            Self::SameArguments | Self::ChangeIntended => {
-                remove_circumstance(parts, CircumstanceKind::Rewording);
-                change_strategies(parts, |strategy| strategy.drift = None);
-            }
-            // A lookup, a success cache (`memo`) or a hash of the arguments can take a second, equal order for a retry.
-            Self::UniqueArguments => parts.change_policies(|strategy, key| {
-                strategy.verify = Verify::None;
-                strategy.memo = SuccessCache::None;
-                if *key == KeySource::Hashed {
-                    *key = KeySource::HashedWithId;
-                }
-            }),
-            Self::CompletedIsTrue => {
-                change_strategies(parts, |strategy| report_unknown_instead(strategy, Reaction::Completed));
-            }
-            Self::FailedIsTrue => change_strategies(parts, |strategy| {
-                // A false "failed" after a refusal is blamed on `SameArguments`, so that reaction stays.
-                let on_refused = strategy.on_refused;
-                report_unknown_instead(strategy, Reaction::Fail);
-                strategy.on_refused = on_refused;
-            }),
-            Self::ResendsConnect => {
-                // This assumes that no resend by an SDK meets a refused connection, which a record takes as proof of no
-                // effect. So turn each refusal into a reset, which leaves the outcome unknown.
-                let faults = parts.base_scenario.fault.plan.calls.iter_mut();
-                for fault in faults.filter(|fault| fault.request == RequestDelivery::Refused) {
-                    fault.request = RequestDelivery::Once(MessageDelivery::Reset);
-                }
-            }
-            // Both fail through a second worker: it charges after the first has reported "failed", or with another key.
-            Self::FailedIsFinal | Self::OneKeySource => remove_workers(parts),
-            Self::PersonWaits => remove_circumstance(parts, CircumstanceKind::PersonDecides),
-            // Both say that a request arrives before its key expires.
-            Self::RequestTime | Self::KeyRetention => parts.base_scenario.contract.retention = Retention::Forever,
-            Self::NoOverlap => {
-                parts.base_scenario.contract.in_progress = InProgress::Conflict;
-                parts.base_scenario.contract.lock = Retention::Forever;
-            }
-            Self::LockHolds => parts.base_scenario.contract.lock = Retention::Forever,
-            // The crash stays, but can no longer separate the key from the effect.
-            Self::NoServiceCrash => parts.base_scenario.contract.recorded = KeyRecording::WithEffect,
         }
     }
 }

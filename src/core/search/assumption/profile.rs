@@ -4,6 +4,9 @@
 //! derives the *assumption* "the network never delivers a request twice". A *witness* is a run in which that assumption
 //! is false.
 //!
+//! A scenario file can change a retry's arguments in two ways. A *drift* is a setting of one strategy, and applies from
+//! a given attempt on. A *rewording* is a circumstance of the whole run. Either can change any argument.
+//!
 //! No pattern here has `..`, and no `match` has a catch-all arm. A new field or value therefore does not compile until
 //! it is classified: it either becomes a fact that `table.rs` reads, or it is listed here as harmless, with the reason.
 
@@ -27,13 +30,15 @@ use crate::search::extra::crash;
 pub(super) struct Profile {
     /// The whole scenario, with all its agents.
     pub(super) spec_with_all_agents: RunSpec,
-    /// The agent with the file's settings, but without other agents, crashes or circumstances. A witness injects faults
-    /// by call number, which their extra calls would shift.
+    /// The run from which witnesses are built: this agent alone, without crashes or circumstances.
+    ///
+    /// A witness injects a fault by number, such as into call 2. Other agents and restarts would add calls, and so
+    /// change which call has that number.
     pub(super) single_agent_spec: RunSpec,
     pub(super) client: Client,
     pub(super) service: Service,
     pub(super) key_scope: KeyScope,
-    /// What survives a restart: as the strategy's `crash` says, or else as in the check's default crash.
+    /// What survives a restart. If the strategy does not say, this is [`crash::DEFAULT_CRASH`], in which nothing does.
     pub(super) crash: Crash,
     /// How the model rewords a retry, if the file says so.
     pub(super) stated_rewording: Option<Rewording>,
@@ -67,9 +72,9 @@ pub(super) struct Client {
     pub(super) longest_attempt: SimDuration,
     /// `None` if no SDK ever resends.
     pub(super) sdk: Option<Sdk>,
-    /// The arguments that change in a retry. `None` if no attempt has changed arguments.
+    /// The strategy's drift. `None` if it has none, or if the drift would start after the last attempt.
     pub(super) drift: Option<Drift>,
-    /// Whether a lookup or a cache takes equal arguments for the same operation.
+    /// Whether a lookup or a cache treats two calls with equal arguments as one operation.
     pub(super) compares_arguments: bool,
     /// The reaction to each setback that can occur.
     pub(super) reactions: Vec<(Setback, Reaction)>,
@@ -132,7 +137,7 @@ impl Profile {
         let service = Service::of(&settings.contract);
         let key_scope = KeyScope::of(source, settings.contract.keys);
 
-        let is_rival = |other: AgentId| {
+        let shares_task_with_other_key_source = |other: AgentId| {
             let (other_task, _strategy, _starts_at) = settings.agent_settings(other.index());
             other_task.id == task.id && discriminant(spec.key_of(other)) != discriminant(source)
         };
@@ -145,7 +150,7 @@ impl Profile {
             crash: strategy.crash.clone().unwrap_or(crash::DEFAULT_CRASH),
             stated_rewording: spec.rewording().cloned(),
             person_waits: if source.pin().is_some() { spec.person_waits() } else { None },
-            other_worker_makes_key_differently: spec.agents().any(is_rival),
+            other_worker_makes_key_differently: spec.agents().any(shares_task_with_other_key_source),
         }
     }
 
@@ -185,13 +190,15 @@ impl Profile {
         self.stated_rewording.clone().unwrap_or_else(|| Rewording::default_for(&self.single_agent_spec.settings().task))
     }
 
-    /// Whether a retry changes an argument that `pin` treats as material, which may even be a description.
+    /// Whether a retry changes an argument that the user has declared material in `pin`. The user may declare any
+    /// argument material, even a description.
     pub(super) fn changes_material_argument(&self, pin: &Pin) -> bool {
         let changed = self.changed_arguments_where(|task, sent| *sent != task.args);
         changed.into_iter().any(|name| pin.is_material(name))
     }
 
-    /// The changed arguments that really alter the effect, such as the amount, whatever a pin treats as material.
+    /// The arguments whose change in a retry really alters the effect. A new amount does. A new description does not,
+    /// even if the user has declared it material.
     pub(super) fn changes_beyond_wording(&self) -> BTreeSet<&String> {
         self.changed_arguments_where(is_beyond_rewording)
     }
@@ -317,8 +324,8 @@ impl Client {
         }
 
         let attempts = max_attempts.get();
-        // Backoffs never shrink, so one that follows `attempts` earlier ones is an upper bound. The closure picks the
-        // jitter.
+        // Pauses never shrink from one attempt to the next, so a pause after all attempts is an upper bound. The
+        // closure picks the longest pause that jitter allows.
         let longest_backoff = backoff.pause(attempts, |_shortest, longest| longest);
         let longest_lookup = *verify_after + service.lag + *timeout;
         // Arguments that change from attempt 3 on never change in a client with two attempts.
@@ -360,7 +367,7 @@ impl Sdk {
         };
         let may_resend_after_effect = retry_on.each().any(may_hide_effect);
 
-        // Every trigger that can fire either hides an effect or is the 429.
+        // The SDK resends either after one of those unclear failures, or after a 429.
         let has_trigger = may_resend_after_effect || retry_on.has(RetryTrigger::TooMany);
         let earlier_pauses = 0;
         let shortest_backoff = backoff.pause(earlier_pauses, |shortest, _longest| shortest);

@@ -45,7 +45,7 @@ impl ClientChange {
                     sdk.timeout = sdk.timeout.max(timeout);
                 }
             }
-            Self::TurnOffSdk => strategy.transport = None,
+            Self::TurnOffSdkRetries => strategy.transport = None,
             Self::DropArgumentCache if strategy.memo == SuccessCache::ByArguments => strategy.memo = SuccessCache::None,
             Self::DropLookupByArguments if strategy.verify.looks_alike() => drop_lookup(strategy),
             Self::DropLookupByKey if strategy.verify == Verify::ByKey => drop_lookup(strategy),
@@ -62,7 +62,7 @@ impl ClientChange {
                 strategy.on_refused = Reaction::Fail;
             }
             Self::EscalateAtEnd => strategy.on_exhausted = OnExhausted::Escalate,
-            // A guard above did not match, so this strategy does not have the defect.
+            // The `if` of an arm above was false, so this strategy does not have the defect.
             _ => {}
         }
     }
@@ -98,8 +98,8 @@ fn pin_key(strategy: &mut Strategy, key: &mut KeySource, pin: &Pin) {
     // A strategy has no value for a pinned key, and this is the closest.
     strategy.key = KeyPolicy::PerIntent;
 
-    // The drift's flag `key_follows` marks the key as hashed, so clear it. A drift that changes no argument exists only
-    // for that flag, and is dropped.
+    // The key is no longer hashed, which a drift marks with its flag `key_follows`. A drift that changes no argument
+    // exists only for that flag, so drop it. In any other drift, clear the flag.
     strategy.drift.take_if(|drift| drift.args.is_empty());
     if let Some(drift) = &mut strategy.drift {
         drift.key_follows = false;

@@ -10,22 +10,29 @@ use crate::recipe::fix::guess::GuessedReportFix;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ClientChange {
+    /// Saves a key and the first arguments in a record, and resends those.
     PinKey,
     /// Pins the key with a lifetime of zero.
     SendOnce,
     /// Shortens the lifetime to this, so that the last resend arrives before the service forgets the key.
     ShortenLifetime(SimDuration),
-    /// After the service has started to keep keys, lets a client that sent once resend for this long.
+    /// Raises the lifetime from zero to this duration. In the advice, this step follows the step that makes the service
+    /// keep keys.
     Resend(SimDuration),
     /// Raises the timeout to this, because even a request without faults outlasts the current one.
     RaiseTimeout(SimDuration),
-    /// Stops a retry from changing a material argument. A pinned key is not enough: if a call for $49 cannot connect,
-    /// nothing has taken effect, so the record accepts a retry for $99 as a correction.
+    /// Stops a retry from changing a material argument, such as the amount from $49 to $99.
+    ///
+    /// A pinned key does not always stop such a retry. If the first call cannot connect, the record knows that nothing
+    /// was charged, and accepts new arguments. The customer is then charged the wrong amount.
     KeepArguments,
     /// Stops treating free text, such as a description, as material.
     ExcludeWordingFromMaterial,
+    /// Makes an SDK that retries on its own send the same key each time.
     RepeatKeyInSdk,
-    TurnOffSdk,
+    /// Stops an SDK from retrying on its own.
+    TurnOffSdkRetries,
+    /// Removes a cache of successful calls, which mistakes a second operation with equal arguments for a repeat.
     DropArgumentCache,
     /// Removes a lookup that compares arguments, because it can find another task's effect.
     DropLookupByArguments,
@@ -39,6 +46,7 @@ pub(crate) enum ClientChange {
     StopRetryingRefusal,
     /// Reports "failed" instead of "completed" after such a refusal.
     StopCallingRefusalCompleted,
+    /// Reports unknown and asks a person, if the last attempt does not succeed.
     EscalateAtEnd,
     /// Makes a person wait this long, so that they read the ledger only after the slowest request has taken effect.
     LetPersonWait(SimDuration),
@@ -77,7 +85,7 @@ impl ClientChange {
                 "State the material arguments, so that new words count as a retry.".into()
             }
             Self::RepeatKeyInSdk => "Make the SDK's retries send the same key.".into(),
-            Self::TurnOffSdk => "Turn off the SDK's retries.".into(),
+            Self::TurnOffSdkRetries => "Turn off the SDK's retries.".into(),
             Self::DropArgumentCache => "Drop the cache that mistakes equal arguments for the same operation.".into(),
             Self::DropLookupByArguments => "Drop the lookup.".into(),
             Self::DropLookupByKey => "Drop the lookup by key.".into(),

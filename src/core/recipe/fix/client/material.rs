@@ -18,17 +18,17 @@ use crate::model::spec::{Parts, Pin};
 
 /// Edits each [`Pin`] (the options of a pinned key), so that a call in other words counts as a retry.
 pub(super) fn exclude_wording_from_material(parts: &mut Parts) {
-    // A scenario's rewording can change any argument, even the amount, which has to stay material. The pin that we
-    // recommend to a new client tells the two apart: it treats everything as material except the model's own words.
+    // Of the arguments that a retry changes, select only the free text, because an amount has to stay material. The
+    // recommended pin knows which arguments are free text: they are the ones that it does not treat as material.
     let recommended_pin = Pin::for_run(parts);
-    let mut wording_arguments = reworded_arguments(parts);
-    wording_arguments.retain(|name| !recommended_pin.is_material(name));
+    let mut free_text_names = arguments_changed_by_rewording(parts);
+    free_text_names.retain(|name| !recommended_pin.is_material(name));
 
     change_pins(parts, |current_pin| {
-        let treats_wording_as_material = wording_arguments.iter().any(|name| current_pin.is_material(name));
+        let treats_wording_as_material = free_text_names.iter().any(|name| current_pin.is_material(name));
         if treats_wording_as_material {
             match &mut current_pin.material {
-                Some(names) => names.retain(|name| !wording_arguments.contains(name)),
+                Some(names) => names.retain(|name| !free_text_names.contains(name)),
                 // A pin without a list treats every argument as material, so give it the recommended list.
                 None => current_pin.material.clone_from(&recommended_pin.material),
             }
@@ -36,21 +36,20 @@ pub(super) fn exclude_wording_from_material(parts: &mut Parts) {
     });
 }
 
-/// The names of the arguments that a retry may reword.
-fn reworded_arguments(parts: &Parts) -> Vec<String> {
+/// The names of the arguments that a rewording may change. A scenario can list any argument there, even the amount.
+fn arguments_changed_by_rewording(parts: &Parts) -> Vec<String> {
     let mut names = Vec::new();
     if let Some(rewording) = parts.rewording() {
         names.extend(rewording.retry().keys().cloned());
     }
 
-    // If the description is material, a reworded retry usually only goes to a person. With an SDK that resends, it can
-    // cause a duplicate:
+    // If the client has an SDK that resends, expect a rewording even if the scenario states none. With such an SDK,
+    // treating the description as material can cause a duplicate:
     //
     // 1. A request charges, its response is lost, and the SDK's resend cannot connect.
     // 2. The harness sees only that last error, and records that nothing has taken effect.
-    // 3. With no effect to worry about, it accepts a material change without asking anyone, and pins a new key.
-    //
-    // A reworded retry thus charges again. So with an SDK, expect a rewording even if the scenario states none.
+    // 3. The model rewords the description. The harness sees no earlier effect, so it accepts this material change.
+    // 4. The changed call gets a new key, and charges again.
     let has_sdk = parts.policies().any(|(strategy, _)| strategy.transport.is_some());
     if has_sdk {
         names.extend(Rewording::default_for(&parts.base_scenario.task).retry().keys().cloned());
@@ -63,18 +62,21 @@ pub(super) fn keep_arguments(parts: &mut Parts) {
     let tasks: Vec<Task> = parts.base_scenario.tasks().into_iter().cloned().collect();
     for strategy in parts.base_scenario.strategies_mut() {
         let Some(drift) = &mut strategy.drift else { continue };
-        // A drift without values only carries the flag `key_follows`, which marks the key as hashed, so it has to stay.
+        // This client's retries change no argument, so there is nothing to fix. Any edit to its strategy would make the
+        // fix appear in the user's advice.
         if drift.args.is_empty() {
             continue;
         }
 
         drift.args.retain(|name, new_value| !tasks.iter().any(|task| is_material_change(task, name, new_value)));
-        if drift.args.is_empty() {
+        let all_changes_were_material = drift.args.is_empty();
+        if all_changes_were_material {
             strategy.drift = None;
         }
     }
 }
 
 fn is_material_change(task: &Task, argument: &str, new_value: &Value) -> bool {
-    task.identifies_operation(argument) && task.args.map().get(argument).is_some_and(|first| first != new_value)
+    let is_material = task.identifies_operation(argument);
+    is_material && task.args.map().get(argument).is_some_and(|first| first != new_value)
 }
