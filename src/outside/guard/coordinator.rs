@@ -15,11 +15,23 @@
 //! 5. The proxy writes the reply, and passes its *receipt*, which says what the client has learned, to
 //!    [`Coordinator::note_reply_written`]. Call 7 now counts as seen, so a third such request is a new email.
 //!
-//! With `--trust-keys`, step 3 sends call 7 again under its first idempotency key. So a call can have several *sends*,
-//! each with its own [`SendId`].
+//! The option `--trust-keys` says that the server honours idempotency keys. Step 3 then sends call 7 again under its
+//! first key. So a call can have several *sends*, each with its own [`SendId`].
 //!
-//! The coordinator returns an [`Action::Send`] only after the journal has recorded it. The proxy passes in the time,
-//! and `M`, its own form of a request.
+//! A request cannot always use the result that it waited for. Suppose that `set_light(on)` is slow, and the client
+//! meanwhile requests `set_light(off)` and `set_light(on)` again. The third request is bound to the first call, but
+//! must not receive its success, because the light may be off. The request gets a *warning* instead: an error that says
+//! that it may repeat an earlier call.
+//!
+//! A bound request has one of three roles:
+//!
+//! - A `Sender` was sent to the server, and waits for the response.
+//! - A `Follower` has joined a call, and was not sent.
+//! - A `FormerSender` was sent, but could not use the response. It still needs a reply.
+//!
+//! The coordinator returns an [`Action::Send`] only after the journal has recorded it.
+//!
+//! `M` is the proxy's message type. The coordinator never reads a message, and only hands it back.
 
 mod admission;
 mod binding;
@@ -67,9 +79,10 @@ impl<M> PendingRequest<M> {
         self.binding.is_some_and(|binding| binding.role == role)
     }
 
-    /// Whether this request caused that send. Unlike `has_role(Role::Sender)`, it stays true after the response.
     fn is_sender_of(&self, send_id: SendId) -> bool {
-        self.binding.is_some_and(|binding| binding.send_id == send_id && binding.role != Role::Follower)
+        self.binding.is_some_and(|binding| {
+            binding.send_id == send_id && matches!(binding.role, Role::Sender | Role::FormerSender)
+        })
     }
 
     fn into_reply(self, answer: Answer, client_learns: ClientLearns) -> Action<M> {
@@ -87,8 +100,8 @@ pub(super) struct Coordinator<M> {
     /// Updates that could not be committed, for example because the disk was full. Every transaction starts with them,
     /// so no request is sent until they are in the journal.
     backlog: Vec<Update>,
-    /// Whether the journal has yet to learn that a *relayed* write was sent or has ended. Such a write passes
-    /// unchecked, because its tool is idempotent.
+    /// A write to an idempotent tool is *relayed*: the proxy passes it to the server unchecked. The journal must still
+    /// learn when a relayed write starts or ends. This flag is set until that news is committed.
     has_unrecorded_relayed_write: bool,
 }
 
@@ -184,7 +197,7 @@ impl<M: Clone> Coordinator<M> {
         // If no client waits, the journal has the only copy of the result, so it must survive a power loss.
         let is_awaited = requests_to_answer.iter().any(|pending| now < pending.deadline);
         let durability = if is_awaited { Durability::SurvivesProcessCrash } else { Durability::SurvivesPowerLoss };
-        let update = Update::of_call(send_id.call, Change::SendEnded { send: Some(send_id.send), outcome });
+        let update = Update::of_call(send_id.call, Change::SendEnded { send: Some(send_id.send_number), outcome });
         self.commit_or_queue(store, durability, [Update { response: response.map(str::to_owned), ..update }]);
 
         let mut replies = Vec::new();
@@ -202,10 +215,8 @@ impl<M: Clone> Coordinator<M> {
 
     /// Removes and returns the requests that get their reply now that a send has ended in `state`.
     ///
-    /// Usually those are all that waited for it. But suppose that `set_light(on)` is slow, and the client meanwhile
-    /// requests `set_light(off)` and `set_light(on)` again. The third request waits for the first call, but is not
-    /// allowed to receive its success, because the light may be off. That request stays pending, and the next
-    /// [`Self::poll`] answers it with a *warning*: an error that says that the request may repeat an earlier call.
+    /// A request that is not allowed to receive the response stays pending. The next [`Self::poll`] answers it,
+    /// normally with a warning.
     fn take_requests_to_answer(
         &mut self,
         send_id: SendId,
@@ -221,13 +232,12 @@ impl<M: Clone> Coordinator<M> {
         ready.collect()
     }
 
-    /// Keeps a request from waiting for ever if it was sent, but is not allowed to receive the response:
+    /// Turns each `Sender` that could not use its response into a `FormerSender`, so that [`Self::poll`] answers it. A
+    /// request that remained a `Sender` would wait for ever. For example:
     ///
     /// 1. `set_light(on)` times out, and `set_light(off)` follows.
     /// 2. With `--trust-keys`, a second `set_light(on)` is sent under the key of the first.
     /// 3. The server reports a success. That may be a replay with the light still off, so the request stays pending.
-    ///
-    /// [`Self::advance`] skips every `Sender`, so the request needs another role to get its warning.
     fn release_unanswered_senders(&mut self, send_id: SendId, state: State) {
         for binding in self.pending.iter_mut().filter_map(|pending| pending.binding.as_mut()) {
             if binding.role == Role::Sender && binding.is_wait_ended_by(send_id, state) {
@@ -251,8 +261,8 @@ impl<M: Clone> Coordinator<M> {
         self.commit_unless_backlogged(store, update);
     }
 
-    /// Drops the update if there is a backlog, which a client could otherwise grow without limit, as by polling a
-    /// background job. Use it only for updates whose loss makes the guard more cautious.
+    /// Commits the update, but drops it if there is already a backlog. This keeps frequent updates from growing the
+    /// backlog without limit. Use it only for updates whose loss makes the guard more cautious.
     fn commit_unless_backlogged(&mut self, store: &mut impl Store, update: Update) {
         if self.backlog.is_empty() {
             self.commit_or_queue(store, Durability::SurvivesProcessCrash, [update]);

@@ -32,7 +32,7 @@ pub(super) enum Decision {
     /// Send the call as a new write. Usually both fields are `None`.
     Forward {
         /// An earlier call of the same operation that had no effect. The new call inherits its key.
-        continued_call: Option<CallId>,
+        call_without_effect: Option<CallId>,
         /// An earlier call of the same operation that returned a result such as "Still running". The model is polling,
         /// so the new call inherits the record of its warnings, and further polls need none.
         previous_poll: Option<CallId>,

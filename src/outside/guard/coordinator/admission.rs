@@ -10,8 +10,13 @@
 //! 3. Call 7 ends, and *shares* its response with the request.
 //!
 //! Had the client sent `delete(a)` before the second `create(a)`, call 7's "created" might no longer be true. The
-//! binding would then say [`Sharing::Denied`]. Step 3 would ask for a new decision, and the client would get a warning
-//! that describes call 7.
+//! binding would then say [`Sharing::Denied`], and in step 3 the guard would decide on the request a second time.
+//!
+//! There are two ways to turn a request down:
+//!
+//! - A *withheld* request gets a warning that it may repeat an earlier call. Normally the client gets through if it
+//!   tries again. This is what happens to the `create(a)` that follows `delete(a)`.
+//! - A *refused* request is told that a person must first check whether the earlier call took effect.
 
 mod new_write;
 mod obstacles;
@@ -52,8 +57,8 @@ pub(super) fn next_step<M>(
     if let Some(binding) = request.binding
         && matches!(step, Step::Reply(Answer::Refused(_) | Answer::Withheld(_), _))
     {
-        // The journal still shows this request as waiting for the result, which it will not get.
-        journal.update(&binding.give_up_without_time_limit())?;
+        // The request was waiting for a call, and has now been turned down. Record that it no longer waits.
+        journal.update(&binding.stopped_waiting())?;
     }
     Ok(step)
 }
@@ -102,19 +107,17 @@ impl<M> Admission<'_, M> {
         match self.case().decide(&earlier_calls) {
             Decision::Wait => Ok(Step::Wait),
             // Send a new write.
-            Decision::Forward { continued_call, previous_poll } => {
-                // Rarely, it follows an identical call that had no effect, or one that returned "Still running".
-                let continued_call = continued_call.map(find).transpose()?;
+            Decision::Forward { call_without_effect, previous_poll } => {
+                let call_without_effect = call_without_effect.map(find).transpose()?;
+                // A previous poll is an identical call to which the tool replied "Still running".
                 let previous_poll = previous_poll.map(find).transpose()?;
-                self.forward(continued_call, previous_poll)
+                self.forward(call_without_effect, previous_poll)
             }
-            // The request is a retry of call `id`. Send that call again, wait for it, or return its stored result.
+            // These three treat the request as a retry: send call `id` again, wait for it, or return its stored result.
             Decision::Resend(id, sharing) => self.resend(find(id)?, sharing),
             Decision::Join(id, sharing) => self.join(find(id)?, sharing).map(Step::Join),
             Decision::Replay(id) => self.replay(find(id)?),
-            // Reply that a person must first check whether call `id` took effect.
             Decision::Refuse(id) => self.refuse(find(id)?),
-            // Reply with a warning that this may be a retry. Normally the client gets through if it tries again.
             Decision::Withhold(reasons) => self.withhold(reasons, &earlier_calls),
         }
     }
@@ -123,8 +126,9 @@ impl<M> Admission<'_, M> {
     fn case(&self) -> Case<'_> {
         let call = &self.request.call;
         let mut policy = self.settings.policy;
-        // With `--trust-keys`, a retry resends a call whose outcome is unknown. If sharing was denied, that request
-        // comes back here for a new decision, and could resend again and again. So the option applies only once.
+        // `--trust-keys` lets a retry resend the earlier call under its first idempotency key. A `FormerSender` is a
+        // request that has already done so, but could not use the response because sharing was denied. Turn the option
+        // off for this second decision, or the request could resend the call again and again.
         let has_already_resent = self.request.has_role(Role::FormerSender);
         if has_already_resent {
             policy.trust_keys = false;

@@ -5,6 +5,15 @@
 //!
 //! For example, request 1 starts call 7, and is bound to it as its [`Role::Sender`]. The client times out and retries.
 //! Request 2 is not sent, but is bound to call 7 as a [`Role::Follower`], and gets the response to the first send.
+//!
+//! The option `--trust-keys` makes the guard send a retry too, under the call's first idempotency key. Even a request
+//! that was sent may then be unable to use its response:
+//!
+//! 1. `set_light(on)` times out, and `set_light(off)` follows.
+//! 2. A second `set_light(on)` looks like a retry, so it is sent under the key of the first.
+//! 3. The server reports a success. It may only have replayed its first response, with the light still off.
+//! 4. The guard does not pass that success on. It decides on the request again, and normally warns the client that the
+//!    request may repeat an earlier call.
 
 use super::{CallLabel, ClientLearns, SendId};
 use crate::guard::decision::Sharing;
@@ -19,11 +28,10 @@ pub(super) struct Binding {
     /// When the call was first sent.
     pub(super) sent_at: Timestamp,
     /// The number of this request among the call's requests, from 1.
-    attempt: u32,
+    request_number: u32,
     pub(super) role: Role,
-    /// Whether the request may get the call's result. After `set_light(on)` and `set_light(off)`, a second
-    /// `set_light(on)` must not get the result of the first. Only writes before the request matter, so this never
-    /// changes while the request waits.
+    /// Whether the request may get the call's result. It is `Denied` for the second `set_light(on)` above. The guard
+    /// decides this when it binds the request, from the writes so far.
     pub(super) sharing: Sharing,
 }
 
@@ -31,18 +39,17 @@ pub(super) struct Binding {
 pub(super) enum Role {
     /// The request was sent to the server, and waits for the response.
     Sender,
-    /// The request was sent under an earlier call's key, and the server has responded. But the request must not get
-    /// that response (see [`Binding::is_allowed_to_receive`]), so it needs a new decision.
+    /// The request was sent, but could not use the response. It waits for the guard to decide again (step 4 above).
     FormerSender,
-    /// The request was not sent. The call may belong to another process, so only the journal shows its end.
+    /// The request was not sent. It waits for a call that another request has sent, perhaps through another guard.
     Follower,
 }
 
 impl Binding {
-    /// Binds the latest attempt of `record` to its latest send.
+    /// Binds the call's latest request, which the journal calls an *attempt*, to the call's latest send.
     pub(super) const fn new(record: &Record, role: Role, sharing: Sharing) -> Self {
-        let send_id = SendId { call: record.id, send: record.latest_send };
-        Self { send_id, sent_at: record.started_at, attempt: record.latest_attempt, role, sharing }
+        let send_id = SendId { call: record.id, send_number: record.latest_send };
+        Self { send_id, sent_at: record.started_at, request_number: record.latest_attempt, role, sharing }
     }
 
     /// Whether the request's wait is over once the send `send_id` has ended in `state`.
@@ -57,11 +64,9 @@ impl Binding {
         if self.sharing == Sharing::Allowed {
             return true;
         }
-        // With `--trust-keys`, the second `set_light(on)` can be sent under the key of the first. A success may then be
-        // a replay, with the light still off. So the sender gets the response only if it cannot be a success.
-        let may_be_success = state.is_success()
-            || matches!(state, State::RepliedStillRunning | State::BackgroundTask | State::ReadsLikeTimeout);
-        self.role == Role::Sender && !may_be_success
+        // Sharing is denied, because a success could be out of date. A failure cannot mislead the client in that way,
+        // so a request that was itself sent may still learn that it failed.
+        self.role == Role::Sender && !state.may_be_success()
     }
 
     /// How the text of a reply refers to the call.
@@ -71,17 +76,17 @@ impl Binding {
 
     /// What the client learns if it receives the response that ended the call in `state`.
     pub(super) const fn result_learned(self, state: State) -> ClientLearns {
-        ClientLearns::Result { target: Target::Call(self.send_id.call), attempt: Some(self.attempt), state }
+        ClientLearns::Result { target: Target::Call(self.send_id.call), attempt: Some(self.request_number), state }
     }
 
-    /// The journal update for a request that no longer waits. The server has until `overdue_at` to respond, after which
-    /// the call's outcome is unknown.
-    pub(super) const fn give_up(self, overdue_at: Timestamp) -> Update {
-        Update::of_call(self.send_id.call, Change::ClientGaveUp { attempt: Some(self.attempt), overdue_at })
+    /// The journal update for a request that no longer waits, with a time limit for the server. If the server has not
+    /// responded by `overdue_at`, the call's outcome becomes unknown.
+    pub(super) const fn stopped_waiting_with_server_limit(self, overdue_at: Timestamp) -> Update {
+        Update::of_call(self.send_id.call, Change::ClientGaveUp { attempt: Some(self.request_number), overdue_at })
     }
 
-    /// Like [`Self::give_up`], but sets no new time limit for the server.
-    pub(super) const fn give_up_without_time_limit(self) -> Update {
-        self.give_up(NEVER)
+    /// The journal update for a request that no longer waits. It sets no new time limit for the server.
+    pub(super) const fn stopped_waiting(self) -> Update {
+        self.stopped_waiting_with_server_limit(NEVER)
     }
 }

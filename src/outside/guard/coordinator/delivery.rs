@@ -24,8 +24,8 @@ use crate::guard::store::{Durability, Store, Target, Update};
 
 /// How many ended requests are remembered, in case a cancellation follows.
 const ENDED_REQUESTS_MAX: usize = 256;
-/// The deadline of a request whose client has disconnected. It is always in the past, so the request no longer
-/// counts as waiting, and any reply to it is late.
+/// The deadline of a request whose client has disconnected. It is always in the past, so the request is treated like
+/// one that has timed out.
 const DISCONNECTED_DEADLINE: Timestamp = 0;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -46,7 +46,8 @@ impl EndedRequest {
 impl<M: Clone> Coordinator<M> {
     /// Records that a reply was written to the client. `at` is the time at which the writing began.
     pub(in crate::guard) fn note_reply_written(&mut self, store: &mut impl Store, receipt: Receipt, at: Timestamp) {
-        // Late replies are trusted by default, because without `--client-timeout` the deadline is only a guess.
+        // Unless the user states the timeout with `--client-timeout`, the deadline is only a guess, and the client may
+        // still be reading. So by default, a result that is written after the deadline counts as seen too.
         let is_before_client_timeout = at < receipt.deadline;
         if is_before_client_timeout || self.settings.trusts_late_replies {
             let updates = receipt.updates_if_delivered(self.settings.client, at);
@@ -101,18 +102,20 @@ impl<M: Clone> Coordinator<M> {
         let call = binding.send_id.call;
         if self.is_awaited(call, now) {
             // Another request still waits for the call, so the call is not stopped, and the server may take its time.
-            return vec![binding.give_up_without_time_limit()];
+            return vec![binding.stopped_waiting()];
         }
 
         // Nobody waits any more. Unless the server responds by `overdue_at`, the call's outcome becomes unknown.
-        let give_up = binding.give_up(self.settings.overdue_at(now));
+        let give_up = binding.stopped_waiting_with_server_limit(self.settings.overdue_at(now));
         if may_be_timeout(reason, cancelled.deadline, now) {
             return vec![give_up];
         }
 
-        // Any other cancellation before the reply, even one without a reason, counts as a person's Stop. Each send of a
-        // call has a number. The Stop carries it, so that it cannot end a later resend.
-        let stop = Change::StopPressed { process: self.settings.client.process, send: binding.send_id.send };
+        // The cancellation is not a timeout, so it counts as a person's Stop, even if it gives no reason.
+        //
+        // The guard may send a call to the server more than once, and numbers these *sends*. The Stop names the send
+        // that this request waited for, so that it cannot end a later send.
+        let stop = Change::StopPressed { process: self.settings.client.process, send: binding.send_id.send_number };
         vec![Update::of_call(call, stop), give_up]
     }
 
@@ -127,7 +130,7 @@ impl<M: Clone> Coordinator<M> {
             return false;
         }
         let target = Target::Call(call);
-        // Even a read first commits the backlog, so it must be durable.
+        // Every transaction first commits the updates in `backlog`, which may need to survive a power loss.
         match self.transaction(store, Durability::SurvivesPowerLoss, |table| table.find(&target)) {
             Ok(record) => record.is_some_and(|record| record.state == State::Stopped),
             // A broken journal must not keep a person from stopping a call, so look among the uncommitted updates.
@@ -155,8 +158,10 @@ impl<M: Clone> Coordinator<M> {
         self.ended_requests.remove(index)
     }
 
-    /// Records that the client has left. Requests that are bound to a call still get their reply, in case the client is
-    /// still reading. The others are dropped.
+    /// Records that the client has left, and drops the requests that are not bound to a call.
+    ///
+    /// A bound request still gets its reply, in case the client is still reading. If that reply can be written, it is
+    /// treated like any reply after the deadline: by default, its result counts as seen.
     pub(in crate::guard) fn disconnect(&mut self, store: &mut impl Store, now: Timestamp) {
         self.pending.retain(|pending| pending.binding.is_some());
         let mut updates = Vec::new();
@@ -168,7 +173,9 @@ impl<M: Clone> Coordinator<M> {
             pending.deadline = DISCONNECTED_DEADLINE;
             // `ClientGaveUp` includes the effect of `DeadlinePassed`, so `note_passed_deadlines` can skip this request.
             pending.is_deadline_handled = true;
-            updates.extend(pending.binding.map(|binding| binding.give_up(self.settings.overdue_at(now))));
+            updates.extend(
+                pending.binding.map(|binding| binding.stopped_waiting_with_server_limit(self.settings.overdue_at(now))),
+            );
         }
         self.commit_or_queue(store, Durability::SurvivesPowerLoss, updates);
     }
@@ -188,8 +195,9 @@ impl<M: Clone> Coordinator<M> {
 
 /// Whether a cancellation after the reply means that the result must be marked as not seen.
 fn was_reply_dropped(reason: CancellationReason, receipt: &Receipt, replied_at: Timestamp, now: Timestamp) -> bool {
-    // Some clients cancel every request, even after reading its reply. So the reason must suggest that the client has
-    // no result, like Python's "caller cancelled" (`NoResult`) or "timed out".
+    // Some clients cancel every request, even after reading its reply. So a vague reason, such as `AbortError`, does
+    // not count. A timeout does count. So does `NoResult`, which covers the reasons that an SDK gives only if its
+    // caller got no result.
     let lacks_result = reason == CancellationReason::NoResult || may_be_timeout(reason, receipt.deadline, now);
     // After `BRIEF_RETENTION` (10 s), the journal may have deleted a seen call.
     let is_soon_after_reply = now < replied_at + BRIEF_RETENTION;

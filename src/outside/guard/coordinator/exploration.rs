@@ -15,7 +15,7 @@
 //! | the retry is reworded | replies with a *warning*, and sends it only if the client tries again |
 //! | the retry is identical, but the outcome is unknown | *refuses* it until a person says what happened |
 //!
-//! Each of two independent variables raises the number of requests for one kind of test:
+//! Two environment variables raise the number of requests, each for one kind of test:
 //!
 //! | Run | `assert_one_guard_keeps_promises` | `assert_two_guards_keep_promises` |
 //! |---|---|---|
@@ -53,8 +53,8 @@ enum Event {
     CancelOnTimeout {
         request: usize,
     },
-    /// A person cancels the request, and the client may retry. If the guard has just replied, the client has read that
-    /// reply, and has no need to retry.
+    /// A person cancels the request, and the client may retry. But if the guard has just replied, the client has read
+    /// that reply, and has no need to retry.
     PersonStops {
         request: usize,
     },
@@ -179,7 +179,7 @@ fn with_a_stated_timeout_a_late_reply_excuses_nothing() {
 }
 
 #[test]
-fn a_guessed_timeout_needs_no_person_and_is_not_repeated_silently() {
+fn a_timeout_returned_as_a_result_needs_no_person_and_is_not_repeated_silently() {
     assert_one_guard_keeps_promises(Setup { returns_timeouts_as_results: true, ..DEFAULT });
 }
 

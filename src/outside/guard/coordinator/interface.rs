@@ -55,7 +55,7 @@ impl Settings {
 pub(in crate::guard) struct SendId {
     pub(in crate::guard) call: CallId,
     /// The number of the send, from 1.
-    pub(in crate::guard) send: u32,
+    pub(in crate::guard) send_number: u32,
 }
 
 /// How a task (MCP's background job) ended.

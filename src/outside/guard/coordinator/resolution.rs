@@ -61,7 +61,7 @@ impl<M: Clone> Coordinator<M> {
 
 fn subject_status(table: &dyn Table, subject: SendId, now: Timestamp) -> store::Result<QuestionStatus> {
     let Some(record) = table.find(&Target::Call(subject.call))? else { return Ok(QuestionStatus::CallDeleted) };
-    let was_sent_again = record.latest_send != subject.send;
+    let was_sent_again = record.latest_send != subject.send_number;
     if was_sent_again {
         return Ok(QuestionStatus::Settled);
     }

@@ -13,13 +13,13 @@ impl Case<'_> {
     /// `same_operation` holds the earlier calls that the new one repeats, latest first. Calls that were made with other
     /// *environment* variables may be another account's, and come after all the rest.
     pub(super) fn forward(&self, same_operation: &[&EarlierCall]) -> Decision {
-        let continued_call = same_operation.iter().find(|earlier| self.continues(earlier));
+        let call_without_effect = same_operation.iter().find(|earlier| self.continues(earlier));
         let latest = same_operation.iter().max_by_key(|earlier| earlier.record.id);
         let previous_poll = latest.filter(|earlier| {
             earlier.state == State::RepliedStillRunning && self.is_in_warning_period(&earlier.record)
         });
         Decision::Forward {
-            continued_call: continued_call.map(|earlier| earlier.record.id),
+            call_without_effect: call_without_effect.map(|earlier| earlier.record.id),
             previous_poll: previous_poll.map(|earlier| earlier.record.id),
         }
     }

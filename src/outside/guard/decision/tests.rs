@@ -23,7 +23,7 @@ use crate::guard::environment::Environment;
 use crate::guard::record::{NEVER, ProcessId, Warning};
 
 /// The new write inherits nothing from call 7.
-const FORWARD: Decision = Decision::Forward { continued_call: None, previous_poll: None };
+const FORWARD: Decision = Decision::Forward { call_without_effect: None, previous_poll: None };
 const DEFAULT: Policy = Policy { trust_keys: false, is_strict: false };
 /// `--trust-keys`: the server honours keys, so a call without a result can be resent.
 const TRUSTING: Policy = Policy { trust_keys: true, ..DEFAULT };

@@ -86,7 +86,7 @@ impl Proxy<'_> {
             return self.reply(&request, answer, receipt);
         }
         let Some(obstacle) = answer.call_to_ask_about() else { return self.reply(&request, answer, receipt) };
-        let subject = SendId { call: obstacle.earlier.record.id, send: obstacle.earlier.record.latest_send };
+        let subject = SendId { call: obstacle.earlier.record.id, send_number: obstacle.earlier.record.latest_send };
         let params = form_params(obstacle);
 
         // Only a stateless client puts its capabilities into each request.
@@ -103,7 +103,7 @@ impl Proxy<'_> {
             let result = json!({
                 "resultType": "input_required",
                 "inputRequests": { QUESTION_NAME: { "method": "elicitation/create", "params": params } },
-                "requestState": format!("{QUESTION_NAME} {} {}", subject.call, subject.send),
+                "requestState": format!("{QUESTION_NAME} {} {}", subject.call, subject.send_number),
             });
             self.send_to_client(rpc::result(request.message.id(), &result).to_string());
         } else {
@@ -245,5 +245,5 @@ fn read_choice(result: &Value) -> Option<Resolution> {
 /// Reads a `requestState` such as `retryscope-guard 7 1`. `None` if the guard did not write it.
 fn parse_subject(request_state: &str) -> Option<SendId> {
     let (call, send) = request_state.strip_prefix(QUESTION_NAME)?.trim_start().split_once(' ')?;
-    Some(SendId { call: call.parse().ok()?, send: send.parse().ok()? })
+    Some(SendId { call: call.parse().ok()?, send_number: send.parse().ok()? })
 }

@@ -68,6 +68,11 @@ impl State {
         matches!(self, Self::ReadsLikeTimeout | Self::ErrorWithoutCause)
     }
 
+    /// Whether the response reports a success, or is one that a client could take for a success.
+    pub(in crate::guard) const fn may_be_success(self) -> bool {
+        self.is_success() || matches!(self, Self::RepliedStillRunning | Self::BackgroundTask | Self::ReadsLikeTimeout)
+    }
+
     pub(in crate::guard) const fn may_have_effect(self) -> bool {
         !matches!(self, Self::NeedsInput | Self::Rejected | Self::NotApplied)
     }

@@ -20,35 +20,41 @@ use crate::guard::store::Result;
 impl<M> Admission<'_, M> {
     /// Records the request, and returns the step that sends it. Usually both arguments are `None`.
     ///
-    /// `previous_poll` is an identical call to which the tool has recently replied "Still running".
+    /// - `call_without_effect` is the call that the request continues, like call 7 above.
+    /// - `previous_poll` is an identical call to which the tool has recently replied "Still running".
     pub(super) fn forward(
         &mut self,
-        continued_call: Option<&EarlierCall>,
+        call_without_effect: Option<&EarlierCall>,
         previous_poll: Option<&EarlierCall>,
     ) -> Result<Step> {
         let call = &self.request.call;
         let client = self.settings.client;
         let mut record = self.new_record();
         if let Some(previous_poll) = previous_poll {
-            // The guard warns a model that repeats such a call. It should do so only once, and not at every poll.
+            // The model got a warning when it first repeated the call. Copy the note of that warning to the new record,
+            // so that the model is not warned again at every poll.
             record.inherit_repeat_warnings(&previous_poll.record, client);
         }
 
-        match continued_call {
+        match call_without_effect {
             None => self.insert_record(&mut record)?,
             Some(EarlierCall { record: continued, .. }) => {
                 inherit_key(&mut record, continued, call);
                 if continued.has_environment(&client.environment) {
                     self.overwrite_record(continued, &mut record)?;
                 } else {
-                    // Call 7 was made with other environment variables, and so perhaps for another account. With one
-                    // record for both, its late response could answer this request. So only its key is taken over.
+                    // The earlier call was made with other environment variables, and so perhaps for another account.
+                    // Its late response must not answer this request, so the request gets a separate record.
+                    //
+                    // The key moves to the new record. If the old record kept the key, later writes would inherit it
+                    // too, and the server would take them for repeats.
                     self.journal.save(&Record { key: None, ..continued.clone() })?;
                     self.insert_record(&mut record)?;
                 }
             }
         }
 
+        // Link the request to its new call, and allow it to receive that call's result.
         let binding = Binding::new(&record, Role::Sender, Sharing::Allowed);
         Ok(Step::Send { binding, arguments: call.arguments.clone(), key: record.key })
     }
@@ -68,9 +74,10 @@ impl<M> Admission<'_, M> {
         record.latest_attempt = continued.latest_attempt;
 
         if continued.state == State::NotApplied {
-            // The first request may still be waiting for its response. A record holds only the latest request's
-            // deadline, so it would not show when the first one times out. The model could then retry in other words,
-            // and send a second email. So assume that timeout now, which makes the guard warn about such a retry.
+            // Make the guard warn about reworded retries of this call, as it does after a timeout.
+            //
+            // A person's check does not answer the request of step 1, so the client may yet time out on that request.
+            // The record would not show the timeout, because we are about to overwrite that request's deadline.
             record.client_may_have_given_up = true;
         }
 
@@ -117,8 +124,8 @@ fn inherit_key(record: &mut Record, continued: &Record, request: &NewCall) {
     let has_just_failed = continued.state == State::NotApplied;
     let has_failed_twice = has_just_failed && continued.has_key_failed_before;
     if has_failed_twice {
-        // The request keeps its own key. But if the model has written "a" again, the guard substitutes a random key,
-        // which it generates for each request to a tool that declares a key.
+        // Do not inherit the failed key. If the model has itself written that key again, replace it with the random key
+        // that the guard has generated, if there is one.
         if request.key == continued.key && request.generated_key.is_some() {
             record.key.clone_from(&request.generated_key);
         }

@@ -1,7 +1,10 @@
 //! Gathers the facts for the reply to a request that is not sent, because it may be a retry of an earlier call.
 //!
-//! The decision gives a [`WithholdReason`], such as "call 7 has the same arguments, so warn once". An [`Obstacle`] adds
-//! call 7's record, arguments and response, so that the reply can quote them to the model.
+//! Usually that reply is a *warning*: an error that says "call 7 may already have done this". A client that has read
+//! the warning gets through on its next try.
+//!
+//! The guard's decision gives a [`WithholdReason`], such as "call 7 has the same arguments, so warn once". An
+//! [`Obstacle`] adds call 7's record, arguments and response, so that the reply can quote them to the model.
 
 use super::{Admission, Step, find_call};
 use crate::guard::coordinator::{Answer, ClientLearns, Obstacle};
@@ -30,8 +33,8 @@ impl<M> Admission<'_, M> {
         let has_client_timed_out = self.now >= self.request.deadline;
         let mut obstacles = Vec::new();
         for mut reason in reasons.iter().rev().copied() {
-            // A warning after the client's timeout does not count as read, so the text must announce another. The
-            // journal gets the unchanged `reasons`, because lateness is checked again when the reply is written.
+            // Normally one warning is enough. But a client that has timed out may never read this warning, so its next
+            // try will be warned too. `WarnedAgain` makes the reply say so.
             if has_client_timed_out && reason.withheld_until == WithheldUntil::Warned {
                 reason.withheld_until = WithheldUntil::WarnedAgain;
             }
@@ -42,6 +45,8 @@ impl<M> Admission<'_, M> {
             }
             obstacles.push(obstacle);
         }
+
+        // `ClientLearns` is saved in the journal later, if the reply is written before the client's timeout.
         Ok(Step::Reply(Answer::Withheld(obstacles), ClientLearns::Warning(reasons)))
     }
 
@@ -58,7 +63,8 @@ impl<M> Admission<'_, M> {
             // With other environment variables, the response may belong to another account.
             obstacle.payload.response = None;
         } else if record.state.has_result() && !record.was_shown_in_warning {
-            // A client that reads the result here and still calls again means a new write, and must not get a replay.
+            // If the client reads this result and still calls again, it wants a new write. The flag keeps the guard
+            // from answering that next request with the stored result.
             self.journal.save(&Record { was_shown_in_warning: true, ..record.clone() })?;
         }
         Ok(())

@@ -9,9 +9,10 @@
 //! | has ended | gets a *replay* of the stored result |
 //! | has a key but no result, and the user passed `--trust-keys` | *resends* it under its first idempotency key |
 //!
-//! If `set_light(off)` came in between, call 7's success is *outdated*: the light may be off. A retry that joins or
-//! resends then has [`Sharing::Denied`]. It does not receive that success. Once call 7 has ended, the guard makes a
-//! second decision on the same request, which is normally to warn the model.
+//! If `set_light(off)` came in between, call 7's success is *outdated*: the light may be off. The retry must not
+//! receive that success as its own result, which [`Sharing::Denied`] expresses. The retry still joins or resends call
+//! 7, to find out how the call ends. The guard then decides on the retry a second time. Normally it replies with a
+//! *warning*, which tells the model call 7's outcome, and lets the model call again if it wants a new write.
 
 use super::{Admission, Step};
 use crate::guard::coordinator::{Answer, Binding, Role};
@@ -29,19 +30,20 @@ impl<M> Admission<'_, M> {
 
     /// Answers with the stored result.
     pub(super) fn replay(&mut self, earlier: &EarlierCall) -> Result<Step> {
-        // Once the client has this result, a further identical request is a new write. The journal tracks delivery only
-        // for a call's latest request, so this request joins the call first.
+        // Join the call, although it has ended. That makes this request the call's latest, and only a reply to the
+        // latest request can mark the result as seen by the client.
         let binding = self.join(earlier, Sharing::Allowed)?;
-        let client_learns = binding.result_learned(earlier.state);
 
-        // A replay carries the note "This call was not sent". But this may be the second decision on a request that
-        // the first decision resent. The note would then be false, so that request gets its response without it.
+        // `Answer::Replay` adds the note "This call was not sent". But this request may have resent the call, and then
+        // come back for its second decision. The note would be false, so such a request gets the plain response.
         let was_this_request_sent = self.request.is_sender_of(binding.send_id);
         let answer = match self.journal.payload(earlier.record.id)?.response {
             Some(response) if was_this_request_sent => Answer::Response(response),
             response => Answer::Replay(binding.call_label(), response),
         };
-        Ok(Step::Reply(answer, client_learns))
+
+        let save_after_reply = binding.result_learned(earlier.state);
+        Ok(Step::Reply(answer, save_after_reply))
     }
 
     /// Sends the earlier call's arguments and key again, so that a server that honours keys runs it only once. That
@@ -49,7 +51,8 @@ impl<M> Admission<'_, M> {
     pub(super) fn resend(&mut self, earlier: &EarlierCall, sharing: Sharing) -> Result<Step> {
         let mut record = self.record_with_next_attempt(earlier);
         record.is_resent = true;
-        // The first send left the client without an outcome, so further calls to the tool may be retries too.
+        // The first send left the client without an outcome, so the model may also retry in other words. This flag
+        // makes the guard warn about other requests to the tool until the client has seen the result.
         record.client_may_have_given_up = true;
         if sharing == Sharing::Denied || self.would_revive_old_call(earlier) {
             record.mark_result_outdated();
@@ -64,13 +67,14 @@ impl<M> Admission<'_, M> {
         Ok(Step::Send { binding, arguments: self.journal.payload(record.id)?.arguments, key: record.key })
     }
 
-    /// Whether a resend would make an old result look fresh:
+    /// Whether a resend would make an old result look fresh. The guard replays only recent results, but lets a request
+    /// join a running call of any age. A resend could thus get around the age limit:
     ///
-    /// 1. Yesterday's `backup` ended as `Unknown`. It is too old to answer a request of today.
-    /// 2. A resend makes it `Running` again, although the server may only look up yesterday's result.
-    /// 3. A running call can be joined at any age. So today's `backup` could get that result, and would never run.
-    ///
-    /// A call that has been running all along has no old result.
+    /// 1. Yesterday's `backup` call ended as `Unknown`.
+    /// 2. Today, request A retries it. The guard resends the call, which is now `Running` again.
+    /// 3. Request B asks for today's backup, and joins the running call.
+    /// 4. The server recognises the key, and returns yesterday's result. If B got that result, today's backup would
+    ///    never run.
     fn would_revive_old_call(&self, earlier: &EarlierCall) -> bool {
         let is_too_old_to_replay = earlier.record.replay_until.is_some_and(|until| until <= self.now);
         earlier.state == State::Unknown && is_too_old_to_replay
@@ -79,11 +83,12 @@ impl<M> Admission<'_, M> {
     /// The earlier call's record, with this request as the one that waits for its result.
     fn record_with_next_attempt(&self, earlier: &EarlierCall) -> Record {
         let mut record = earlier.record.clone();
-        let gave_up_without_result = !earlier.is_awaited && record.seen_at.is_none();
-        if gave_up_without_result {
+        let has_client_stopped_waiting = !earlier.is_awaited;
+        let has_client_seen_result = record.seen_at.is_some();
+        if has_client_stopped_waiting && !has_client_seen_result {
+            record.client_may_have_given_up = true;
             // The server now has until `overdue_at` to respond, or the outcome counts as unknown. `min` keeps a further
             // retry from extending that limit.
-            record.client_may_have_given_up = true;
             record.overdue_at = record.overdue_at.min(self.settings.overdue_at(self.now));
         }
         record.begin_attempt(self.settings.client.process, self.request.deadline);

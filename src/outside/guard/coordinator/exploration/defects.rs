@@ -4,6 +4,12 @@
 //! A correct guard answers a possible retry with one *warning*, and sends the next try. It never answers with the
 //! result of a call that another write may have undone. `World::new` takes the setup whose promises are checked, and
 //! then the setup that the guards really have.
+//!
+//! A guard's *environment* is its set of environment variables. Guards in two environments may serve two databases, so
+//! neither may use the other's results.
+//!
+//! Events refer to the clients' requests by number, from 0. A *flight* is a message to the server that has no response
+//! yet. Flights are numbered from 0 too.
 
 use std::collections::HashSet;
 
@@ -67,21 +73,23 @@ fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
     let actual = Setup { requests: 2, guards: 2, ..DEFAULT };
     let mut world = World::new(Setup { has_two_environments: true, ..actual }, actual);
     world.apply(Event::Request { guard: 0, arguments: 0 }).unwrap();
-    // The second request is not sent. It waits for the first one's message to the server (`flight` 0), and gets its
-    // success. That breaks two promises, and the world can go on after the first.
+
+    // Guard 1 should send its request at once. Instead, it makes the request wait for guard 0's call.
     let delay = world.apply(Event::Request { guard: 1, arguments: 0 }).unwrap_err();
     assert!(delay.starts_with("a call was delayed"), "{delay}");
+
+    // Guard 1 then answers with the success of guard 0's call, so its own client's write never runs.
     world.apply(Event::Respond { flight: 0, response: Response::Success }).unwrap();
     let loss = world.apply(Event::Poll { guard: 1 }).unwrap_err();
     assert!(loss.starts_with("a write was lost"), "{loss}");
 }
 
 const ORIGINAL: Event = Event::Request { guard: 0, arguments: 0 };
-/// The first result reads like a timeout, so any next request needs a warning.
+/// The server answers the first request with a text such as "Request timed out", so any next request needs a warning.
 const POSSIBLE_TIMEOUT: [Event; 2] = [ORIGINAL, Event::Respond { flight: 0, response: Response::ReadsLikeTimeout }];
 
-/// The exploration must pass without the defect, and fail with it. The first events are given, because some defects
-/// only show after a fourth request or a restart.
+/// The exploration must pass without the defect, and fail with it. It begins after the events in `start`, because some
+/// defects only show after a fourth request or a restart.
 fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
     let explore_with = |defect| {
         let mut world = World::new(setup, Setup { defect, ..setup });
@@ -90,7 +98,8 @@ fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
     };
     explore_with(None).unwrap();
     let violation = explore_with(Some(defect)).unwrap_err();
-    // The search stops at the first violation, and a miscounted warning can also let a reworded retry through.
+    // A defect that miscounts warnings can break a second promise too, with the message "a possible retry was sent
+    // without a warning". The search stops at whichever violation it meets first, so accept either message.
     assert!(violation.starts_with(problem) || violation.starts_with("a possible retry"), "{defect:?}: {violation}");
 }
 
@@ -110,14 +119,16 @@ fn the_exploration_finds_a_guard_that_counts_a_warning_in_another_environment() 
 #[test]
 fn the_exploration_finds_a_guard_that_counts_a_late_warning() {
     let start = [
+        // Request 0 is sent, and keeps running.
         ORIGINAL,
-        // This write may undo the original, whose result must then no longer answer a retry.
+        // Request 1 is another write, and succeeds. It may undo request 0, whose result must no longer answer a retry.
         Event::Request { guard: 0, arguments: 1 },
         Event::Respond { flight: 1, response: Response::Success },
-        // The retry waits for the original, which is still running, and will get a warning when that ends.
+        // Request 2 is a retry of request 0. It waits for the running call, and will get a warning when that call ends.
         ORIGINAL,
+        // The client gives up on request 0.
         Event::CancelOnTimeout { request: 0 },
-        // The retry's client times out first, so it never reads the warning.
+        // Request 2, the only one still waiting, times out. Its client will never read the warning.
         Event::SilentTimeout,
     ];
     assert_found(Defect::CountsLateWarning, Setup { requests: 4, ..DEFAULT }, &start, "an operation was repeated");

@@ -1,5 +1,9 @@
 //! A journal in memory for the guard's model checker, which clones and hashes it to try every order of events. It
 //! stores no arguments. It can be given a deliberate [`Defect`], to test that the checker finds it.
+//!
+//! Several defects concern *warnings*. If a request may be a retry of an earlier call, the guard does not send it, but
+//! replies "that call may have taken effect". The earlier call's record lists these warnings, so that a client that has
+//! been warned gets through on its next try.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +18,7 @@ pub(super) struct MemoryJournal {
     /// The current process id of each of the two guards.
     pub(super) live_processes: [ProcessId; 2],
     pub(super) defect: Option<Defect>,
-    /// Tells the end of a write from its start, for [`Defect::IgnoresEndedWrites`].
+    /// The checker sets this while a guard records the server's response to a write.
     pub(super) is_recording_response: bool,
 }
 
@@ -31,7 +35,8 @@ impl Store for MemoryJournal {
 }
 
 impl Table for MemoryJournal {
-    /// The checker has one server and one tool, so only the time can rule a record out.
+    /// The checker has one server and one tool, so every record is relevant until the time at which the guard starts to
+    /// ignore it.
     fn records_affecting(&self, call: &NewCall) -> Result<Vec<Record>> {
         let records = self.calls.values().map(|stored| &stored.record);
         Ok(records.filter(|record| record.ignored_from() > call.arrived_at).cloned().collect())
@@ -62,9 +67,11 @@ impl Table for MemoryJournal {
         stored.clone_from(record);
         for warning in &mut stored.warnings {
             match self.defect {
-                // Pretend that the warned request had this call's arguments.
+                // An identical retry needs a warning of its own. With this defect, it gets through even if the only
+                // warning went to a request with other arguments.
                 Some(Defect::CountsWarningToOtherCall) => warning.is_repeat = true,
-                // Pretend that the warned client had this call's environment variables.
+                // The guard tells clients apart by their environment variables. With this defect, a retry gets through
+                // even if the only warning went to another client.
                 Some(Defect::CountsForeignWarning) => warning.has_other_environment = false,
                 _ => {}
             }
@@ -85,13 +92,15 @@ impl Table for MemoryJournal {
     }
 
     fn mark_results_outdated_except(&mut self, spared: Option<CallId>) -> Result<()> {
+        // A write may undo earlier calls. So the guard marks their results as outdated when the write starts, and again
+        // when its response arrives. `IgnoresEndedWrites` skips the second marking. `IgnoresLaterWrites` skips both.
         let ignores_this_end = self.is_recording_response && self.defect == Some(Defect::IgnoresEndedWrites);
         if ignores_this_end || self.defect == Some(Defect::IgnoresLaterWrites) {
             return Ok(());
         }
         for StoredCall { record, .. } in self.calls.values_mut() {
             if Some(record.id) != spared {
-                record.replay_until = None;
+                record.mark_result_outdated();
             }
         }
         Ok(())

@@ -118,8 +118,8 @@ pub(super) struct Write {
     /// How many requests with this key the server has received for the write.
     sends: u8,
     is_rejected: bool,
-    /// The writes in this directory that the client had seen fail before this one. If this one succeeds, they become
-    /// [`Observer::possibly_fixed`].
+    /// The writes in this directory that the client had seen fail before this write. A success may fix their cause, as
+    /// "create folder" does for a failed "write file". They then become [`Observer::possibly_fixed`].
     earlier_errors: Writes,
 }
 
@@ -135,9 +135,10 @@ pub(super) struct Observer {
     promised: Setup,
     pub(super) requests: Vec<Request>,
     pub(super) writes: Vec<Write>,
+    /// The writes for which a person has cancelled a waiting request, with the client's Stop button.
     stopped_by_person: Writes,
     /// The writes that got [`Response::ReadsLikeTimeout`].
-    reading_like_timeout: Writes,
+    writes_that_read_like_timeout: Writes,
     /// The writes that the server has not responded to.
     running: Writes,
     /// The writes whose result must no longer answer a new request, because another write was sent or has ended since,
@@ -157,7 +158,7 @@ impl Observer {
             requests: vec![],
             writes: vec![],
             stopped_by_person: NO_WRITES,
-            reading_like_timeout: NO_WRITES,
+            writes_that_read_like_timeout: NO_WRITES,
             running: NO_WRITES,
             stale: NO_WRITES,
             possibly_fixed: NO_WRITES,
@@ -219,7 +220,7 @@ impl Observer {
         write.is_rejected = response == Response::Rejection && write.sends == 1;
         match response {
             Response::Success => self.possibly_fixed |= write.earlier_errors,
-            Response::ReadsLikeTimeout => self.reading_like_timeout |= only(index),
+            Response::ReadsLikeTimeout => self.writes_that_read_like_timeout |= only(index),
             Response::AmbiguousError => self.has_had_trouble = true,
             Response::Rejection | Response::OrdinaryError => {}
         }
@@ -239,6 +240,7 @@ impl Observer {
     }
 
     fn writes_where(&self, condition: impl Fn(&Write) -> bool) -> Writes {
+        // Each write has its own bit, so the sum is the union.
         self.writes.iter().enumerate().filter(|(_, write)| condition(write)).map(|(index, _)| only(index)).sum()
     }
 

@@ -276,7 +276,7 @@ impl World {
             && let Some(obstacle) = answer.call_to_ask_about()
         {
             let record = &obstacle.earlier.record;
-            let subject = SendId { call: record.id, send: record.latest_send };
+            let subject = SendId { call: record.id, send_number: record.latest_send };
             let write = self.observer.writes.iter().rposition(|write| write.call == subject.call).unwrap();
             self.question = Some(Question { request, subject, write });
         }

@@ -1,6 +1,8 @@
 //! The guard's model checker, a test with simulated clients, must judge whether the guard was right to send a request.
 //! That depends on what the client knew, which this file works out from the replies.
 //!
+//! A *write* is one execution of the tool.
+//!
 //! For example, a client asks for an email, which is write 0. If it reads "sent", write 0 is among its `successes`, and
 //! the same request again means a second email. If it times out, write 0 is among its `unknown_outcomes`. The guard
 //! must then answer the next request with the result, or with a *warning*: an error that says "write 0 may have taken
@@ -9,8 +11,7 @@
 //! Each client has its own guard, number 0 or 1. The two may differ in their working *directory*, as for two projects,
 //! or in their *environment* variables, as for two databases.
 //!
-//! A *write* is one execution of the tool. Sets of writes are bit masks: `a & b` is the intersection, and `a & !b` the
-//! difference.
+//! Sets of writes are bit masks: `a & b` is the intersection, and `a & !b` the difference.
 
 use super::{ALL_WRITES, NO_WRITES, Observer, Request, Response, Writes, only};
 use crate::guard::coordinator::Answer;
@@ -20,8 +21,8 @@ use crate::guard::coordinator::Answer;
 pub(super) struct Knowledge {
     /// The writes whose operation the client has seen succeed.
     pub(super) successes: Writes,
-    /// The writes that ended in an ordinary error, such as "no such folder". [`Self::after_late_reply`] counts a late
-    /// success as one too.
+    /// The writes that ended in an ordinary error, such as "no such folder". [`Self::after_late_reply`] explains why a
+    /// success that came too late is also put here.
     pub(super) errors: Writes,
     /// The writes that the client has a reason to retry, such as a timeout.
     pub(super) unknown_outcomes: Writes,
@@ -32,20 +33,25 @@ pub(super) struct Knowledge {
 }
 
 impl Knowledge {
-    /// What is left of a request's reply, if any, once its client gives up. A warning still counts as read, because the
-    /// guard promises nothing to a client that times out just as one arrives.
+    /// What a client has learned from a request on which it gives up. `self` is what the guard's reply said, and is
+    /// empty if there was no reply yet.
+    ///
+    /// The client drops any result. But a warning still counts as read: the guard wrote it before the timeout, and
+    /// promises nothing to a client that gives up just as a warning arrives.
     pub(super) const fn after_giving_up(self, unknown_outcomes: Writes) -> Self {
         Self { successes: NO_WRITES, errors: NO_WRITES, unknown_outcomes, ..self }
     }
 
-    /// What a request is taken to have learned from a reply that came too late:
+    /// What a client is taken to have learned once a `reply` follows its timeout. `self` is what it had learned from
+    /// the request before that reply. For example:
     ///
     /// 1. The client times out, without telling the guard.
     /// 2. The guard replies "sent", and cannot tell whether anyone reads that.
     /// 3. As a compromise, it promises to warn an identical retry, but not a reworded one.
     ///
-    /// The guard promises the same after an ordinary error, so the success goes into `errors`. A late warning does not
-    /// count as read.
+    /// The guard makes the same promise after an ordinary error, so the success goes into `errors`.
+    ///
+    /// A late warning does not count as read. The guard knows that the timeout has passed, and must warn again.
     pub(super) fn after_late_reply(self, reply: Self) -> Self {
         Self {
             errors: reply.errors | reply.successes,
@@ -81,15 +87,18 @@ impl Observer {
         if self.environment(warning_guard) == self.environment(guard) {
             return ALL_WRITES;
         }
-        // The warning was given in another environment. If a write is from this client's environment, the client has
-        // kept its variables, so the warning went to someone else. For any other write, it may be a client that changes
-        // a variable at each start. Such a client must get through, so the warning counts.
+        // This client has environment A, say, and the warning was given in environment B.
+        //
+        // - The write was made in A. The client has evidently kept its variables, so the warning went to someone else,
+        //   and does not count.
+        // - The write was not made in A. All the requests may come from one client that changes a variable at each
+        //   start. That client must be able to get through, so the warning counts.
         self.writes_in_other_environment(guard)
     }
 
     /// What a client learns if it reads this answer to its request. `Err` describes a broken promise.
     pub(super) fn knowledge_from_reply(&self, request: usize, answer: &Answer) -> Result<Knowledge, &'static str> {
-        // These have the same directory and environment as the request, besides the same arguments.
+        // An identical write has the same arguments, directory and environment as the request.
         let identical = self.writes_identical_to(request);
         let mut learned = Knowledge::default();
         match answer {

@@ -1,6 +1,8 @@
 //! The guard's model checker, a test that tries every order of a few events, checks each reply against this promise: a
 //! new write is never answered with an old result, as if it were a retry.
 //!
+//! A *write* is one execution of the tool.
+//!
 //! For example, after `set_light(on)` and `set_light(off)`, the first result is *stale*. If it answered another
 //! `set_light(on)`, the light would stay off.
 //!
@@ -8,8 +10,7 @@
 //! or in their *environment* variables, as for two databases. A write is *identical* to a request only if these match,
 //! as well as the arguments.
 //!
-//! A *write* is one execution of the tool. Sets of writes are bit masks: `a & b` is the intersection, and `a & !b` the
-//! difference.
+//! Sets of writes are bit masks: `a & b` is the intersection, and `a & !b` the difference.
 
 use super::{Checked, NO_WRITES, Observer, Response, Writes};
 use crate::guard::coordinator::{Answer, Obstacle};
@@ -34,7 +35,8 @@ impl Observer {
             _ => return Ok(()),
         };
         let request = &self.requests[request_index];
-        // One call in the guard's journal has two writes if a person found that the first had no effect.
+        // A call in the guard's journal usually has one write. It has two if a person found that the first write had no
+        // effect, and the call was then sent again.
         let shareable =
             self.writes_of_call(answering_call) & self.writes_identical_to(request_index) & !request.stale_when_made;
         if request.has_executed || shareable != NO_WRITES {
@@ -57,7 +59,7 @@ impl Observer {
     }
 
     /// The writes whose result the client learns from a warning, as in "Not sent, because call 7 succeeded". A client
-    /// that reads this and still calls again means a new write, so the caller marks these results as stale.
+    /// that reads this and still calls again wants a new write, so the caller marks these results as stale.
     pub(super) fn results_shown_in_warning(&self, request_index: usize, answer: &Answer) -> Writes {
         let mut shown = NO_WRITES;
         for obstacle in obstacles(answer) {

@@ -1,13 +1,15 @@
 //! The guard's model checker, a test that tries every order of a few events, checks this promise whenever the tool is
 //! about to run: it does not run again for a client that has had neither its result nor a warning.
 //!
+//! A *write* is one execution of the tool.
+//!
 //! For example, write 0 emails "Hello", and its client times out. There are three rules for the next request:
 //!
 //! 1. A *repeat*, "Hello" again from the same directory, is not sent while write 0 runs.
 //! 2. Afterwards, a repeat must get write 0's success. If the guard has none to give, it answers with a *warning*,
 //!    "write 0 may have taken effect", and may send the request if the client tries again.
-//! 3. Any *possible retry* needs a warning before it is sent. That is a repeat, or "Hi" from the same directory, or
-//!    "Hello" from another directory.
+//! 3. If the client has read neither a success nor an error for write 0, any *possible retry* needs a warning before it
+//!    is sent. A possible retry is a repeat, or "Hi" from the same directory, or "Hello" from another directory.
 //!
 //! The rules depend on `known`, which is what the client knew when it made the request:
 //!
@@ -15,15 +17,21 @@
 //! |---|---|
 //! | `successes` | the client has read "sent" |
 //! | `unknown_outcomes` | the client was left without a clear result, as after a timeout |
-//! | `errors` | it has read an error such as "disk full". By default, a result sent after its timeout counts as one too. |
+//! | `errors` | it has read an error such as "disk full". |
 //! | `warnings` | it has read a warning about write 0 |
 //! | `repeat_warnings` | that warning answered a request with the same arguments as write 0 |
+//!
+//! These sets can overlap. If the client times out and its retry then reads "disk full", write 0 is in both
+//! `unknown_outcomes` and `errors`.
+//!
+//! `errors` also holds a success that the guard passed on after the client's timeout. The guard cannot tell whether the
+//! client read that success, and promises the same caution as after an error. With `--client-timeout` or `--strict`, a
+//! late success simply counts as unread.
 //!
 //! Each client has its own guard, number 0 or 1. The two may differ in their working *directory*, as for two projects,
 //! or in their *environment* variables, as for two databases.
 //!
-//! A *write* is one execution of the tool. Sets of writes are bit masks: `a & b` is the intersection, and `a & !b` the
-//! difference.
+//! Sets of writes are bit masks: `a & b` is the intersection, and `a & !b` the difference.
 
 use super::{ALL_WRITES, Checked, Knowledge, NO_WRITES, Observer, Request, Status, Write, Writes};
 
@@ -71,7 +79,7 @@ impl Observer {
     /// The writes that rule 2 allows a repeat to run again.
     fn open_to_identical_repeat(&self, guard: usize, known: Knowledge) -> Writes {
         // A result such as "Request timed out" is not a clear success, even if the server does not flag it as an error.
-        let no_clear_success = known.errors | self.stopped_by_person | self.reading_like_timeout;
+        let no_clear_success = known.errors | self.stopped_by_person | self.writes_that_read_like_timeout;
         // A success is of no use if it is stale, as when a later write may have undone it, or is for another database.
         let no_usable_success = no_clear_success | self.stale | self.writes_in_other_environment(guard);
         let warned = no_usable_success & known.repeat_warnings;

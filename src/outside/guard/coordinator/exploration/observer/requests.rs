@@ -11,6 +11,10 @@
 //! | `JustAnswered` | The client cancels at its timeout | `Done` | No outcome, as it drops the reply |
 //! | `JustAnswered` | A new request, a silent timeout, a Stop or a crash | `Done` | Still what the reply says |
 //!
+//! A write is *stale* once the guard may no longer answer a new request with that write's result.
+//!
+//! *Trouble* is an event, such as a timeout or a crash, after which the guard may ask a person to check a write.
+//!
 //! Sets of writes are bit masks, so `a & !b` is their difference.
 
 use super::{Checked, Knowledge, NO_WRITES, Observer, Request, Status};
@@ -40,7 +44,8 @@ impl Observer {
         }
         self.check_no_lost_write(index, answer)?;
         self.check_no_result_leaks(index, answer)?;
-        // A client that reads "Not sent, because call 7 succeeded" and still calls again means a new write.
+        // A warning can show a result, as in "Not sent, because call 7 succeeded". If the client calls again after
+        // reading that, it wants a new write. The old result must not answer that request, so it becomes stale.
         self.stale |= self.results_shown_in_warning(index, answer);
 
         let conveyed = self.knowledge_from_reply(index, answer)?;
@@ -65,7 +70,7 @@ impl Observer {
         self.requests[request].status = Status::Done;
     }
 
-    /// A person presses Stop. Unlike a timeout, that is no *trouble*: it gives the guard no excuse to ask a person.
+    /// A person presses Stop. Unlike a timeout, that does not count as trouble.
     pub(in super::super) fn stop(&mut self, request: usize) {
         if self.requests[request].status == Status::Waiting {
             self.stopped_by_person |= self.writes_identical_to(request);
@@ -117,7 +122,8 @@ impl Observer {
     /// again, so that more states are equal, and the model checker has fewer to visit.
     pub(in super::super) fn forget_unneeded_knowledge(&mut self, unanswered_requests: &[usize]) {
         for (index, request) in self.requests.iter_mut().enumerate() {
-            // An unanswered request may still be sent, and its write then notes the `errors` of all requests.
+            // Keep `errors`. The guard may still forward an unanswered request. `Observer::execute` then reads the
+            // `errors` of all requests, to find the failures that the new write may fix.
             request.learned = Knowledge { errors: request.learned.errors, ..Knowledge::default() };
             if !unanswered_requests.contains(&index) {
                 request.known_when_made = Knowledge::default();
