@@ -45,7 +45,8 @@ pub(crate) fn act(state: &mut AdviceState, action: Action, window_size: Option<S
         Action::Check if shows_questions => state.show_advice(),
         Action::Check => state.apply_fix(),
         Action::Save => {
-            // If the search is still running, the request stays pending, and the app saves once the advice is ready.
+            // The advice is computed in the background. If it is ready, `take_save` returns true. Otherwise the request
+            // stays pending, and the app saves the advice later.
             state.request_save();
             if state.take_save() {
                 return Reply::Save(SaveRequest::Advice);
@@ -64,7 +65,7 @@ pub(crate) fn act(state: &mut AdviceState, action: Action, window_size: Option<S
 
 /// Shows the rest of the details if they do not fit, and otherwise the next question or page.
 fn advance(state: &mut AdviceState, window_size: Option<Size>) {
-    match window_size.and_then(|window_size| view::first_sentence_of_next_screen(state, window_size)) {
+    match window_size.and_then(|window_size| view::first_sentence_of_next_screenful(state, window_size)) {
         Some(sentence_index) => state.show_details_from(sentence_index),
         None => state.advance(),
     }

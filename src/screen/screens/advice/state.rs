@@ -1,7 +1,10 @@
 //! The state of the Advice screen: a questionnaire about the user's client and service, followed by advice on them.
 //!
-//! The answers are stored as a `RunSpec`. For example, "24 hours" sets the *retention* of that run's service: how long
-//! the service keeps a key.
+//! The answers are stored as a `RunSpec`. For example, the answer "24 hours" sets the *retention* of that run's
+//! service: how long the service keeps a key.
+//!
+//! The user can leave the screen and come back. The answers are kept unless the user has switched to another run in the
+//! meantime. Choosing another fault does not count as a switch.
 //!
 //! | Module | Job |
 //! |---|---|
@@ -49,28 +52,30 @@ pub struct AdviceState {
     /// The index of the current question.
     pub cursor: usize,
     page: Page,
-    /// The Details page may need several screenfuls. This stack has the index of the first sentence of each one that
-    /// the user has advanced to: `[]` on the first, and for example `[5, 9]` on the third.
+    /// The Details page may need several screenfuls. Each time the user advances, the index of the new top sentence is
+    /// pushed here. So the stack is `[]` on the first screenful, and for example `[5, 9]` on the third.
     details_scroll_stack: Vec<usize>,
 
-    /// The client and the service that the answers describe. It starts as the run on which Advice was opened.
+    /// The client and the service that the answers describe. Each changed answer changes this run.
     described_run: RunSpec,
-    /// Reopening Advice on this run, with any fault, keeps the answers. Answering does not change it.
-    keeps_answers_for: RunSpec,
-    /// The contract that prefilled the answers about the service, such as a preset that the user has picked.
-    prefilled_contract: Contract,
+    /// The run that the rest of the app shows, without its fault. At first, this is the run on which the screen was
+    /// opened. When the user comes back to the screen, this field tells whether they have switched to another run.
+    linked_run: RunSpec,
+    /// The contract that the user started with or last picked, before any answers changed it.
+    selected_contract: Contract,
     /// Whether the user has confirmed the retention. The duration itself is in `described_run`.
     retention_status: RetentionStatus,
     /// The retention that the user is typing.
     typed_retention: Option<String>,
-    /// Whether the user has said anything about their own client. Until then, any advice would be about a preset.
+    /// Whether the user has described their own client. Until then, the answers describe only a built-in strategy.
     has_described_client: bool,
     /// The message that says why an answer was not accepted.
     pub refused: Option<String>,
 
     /// The number of runs that the background search has simulated.
     simulated_runs: Arc<AtomicU64>,
-    /// While the answers include the recommended fix, the advice that recommended it.
+    /// The user can preview the fix by applying it to their answers. During that preview, this is the advice on the
+    /// original answers. Otherwise it is `None`.
     advice_before_fix: Option<SpecAdvice>,
 
     // The released API dictates the remaining fields, so the public ones cannot be renamed.
@@ -101,10 +106,10 @@ impl AdviceState {
             page: Page::Questions,
             details_scroll_stack: Vec::new(),
 
-            keeps_answers_for: faultless(run),
+            linked_run: faultless(run),
             // A file's `expect` states how the original run ends, which an answer may change.
             described_run: run.with(|parts| parts.base_scenario.expect = None),
-            prefilled_contract: run.settings().contract.clone(),
+            selected_contract: run.settings().contract.clone(),
             retention_status: RetentionStatus::Assumed,
             typed_retention: None,
             // A strategy that matches no preset is the user's own, so it already describes their client.
@@ -130,19 +135,19 @@ impl AdviceState {
         self.has_described_client
     }
 
-    /// Whether this questionnaire belongs to `run`, whatever its fault.
+    /// Whether the answers should be kept if the screen is reopened on `run`.
     pub(crate) fn is_about_run(&self, run: &RunSpec) -> bool {
-        is_same_spec(&self.keeps_answers_for, &faultless(run))
+        is_same_spec(&self.linked_run, &faultless(run))
     }
 
-    /// Returns the run to play, which is the counterexample if there is one. From now on, the answers belong to that
-    /// run, so the app keeps them when the user comes back from watching it.
+    /// Returns the run that the app should play, which is the counterexample if there is one. That run also becomes the
+    /// `linked_run`, so the answers are kept when the user comes back from watching it.
     pub(crate) fn adopt_example_run(&mut self) -> RunSpec {
         let run = match &self.search().latest {
-            Some(assessment) => self.advice_with_answers(&assessment.advice).example_run(),
+            Some(assessment) => self.spec_advice(&assessment.advice).example_run(),
             None => faultless(&self.described_run),
         };
-        self.keeps_answers_for = faultless(&run);
+        self.linked_run = faultless(&run);
         run
     }
 

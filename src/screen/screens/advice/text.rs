@@ -8,7 +8,7 @@ use super::state::AdviceState;
 /// The verdict, the changes, the checklist and the answers, in the words of the `advise` command. `None` until the
 /// search has ended.
 pub(crate) fn clipboard_text(state: &AdviceState) -> Option<String> {
-    let advice = state.completed_advice_with_answers()?;
+    let advice = state.completed_spec_advice()?;
     let spec = state.spec();
 
     let mut verdict = advice.verdict_lines();

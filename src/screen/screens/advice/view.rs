@@ -5,7 +5,7 @@ mod questions;
 mod recipe;
 mod verdict;
 
-pub(super) use details::first_sentence_of_next_screen;
+pub(super) use details::first_sentence_of_next_screenful;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
@@ -56,7 +56,7 @@ fn draw_when_ready(
     state: &AdviceState,
     draw_page: fn(&mut Frame<'_>, Rect, &ViewInput<'_>, &AdviceState, &SpecAdvice),
 ) {
-    if let Some(advice) = state.completed_advice_with_answers() {
+    if let Some(advice) = state.completed_spec_advice() {
         return draw_page(frame, area, input, state, &advice);
     }
     let status = search_status(input.appearance, state, columns_in(area));
@@ -64,7 +64,8 @@ fn draw_when_ready(
     write_paragraph(frame, skip_rows(area, 1), &status);
 }
 
-/// Wraps and styles one sentence of a fix. Only a step has a bullet, so "2 changes" is followed by two bullets.
+/// Wraps and styles one sentence of a fix. Only a step gets a bullet, so that a heading such as "2 changes" has exactly
+/// two bullets below it.
 fn wrap_sentence(appearance: Appearance, sentence: &FixLine, columns: usize) -> Vec<Line<'static>> {
     match sentence {
         FixLine::Heading(heading) => lines::wrapped(appearance, StyleRole::Text, &format!("{heading}:"), columns),

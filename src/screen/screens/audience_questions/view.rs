@@ -28,13 +28,15 @@ const ROWS_PER_TITLE_MAX: u16 = 3;
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, lesson: &LessonState, selected: usize, input: &ViewInput<'_>) {
     let appearance = input.appearance;
     let chapters = &lesson.lesson.chapters[lesson.advanced_chapters()];
-    let body = chrome::draw_title_and_footer(frame, area, input, lesson.advanced_label(), "");
+    let no_status = "";
+    let body = chrome::draw_title_and_footer(frame, area, input, lesson.advanced_label(), no_status);
     let body = geometry::centered_columns(body, COLUMNS);
 
     let mut heading = TextBlock::for_screen(area.height);
     heading.add_space();
     headline::add(&mut heading, appearance, lesson.advanced_heading(), columns_in(body));
     heading.add_space();
+    // Leave one row for each chapter's title.
     heading.fit(body.height.saturating_sub(capped_u16(chapters.len())));
     let body = write_paragraph(frame, body, &heading.lines().cloned().collect::<Vec<_>>());
 

@@ -87,17 +87,17 @@ pub(crate) fn refusal(challenges: &Challenges, action: Action) -> Option<&'stati
 fn act_in_game(challenges: &mut Challenges, action: Action) -> Reply {
     let Some(state) = challenges.game_mut() else { return Reply::Ignored };
     match game::act(state, action) {
-        Reply::Edited => record_game_grade(challenges),
+        Reply::Edited => record_grade_and_save(challenges),
         reply => reply,
     }
 }
 
-fn record_game_grade(challenges: &mut Challenges) -> Reply {
+fn record_grade_and_save(challenges: &mut Challenges) -> Reply {
     let needs_saving = challenges.record_game_grade();
     if needs_saving { Reply::Save(SaveRequest::Progress) } else { Reply::Handled }
 }
 
-/// Switches between the challenge's own view and the field editor, which starts from the moves played in a game.
+/// Switches between the challenge's usual view and the field editor, which starts from the moves played in a game.
 fn switch_view(challenges: &mut Challenges, edit: &mut Edit) -> Reply {
     // Read the game first: `game()` is `None` while the field editor is open.
     let game_with_tricks = challenges.game().filter(|state| state.game().trick_count() > 0);
@@ -107,7 +107,7 @@ fn switch_view(challenges: &mut Challenges, edit: &mut Edit) -> Reply {
     let is_back_in_game = challenges.game().is_some();
     if is_back_in_game {
         // The grade on screen was that of the editor's run.
-        return record_game_grade(challenges);
+        return record_grade_and_save(challenges);
     }
     // Both views of a fix show the same run, so there is nothing to carry over.
     if challenges.selected_challenge().kind == Kind::Mend {

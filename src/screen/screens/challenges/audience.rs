@@ -41,7 +41,7 @@ impl Audience {
         }
     }
 
-    /// `errors` returns the message of the latest panic that has ended a seat, once.
+    /// `errors` returns the message of the latest panic that has ended a seat. It returns each message only once.
     #[must_use]
     pub fn with_errors(self, errors: impl Fn() -> Option<String> + 'static) -> Self {
         Self { take_error: Box::new(errors), ..self }

@@ -68,7 +68,8 @@ pub struct Challenges {
     /// A run in which the submitted fix fails. It is on screen in place of the edited run, until the next edit.
     pub(crate) failure: Option<Failure>,
     grade_cache: Arc<GradeCache>,
-    /// Making a move hides the hint on screen. This is its number, counted from 1, from which the next hint continues.
+    /// The number of the hint that was hidden when the player made a move, counted from 1. The next hint continues from
+    /// this number.
     dismissed_hint: Option<usize>,
     /// The edits to each challenge that was left unsolved, by its index.
     drafts: BTreeMap<usize, Edit>,
@@ -305,7 +306,7 @@ impl Challenges {
         Setting::offered_by(self.selected_level())[self.selected_setting_index]
     }
 
-    /// Switches between the challenge's own view and the field editor.
+    /// Switches between the challenge's usual view and the field editor.
     pub(crate) const fn toggle_field_editor(&mut self) {
         self.shows_field_editor = !self.shows_field_editor;
     }

@@ -136,14 +136,16 @@ fn draw_list(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, challenge
     let name_columns = challenges.iter_with_status().map(|(challenge, _)| width(&challenge.name)).max().unwrap_or(0);
 
     let is_heading = |row_index: usize| matches!(rows[row_index], Row::Heading(_));
-    let selection = (Some(selected), rows.len());
-    let drawn = list::draw_with_headings(frame, area, appearance, selection, is_heading, |row_index, columns| {
-        list_row(appearance, &rows[row_index], name_columns, columns)
-    });
+    let selection_and_count = (Some(selected), rows.len());
+    let drawn =
+        list::draw_with_headings(frame, area, appearance, selection_and_count, is_heading, |row_index, columns| {
+            list_row(appearance, &rows[row_index], name_columns, columns)
+        });
 
     let has_hidden_rows = drawn.len() < rows.len();
     if has_hidden_rows && let Some((last_row, last_index)) = drawn.last() {
-        // The line below the list counts the hidden rows. A click on it turns the page.
+        // The line below the list counts the hidden rows. A click on that line acts as the Right or Left key, which
+        // shows the next or previous page of the list.
         let direction = if last_index + 1 < rows.len() { Direction::Right } else { Direction::Left };
         input.add_click_target(Rect { y: last_row.bottom(), ..*last_row }.intersection(area), Action::Move(direction));
     }

@@ -48,8 +48,7 @@ impl Compare {
         Self { by, base, runs: Runs::new(rows, selected) }
     }
 
-    /// The cell of the selected row. Despite its released name, this reads the field `base` only if that row is a
-    /// recorded run.
+    /// The cell of the selected row. A recorded run has no cell, so for that row this returns the field `base`.
     pub fn base(&self) -> Cell {
         self.runs.rows[self.runs.row].cell.unwrap_or(self.base)
     }

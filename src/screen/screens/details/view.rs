@@ -32,7 +32,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, content: &DetailsInput<'_>
     let trace = content.run;
     let service = trace.knows_contract().then(|| format!("service: {}", wording::service(&trace.scenario().contract)));
     let title = format!("Details  {}  {}", titles::run_name(appearance, trace), service.unwrap_or_default());
-    let body = chrome::draw_title_and_footer(frame, area, view, title.trim_end(), "");
+    let no_status = "";
+    let body = chrome::draw_title_and_footer(frame, area, view, title.trim_end(), no_status);
 
     let columns = columns_in(body).min(COLUMNS_MAX);
     let all = &content.paragraphs;
@@ -44,6 +45,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, content: &DetailsInput<'_>
         let role = if *topic == Topic::Warning { StyleRole::WARNING } else { StyleRole::Text };
         paragraphs.push(wrap_beside_heading(heading, HEADING_COLUMNS, role, text, columns));
     }
+    // The headline gets blank rows around it only if all the text still fits below.
     let text_rows: usize = paragraphs.iter().map(Vec::len).sum();
     let body = chrome::headline(frame, body, appearance, &details::headline(trace), text_rows);
 

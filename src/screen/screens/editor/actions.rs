@@ -40,6 +40,7 @@ pub(crate) const fn context(edit: &Edit) -> Context {
 pub(crate) fn type_key(edit: &mut Edit, key: &KeyEvent) -> Reply {
     let is_shortcut = key.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT | KeyModifiers::SUPER);
     let character = if is_shortcut { None } else { key.code.as_char() };
+    // If the user is not typing yet, a digit starts the typing in a field that takes digits.
     let Some(typed) = &mut edit.typed else {
         edit.is_text_selected = false;
         if let Some(digit @ '0'..='9') = character

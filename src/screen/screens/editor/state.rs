@@ -95,8 +95,9 @@ impl Edit {
         )
     }
 
-    /// The original value of a changed field, which is `null` if the field was absent. `None` if it is unchanged, and
-    /// for objects, lists, the on/off rows of a set's members, and "add" buttons.
+    /// The original value of a changed field, which is `null` if the field was absent. `None` if the field is
+    /// unchanged. Also `None` for a row without a simple value of its own: an object, a list, an "add" button, or a
+    /// yes/no row that includes one word in a list (`Member`).
     pub fn original_value(&self, row: &Row) -> Option<Value> {
         let is_composite = matches!(row.value, Some(Value::Object(_) | Value::Array(_)));
         if is_composite || matches!(row.kind, RowKind::Addition | RowKind::Member(_)) {

@@ -59,6 +59,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, edit: &Edit, input: &ViewI
     let [list, stage] = list_and_stage(body);
     let list_rows = capped_u16(edit.rows().len()).min(list.height.saturating_sub(PANEL_ROWS));
     let [fields, panel] = Layout::vertical([Constraint::Length(list_rows), Constraint::Fill(1)]).areas(list);
+    // A challenge also uses `draw_fields` and `draw_panel`. It rewords the values and adds status lines, but this
+    // screen does neither.
     let keep_wording = |value, _: &RunSpec| value;
     draw_fields(frame, fields, appearance, edit, keep_wording);
     let (role, text) = match &edit.refused {

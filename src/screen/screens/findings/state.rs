@@ -11,7 +11,7 @@ pub enum Severity {
     Other,
 }
 
-/// One finding. Its text must be safe to print.
+/// One finding. Its text must have no control characters, because it is printed.
 #[derive(Clone, Debug)]
 pub struct FindingEntry {
     pub(crate) severity: Severity,

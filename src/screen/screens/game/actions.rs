@@ -1,8 +1,13 @@
 //! Actions in a game.
 //!
-//! Enter (`Open`) and the digits (`Nth`) make moves. `JumpToEvent(Forward)` skips ahead to the next timer or report,
-//! and `Play` shows the fix after a win. `Remove` undoes a move, `Start` restarts the game, and `PageForward` opens the
-//! next challenge.
+//! | Action | Meaning in a game |
+//! |---|---|
+//! | `Open` (Enter), `Nth` (a digit) | Makes a move |
+//! | `JumpToEvent(Forward)` | Skips ahead to the next timer or report |
+//! | `Play` | Shows the fix after a win |
+//! | `Remove` | Undoes a move |
+//! | `Start` | Restarts the game |
+//! | `PageForward` | Opens the next challenge |
 //!
 //! `Check` claims that no moves can win. This module only decides whether `Check` and `Hint` are available, and
 //! `challenges::actions` carries them out.

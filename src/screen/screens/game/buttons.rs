@@ -84,6 +84,7 @@ fn move_button(game: &Game, game_move: Move) -> Button {
 }
 
 pub(super) fn action_of(game_move: Move) -> Action {
+    // A move without a digit is made with Enter, whose action is `Open`.
     digit_of(game_move).map_or(Action::Open, |digit| Action::Nth(digit - 1))
 }
 
@@ -140,7 +141,7 @@ pub(super) fn trick_label(game: &Game, trick: Trick) -> String {
         Trick::Hold => "hold",
         Trick::Copy => "copy",
         Trick::Crash => "crash",
-        // The new agent gets the next number on the stage: "start agent 2" if the challenge begins with one.
+        // The new agent gets the next number on the stage: "start agent 2" if the challenge begins with one agent.
         Trick::SecondWorker => return format!("start agent {}", game.level().initial_run().agents().count() + 1),
         Trick::Reword => "new words",
         Trick::SecondOperation => "second operation",

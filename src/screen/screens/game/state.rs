@@ -18,7 +18,7 @@ pub(crate) struct GameState {
     /// `tricks_before_claim` tricks.
     may_claim_impossible: bool,
     tricks_before_claim: usize,
-    /// The tricks that no earlier challenge of the list has, and that the player has not tried yet.
+    /// The tricks that no earlier level offers, and that the player has not tried yet.
     new_tricks: Vec<Trick>,
 }
 
@@ -132,14 +132,14 @@ impl GameState {
         self.phase = Phase::Proved;
     }
 
-    /// Makes a position current and judges it. After a harmful win, this also finds the fix.
+    /// Makes a position current and judges it. If the player has won by causing a duplicate or a false report, this
+    /// also finds the fix.
     fn go_to(&mut self, index: usize) {
         self.current = index;
         let game = &self.positions[index].game;
         self.phase = phase_of(game);
         self.may_claim_impossible |= game.is_over() && game.trick_count() >= self.tricks_before_claim;
 
-        // There is something to fix only if the run has a duplicate or a false report.
         let has_harm = self.phase == Phase::Won && !game.trace().worst().is_honest();
         self.fix = if has_harm { fix::find(game.trace().spec()) } else { None };
     }

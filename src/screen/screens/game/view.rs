@@ -178,6 +178,7 @@ fn defeat_message(game: &Game) -> String {
     } else {
         effect_count_text(trace)
     };
+    // A near miss says how close the player came: "Request 2 arrived 5 s before the key expired."
     let reason = match words::result::near_miss(trace) {
         Some(near_miss) => near_miss,
         None if game.trick_count() == 0 => "You made no trick.".to_owned(),

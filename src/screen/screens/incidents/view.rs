@@ -33,7 +33,7 @@ use crate::widgets::outcome::{OutcomeStyle, effect_count_text, is_wrong, outcome
 const ROWS_NEEDED_BELOW_HEADLINE: usize = 18;
 /// The height from which the legend describes each outcome in full.
 const FULL_LEGEND_FROM: u16 = 24;
-/// With fewer rows, the description makes room for its sources: it omits the name, which the list shows.
+/// Below this height, the description omits the incident's name, to leave room for the sources.
 const FULL_DESCRIPTION_ROWS: usize = 14;
 /// The space before a project.
 const GAP: &str = "  ";
@@ -145,6 +145,7 @@ fn side_by_side_legend(appearance: Appearance, cases: &[Trace], area: Rect) -> V
 /// Uses shorter labels and smaller gaps if the full ones would not fit.
 fn one_row_legend(appearance: Appearance, cases: &[Trace], columns: usize) -> Line<'static> {
     let mut kinds = outcomes(cases);
+    // Make outcomes with the same label adjacent, so that they can share one entry.
     kinds.sort_by_key(|kind| full_label(*kind));
     let roomy = join_legend_entries(appearance, &kinds, full_label, "   ");
     if roomy.width() <= columns {
@@ -162,8 +163,8 @@ fn join_legend_entries(
     gap: &str,
 ) -> LineBuilder {
     let mut line = LineBuilder::new(appearance).text(StyleRole::Text, " ");
-    let labels = |kind: &OutcomeKind| outcome::words(*kind).long_and_short_label;
-    for group in kinds.chunk_by(|one, other| labels(one) == labels(other)) {
+    let grouping_key = |kind: &OutcomeKind| outcome::words(*kind).long_and_short_label;
+    for group in kinds.chunk_by(|one, other| grouping_key(one) == grouping_key(other)) {
         for OutcomeStyle { role, glyph } in group.iter().map(|kind| outcome_style(*kind)) {
             line = line.glyph(role, glyph);
         }

@@ -75,8 +75,9 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cursor: usize, input: &Men
     let both_lists_fit = body.width >= SCREEN_LIST_COLUMNS + CHAPTER_LIST_COLUMNS;
     if both_lists_fit {
         let [screens_area, right] = split_at_column(body, SCREEN_LIST_COLUMNS);
-        // The selected chapter's summary may be wider than the list of chapters: as wide as the list of screens.
-        let chapters_area = Rect { width: right.width.min(SCREEN_LIST_COLUMNS), ..right };
+        // The selected chapter's summary may be wider than the chapters' titles, so allow it extra columns.
+        let summary_columns_max = SCREEN_LIST_COLUMNS;
+        let chapters_area = Rect { width: right.width.min(summary_columns_max), ..right };
         draw_screens(frame, screens_area, input, selected_screen, &[]);
         draw_chapters(frame, chapters_area, appearance, lesson, selected_chapter);
     } else if selected_chapter.is_some() {

@@ -26,7 +26,7 @@ use crate::theme::Appearance;
 /// The size of the terminal until it is known.
 pub(crate) const USUAL_SIZE: Size = Size::new(80, 24);
 
-/// Which of the two tabs is open, and the task and results of each. The name `Evidence` is library API.
+/// Which of the two tabs is open, and the task and results of each.
 #[derive(Debug, Default)]
 pub struct Evidence {
     pub tab: Tab,
@@ -123,7 +123,8 @@ impl Evidence {
     }
 }
 
-/// A search is about a policy, so the run's own fault plan, name and description do not matter.
+/// Clears the parts of a run that do not matter to a search. `advise::without_fault` clears the fault, the description
+/// and the expected result, and this function also clears the name.
 pub(crate) fn without_fault(spec: &RunSpec) -> RunSpec {
     spec.with(|parts| {
         parts.base_scenario = Scenario { name: Text::new(""), ..advise::without_fault(&parts.base_scenario) }

@@ -1,4 +1,5 @@
-//! Search and Map: two tabs about many variations of the open run.
+//! Two tabs about many variations of the open run. Search tries combinations of faults. Map plots the outcome over two
+//! settings, one on each axis. `Evidence` is the state of both tabs.
 //!
 //! ```text
 //! ─ Many runs  verify then retry ───────────────────────────── 40 %, Esc stops ─  bar

@@ -107,11 +107,11 @@ impl Variation {
     fn simulate(grid: &Grid, question: Question, rewording: Option<&Rewording>) -> Result<Self, Obstacle> {
         let change = question.change(grid.current_run(), &grid.circumstances(), rewording)?;
         let spec = grid.run_after(&change);
-        let (tally, kind) = spec.outcome_with(&mut Simulator::default()).map_err(|_| Obstacle::TooLarge)?;
+        let (tally, outcome) = spec.outcome_with(&mut Simulator::default()).map_err(|_| Obstacle::TooLarge)?;
         // A caveat is a problem that the count does not show, such as a request still in flight. Finding one takes a
         // full trace, so only runs with an honest outcome are checked. The others are wrong anyway.
-        let caveat = if kind.is_honest() { spec.simulate().ok().as_ref().and_then(caveat::of_run) } else { None };
-        let ending = Ending::new(spec.settings(), &tally, kind, caveat);
+        let caveat = if outcome.is_honest() { spec.simulate().ok().as_ref().and_then(caveat::of_run) } else { None };
+        let ending = Ending::new(spec.settings(), &tally, outcome, caveat);
         Ok(Self { change, spec, ending })
     }
 }

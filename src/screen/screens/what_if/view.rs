@@ -54,7 +54,7 @@ fn draw_runs(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<S
     let fits_beside = narrow::capacity(beside_list.width) > 0;
     let fits_below = area.height >= LIST_ROWS_MIN + PICTURE_ROWS;
     if !fits_beside && fits_below {
-        // On a phone, draw the runs even if they must scroll. Hiding them would resize the list between two taps.
+        // On a phone, draw the runs even if they must scroll. Hiding them would move the list under the user's finger.
         let [list, below_list] = Layout::vertical([Constraint::Fill(1), Constraint::Length(PICTURE_ROWS)]).areas(area);
         narrow::draw(frame, below_list, &runs_within(below_list.width, scenes));
         return list;

@@ -27,22 +27,23 @@ impl AdviceState {
         self.choose_first_valid([index]);
     }
 
-    /// Tries these answers in order. If some contradict the other answers, the message names the first of them.
+    /// Selects the first of these answers that contradicts no other answer. If any had to be skipped, an error message
+    /// names the first that was skipped.
     fn choose_first_valid(&mut self, indices: impl IntoIterator<Item = usize>) {
         let question = self.question();
-        let mut refused = None;
+        let mut error_message = None;
         for answer in indices.into_iter().filter_map(|index| question.answers.get(index)) {
             let Ok(changed) = answered_spec(&self.described_run, &[answer]) else {
                 let answer_text = self.scenario().task.effect().substitute_nouns(&answer.say);
-                refused.get_or_insert(format!("Skipped \"{answer_text}\", because it contradicts your other answers."));
+                error_message
+                    .get_or_insert(format!("Skipped \"{answer_text}\", because it contradicts your other answers."));
                 continue;
             };
-            // Until the user answers a question about their client, any advice would only be about a preset.
             self.has_described_client |= self.asks_about_client();
             self.set_answers(&changed);
             break;
         }
-        self.refused = refused;
+        self.refused = error_message;
     }
 
     /// Replaces the answers about the service with those of the next or previous preset contract.
@@ -52,22 +53,21 @@ impl AdviceState {
         let next_index = current.map_or(0, |index| wrapping_step(index, presets.len(), way));
         let next = &presets[next_index];
 
-        // Advice about charges would make no sense for a service that takes no payments, so each preset brings its
-        // usual task. A task is replaced only in a plain run: one with no extras, such as a circumstance, that still
-        // has the usual task of the previous contract.
-        let is_plain_run = self.described_run.is_bare_scenario()
-            && self.described_run.base_scenario().task == usual_task(&self.prefilled_contract);
+        // Each contract has a usual task: a charge, unless the service takes no payments. The task normally changes
+        // along with the contract. But a user who has customised the run keeps their task.
+        let is_customised = !self.described_run.is_bare_scenario() // It has a circumstance, or a pinned or hashed key.
+            || self.described_run.base_scenario().task != usual_task(&self.selected_contract);
 
-        // A circumstance can override the contract: `key-expires` sets a retention of 20 s. `flattened` moves such
-        // values into the old contract, so that the new preset overwrites them.
+        // No circumstance should override the new contract, as `key-expires` would with its retention of 20 s.
+        // `flattened` removes such circumstances, by turning them into ordinary settings.
         let answered = self.described_run.flattened().with(|parts| {
             parts.base_scenario.contract.clone_from(next);
-            if is_plain_run {
+            if !is_customised {
                 parts.base_scenario.task = usual_task(next);
             }
         });
 
-        self.prefilled_contract.clone_from(next);
+        self.selected_contract.clone_from(next);
         self.set_answers(&answered);
         // The key retention now comes from the preset, and the user has yet to confirm it.
         self.retention_status = RetentionStatus::Assumed;
@@ -75,10 +75,11 @@ impl AdviceState {
 
     /// Replaces the answers. This returns to the questions, and discards the search, its result and any typed text.
     pub(super) fn set_answers(&mut self, answered: &RunSpec) {
-        // If the user changes an answer about a preset service and then changes it back, restore the preset's name.
+        // The user may change an answer about the service and then change it back. The answers then describe the
+        // selected contract again, so restore that contract, including its name.
         let answered = answered.with(|parts| {
-            if advise::is_same_service(&parts.base_scenario.contract, &self.prefilled_contract) {
-                parts.base_scenario.contract.clone_from(&self.prefilled_contract);
+            if advise::is_same_service(&parts.base_scenario.contract, &self.selected_contract) {
+                parts.base_scenario.contract.clone_from(&self.selected_contract);
             }
         });
 
@@ -90,8 +91,8 @@ impl AdviceState {
         *self = Self {
             cursor: questions.iter().position(|question| question.id == current_id).unwrap_or(0),
             questions,
-            keeps_answers_for: self.keeps_answers_for.clone(),
-            prefilled_contract: self.prefilled_contract.clone(),
+            linked_run: self.linked_run.clone(),
+            selected_contract: self.selected_contract.clone(),
             retention_status: self.retention_status,
             has_described_client: self.has_described_client,
             ..Self::of(&answered)

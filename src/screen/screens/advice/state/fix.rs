@@ -1,4 +1,5 @@
-//! The *fix* on the Advice screen: the changes that make the user's client safe, such as sending a key.
+//! On the Advice screen, the user answers questions about their client and service. The *fix* is the set of changes
+//! that make that client safe, such as sending a key.
 //!
 //! Finding a fix is slow, so the background search does it only on request. The user can then save the fix as a
 //! checklist, or preview it by applying it to their answers.
@@ -46,7 +47,7 @@ impl AdviceState {
     /// After [`Self::apply_fix`], the answers describe a client that needs no changes. The user's real client still
     /// needs them, so the checklist uses the advice from before.
     pub(crate) fn advice_for_real_client(&self) -> Option<SpecAdvice> {
-        self.advice_before_fix.clone().or_else(|| self.completed_advice_with_answers())
+        self.advice_before_fix.clone().or_else(|| self.completed_spec_advice())
     }
 
     /// Requests that the checklist be saved as soon as it is ready.

@@ -21,7 +21,7 @@ pub(super) enum RetentionStatus {
 
 impl AdviceState {
     /// Whether the advice is waiting for the answer to the current question, on key retention.
-    pub(crate) fn asks_for_retention(&self) -> bool {
+    pub(crate) fn is_advice_waiting_for_retention(&self) -> bool {
         self.retention_status == RetentionStatus::Awaited && self.question().id == RETENTION
     }
 
@@ -29,7 +29,7 @@ impl AdviceState {
     pub(crate) fn advance(&mut self) {
         let is_last_question = self.cursor + 1 >= self.questions.len();
         match self.page {
-            Page::Questions if is_last_question || self.asks_for_retention() => self.show_advice(),
+            Page::Questions if is_last_question || self.is_advice_waiting_for_retention() => self.show_advice(),
             Page::Questions => {
                 self.accept_answer();
                 self.cursor += 1;
@@ -46,6 +46,7 @@ impl AdviceState {
         }
     }
 
+    /// Returns to the questions, and clears the error message about a refused answer.
     pub(crate) fn show_questions(&mut self) {
         self.page = Page::Questions;
         self.refused = None;

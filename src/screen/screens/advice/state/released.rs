@@ -1,8 +1,7 @@
 //! Compatibility with the released API of [`AdviceState`], the state of the Advice screen's questionnaire.
 //!
 //! The public types `Scenario` and `Advice` cannot hold circumstances, or a pinned or hashed key. The app therefore
-//! uses `RunSpec` and `SpecAdvice`, and the public methods here convert. For example, `open` returns the result of
-//! `adopt_example_run` as a `Scenario`.
+//! uses `RunSpec` and `SpecAdvice`. The public methods here convert between the public types and the app's types.
 
 use retryscope_core::advise::Advice;
 use retryscope_core::internal::advise::SpecAdvice;
@@ -21,7 +20,8 @@ impl AdviceState {
         &self.scenario
     }
 
-    /// The advice to save as a checklist. If its fix has been applied to the answers, this is the advice from before.
+    /// The advice to save as a checklist. If the user has applied the fix to their answers, this is still the advice on
+    /// the original answers.
     pub fn advice_to_save(&self) -> Option<&Advice> {
         self.advice_before_fix.as_ref().map(SpecAdvice::results).or_else(|| self.completed_advice())
     }

@@ -1,12 +1,15 @@
-//! The background search of the Advice screen, which checks the client and service that the user has described.
+//! The background search of the Advice screen. On that screen, the user answers questions about their client and
+//! service. The answers are stored as a run, `self.described_run`, and the search checks whether that run is safe.
 //!
 //! The search runs in two stages. For example, with a client that retries without a key:
 //!
-//! 1. After each changed answer, it judges the client: a lost response causes a duplicate.
-//! 2. When the user asks for the advice, it restarts from that judgement and finds a *fix*, such as sending a key.
+//! 1. After each changed answer, the search judges the client: a lost response causes a duplicate.
+//! 2. When the user asks what to change, the search starts again and finds a *fix*, such as sending a key.
 //!
-//! An `Advice` holds the results. A `SpecAdvice` joins them to the run that the answers describe, `self.described_run`.
-//! The search delivers an `Assessment`, which is an `Advice` with an example run to draw.
+//! Both stages produce an `Advice`. Two other types wrap it:
+//!
+//! - A `SpecAdvice` adds the `RunSpec` that the advice is about. The search works on this type.
+//! - An `Assessment` adds an example run to draw. The search hands this type to the screen.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -26,23 +29,25 @@ impl AdviceState {
         let needs_fix = self.is_fix_requested();
         self.simulated_runs = Arc::default();
         let progress = Arc::clone(&self.simulated_runs);
-        let answered = self.described_run.clone();
+        let described_run = self.described_run.clone();
 
-        // In stage 2, the result of stage 1 may be here. It is still valid, because changing an answer discards it.
-        // The screen keeps showing that result, and the worker reuses its judgement.
-        let shown_meanwhile = self.search_mut().latest.take();
-        let earlier_judgement = shown_meanwhile.as_ref().map(|assessment| self.advice_with_answers(&assessment.advice));
+        // Stage 1 may have finished already. Its assessment is then still valid, because a changed answer would have
+        // discarded it. The screen keeps showing that assessment, and the search goes straight to stage 2.
+        let earlier_assessment = self.search_mut().latest.take();
+        let earlier_spec_advice = earlier_assessment.as_ref().map(|assessment| self.spec_advice(&assessment.advice));
 
-        self.search_mut().start_with(spawner, shown_meanwhile, move |publisher| {
+        self.search_mut().start_with(spawner, earlier_assessment, move |publisher| {
             // A search that would take too long ends without a result, which the screen shows as "Not checked".
-            if !SpecAdvice::is_affordable(&answered) {
+            if !SpecAdvice::is_affordable(&described_run) {
                 return;
             }
             let stop = &publisher.stop;
-            let judgement =
-                earlier_judgement.unwrap_or_else(|| SpecAdvice::judge_with_progress(&answered, stop, &progress));
-            let advice = if needs_fix { judgement.with_fix(stop, &progress) } else { judgement };
-            let assessment = Assessment::of(advice);
+            let mut spec_advice =
+                earlier_spec_advice.unwrap_or_else(|| SpecAdvice::judge_with_progress(&described_run, stop, &progress));
+            if needs_fix {
+                spec_advice = spec_advice.with_fix(stop, &progress);
+            }
+            let assessment = Assessment::of(spec_advice);
             if !publisher.is_stopped() {
                 let done_and_total = (1, 1);
                 publisher.publish(assessment, done_and_total);
@@ -55,14 +60,14 @@ impl AdviceState {
         self.simulated_runs.load(Ordering::Relaxed)
     }
 
-    /// Joins results of the background search to the answers that they are about.
-    pub(crate) fn advice_with_answers(&self, results: &Advice) -> SpecAdvice {
-        SpecAdvice::new(self.described_run.clone(), results.clone())
+    /// Pairs `advice` with the run that the answers describe.
+    pub(crate) fn spec_advice(&self, advice: &Advice) -> SpecAdvice {
+        SpecAdvice::new(self.described_run.clone(), advice.clone())
     }
 
-    /// [`Self::completed_advice`], joined to the answers.
-    pub(crate) fn completed_advice_with_answers(&self) -> Option<SpecAdvice> {
-        self.completed_advice().map(|results| self.advice_with_answers(results))
+    /// [`Self::completed_advice`], paired with the run that the answers describe.
+    pub(crate) fn completed_spec_advice(&self) -> Option<SpecAdvice> {
+        self.completed_advice().map(|advice| self.spec_advice(advice))
     }
 
     /// The advice including its fix, once the search has ended.
@@ -75,8 +80,8 @@ impl AdviceState {
 }
 
 impl Assessment {
-    fn of(advice: SpecAdvice) -> Self {
-        let shown = advice.example_run().simulate().ok();
-        Self { advice: advice.into_advice(), shown }
+    fn of(spec_advice: SpecAdvice) -> Self {
+        let example_trace = spec_advice.example_run().simulate().ok();
+        Self { advice: spec_advice.into_advice(), shown: example_trace }
     }
 }

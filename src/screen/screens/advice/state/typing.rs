@@ -51,6 +51,7 @@ impl AdviceState {
     /// Takes the typed duration as the answer. Invalid text stays for correction.
     pub(crate) fn apply_typed(&mut self) {
         let answer = self.typed_retention().and_then(|typed| retention_answer(typed).ok());
+        // The answers are stored as the settings of `described_run`. `set_answers` also closes the text field.
         match answer.and_then(|answer| answered_spec(&self.described_run, &[&answer]).ok()) {
             Some(changed) => self.set_answers(&changed),
             None => {

@@ -1,4 +1,5 @@
-//! The Details page of Advice, which follows the verdict. If its sentences do not fit, Enter shows the next screenful.
+//! The Advice screen says whether the user's client retries safely, and its Details page explains that verdict. If the
+//! sentences do not fit, Enter shows the next screenful.
 //!
 //! ```text
 //!  It wrongly assumes that a request without …               the assumptions
@@ -31,6 +32,7 @@ const FRAME_ROWS: u16 = 2;
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state: &AdviceState, advice: &SpecAdvice) {
     let sentences = sentences(advice);
     let shown = visible_sentences(state, &sentences, area);
+    // A terminal user presses Enter. A player in a browser taps the button "next page".
     let control = input.control_name("Enter", "next page");
     let prompt = if shown.end < sentences.len() {
         format!("{control} shows more.")
@@ -48,11 +50,11 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
 }
 
 /// The index of the first sentence that does not fit on the current screen. `None` if no more details follow.
-pub(in crate::screens::advice) fn first_sentence_of_next_screen(state: &AdviceState, screen: Size) -> Option<usize> {
+pub(in crate::screens::advice) fn first_sentence_of_next_screenful(state: &AdviceState, screen: Size) -> Option<usize> {
     if state.page() != Page::Details {
         return None;
     }
-    let sentences = sentences(&state.completed_advice_with_answers()?);
+    let sentences = sentences(&state.completed_spec_advice()?);
     let body = Rect::new(0, 0, screen.width.min(COLUMNS_MAX), screen.height.saturating_sub(FRAME_ROWS));
     let end = visible_sentences(state, &sentences, body).end;
     (end < sentences.len()).then_some(end)

@@ -1,4 +1,5 @@
-//! The current question, all answers so far, and the verdict on them.
+//! The first page of the Advice screen, on which the user answers questions about their own client and service. Below
+//! the answers, a *verdict* says whether that client retries safely.
 //!
 //! ```text
 //!  Does the service accept an idempotency key?               the question
@@ -46,11 +47,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     let choice_heights = questions.iter().map(|question| choice_lines(input, question, state, columns).len());
     let choice_rows_max = choice_heights.max().unwrap_or(0);
 
-    // The headline pads itself only with rows that the rest of the page does not need.
+    // The question is the page's headline. It gets blank rows around it only if everything below still fits.
     let rows_needed_below = choice_rows_max + GAP_ROWS + questions.len() + GAP_ROWS + VERDICT_ROWS;
     let below_question = chrome::headline(frame, area, appearance, &question_text, rows_needed_below);
     write_paragraph(frame, below_question, &current_choices);
     if input.is_seat() {
+        // A seat appears in a browser, where the user can tap a choice or use a screen reader.
         make_choices_clickable(below_question, input, state);
         let answer = answer_text_in(state.question(), state.spec());
         input.announce_to_screen_reader(Topic::Goal, &question_text);
@@ -58,7 +60,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
         input.announce_lines_to_screen_reader(Topic::Result, &verdict);
     }
 
-    // If possible, reserve the rows of the tallest choices, so that the list stays in place from question to question.
+    // The choices of some questions take more rows than others. If there is room, always reserve the maximum, so that
+    // the list of answers does not move from question to question.
     let rows_with_short_list = choice_rows_max + GAP_ROWS + LIST_ROWS_MIN + GAP_ROWS + verdict.len();
     let choice_rows =
         if rows_with_short_list <= below_question.height.into() { choice_rows_max } else { current_choices.len() };
@@ -71,7 +74,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
         let example = state.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
         preview::draw_text_and_run(frame, verdict_area, appearance, &verdict, example);
     } else {
-        // The user has not described their client yet. A failing run would imply "not safe", so show no fault.
+        // There is no verdict yet. A failing run would suggest "not safe", so show a run without a fault.
         let faultless_run = faultless(state.spec()).simulate().ok();
         preview::draw_text_and_run(frame, verdict_area, appearance, &verdict, faultless_run.as_ref());
     }
@@ -156,14 +159,15 @@ fn choices(input: &ViewInput<'_>, question: &Question, state: &AdviceState, colu
     choices
 }
 
-/// The verdict with its example or its limits, unless an answer was refused or is still missing.
+/// The text below the list of answers. It is normally the verdict, but an error or a request for a missing answer takes
+/// its place.
 fn verdict(input: &ViewInput<'_>, state: &AdviceState, columns: usize) -> Vec<Line<'static>> {
     let appearance = input.appearance;
     let wrapped = |role, text: &str| lines::wrapped(appearance, role, text, columns);
     if let Some(problem) = &state.refused {
         return wrapped(StyleRole::WARNING, problem);
     }
-    if state.asks_for_retention() {
+    if state.is_advice_waiting_for_retention() {
         let control = input.control_name("Enter", "next question");
         return wrapped(
             StyleRole::WARNING,
@@ -180,12 +184,13 @@ fn verdict(input: &ViewInput<'_>, state: &AdviceState, columns: usize) -> Vec<Li
         return super::search_status(appearance, state, columns);
     };
 
-    // Only the first two lines are shown: the headline, and then an example or the meaning of "safe".
-    let verdict_lines = state.advice_with_answers(&assessment.advice).verdict_lines();
-    let headline_role = if assessment.advice.is_safe() { StyleRole::Good } else { StyleRole::Bad };
-    let lines = [headline_role, StyleRole::Text].into_iter().zip(verdict_lines);
+    // Show only the verdict's first two lines. The first says whether the client is safe. The second gives an example
+    // of a failure, or explains what "safe" means.
+    let verdict_lines = state.spec_advice(&assessment.advice).verdict_lines();
+    let first_line_role = if assessment.advice.is_safe() { StyleRole::Good } else { StyleRole::Bad };
+    let lines = [first_line_role, StyleRole::Text].into_iter().zip(verdict_lines);
     let mut text: Vec<_> = lines.flat_map(|(role, line)| wrapped(role, &line)).collect();
-    // The user has applied the recommended changes, the fix, to their answers.
+    // The *fix* is the set of recommended changes. The user can preview it by applying it to their answers.
     if state.answers_include_fix() {
         let saving = if input.is_seat() { "" } else { " Ctrl-S saves its steps." };
         text.extend(wrapped(StyleRole::Text, &format!("These answers include the fix.{saving}")));

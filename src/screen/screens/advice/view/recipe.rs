@@ -26,10 +26,10 @@ const SPARE_ROWS_MAX: u16 = 4;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, state: &AdviceState) {
     // If resending is not yet safe with the user's service, the headline says so: "Send once for now. …".
-    let condition = state.completed_advice_with_answers().and_then(|advice| advice.send_once_warning());
-    let headline = condition.unwrap_or(RECIPE_HEADLINE);
+    let warning = state.completed_spec_advice().and_then(|advice| advice.send_once_warning());
+    let headline = warning.unwrap_or(RECIPE_HEADLINE);
 
-    let (code, steps) = wrapped_outline(area.width);
+    let (code, steps) = wrapped_code(area.width);
     let listing = Listing::new(appearance, &code, &steps, area.width);
     let rows_needed = usize::from(listing.boxed_rows()) + NEXT_STEP_ROWS;
     let below_headline = chrome::headline(frame, area, appearance, headline, rows_needed);
@@ -38,7 +38,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, st
 
 /// The code of the lesson's recipe page, and its numbered steps. On a phone, long lines wrap, so the line number of
 /// each step moves down by the rows that were added above it.
-fn wrapped_outline(columns: u16) -> (CodeView, Vec<Step>) {
+fn wrapped_code(columns: u16) -> (CodeView, Vec<Step>) {
     let source = recipe::outline();
     let mut code = CodeView::from_lesson_listing(source);
     let mut steps = steps(&Code::Own(source.clone())).to_vec();
@@ -58,12 +58,12 @@ fn wrapped_outline(columns: u16) -> (CodeView, Vec<Step>) {
     (code, steps)
 }
 
-/// Draws the outline with its steps, and the command that writes the real code.
+/// Draws the listing with its steps, and below it the command that writes runnable code.
 fn draw_listing(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, listing: &Listing<'_>) {
     let next_step = prose(appearance, StyleRole::Text, recipe::STARTER_HINT, columns_in(area));
     let free_rows = area.height.saturating_sub(capped_u16(next_step.len()));
     let height = free_rows.min(listing.boxed_rows() + SPARE_ROWS_MAX);
-    // The first spare row stays blank, to separate the listing from the sentence below it.
+    // If there are spare rows, keep one blank between the listing and the sentence below it.
     let listing_height = if height > listing.boxed_rows() { height - 1 } else { height };
 
     listing.draw(frame, Rect { height: listing_height, ..area });

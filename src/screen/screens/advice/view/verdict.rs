@@ -88,7 +88,8 @@ fn picture_and_steps_areas(area: Rect, step_rows: usize) -> [Rect; 2] {
     [picture, steps]
 }
 
-/// The headline, and the lines between it and the picture. They borrow the styles of a fix: a `Step` has a bullet.
+/// The headline, and the lines between it and the picture. The lines are not a fix, and use `FixLine` only to choose
+/// their style. For example, a `Step` is drawn with a bullet.
 fn verdict(advice: &SpecAdvice, is_phone: bool) -> (String, Vec<FixLine>) {
     if !advice.results().is_safe() {
         let example = advice.failure().map(|failure| FixLine::Remark(format!("Example: {}.", failure.describe())));

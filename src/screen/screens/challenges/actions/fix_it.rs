@@ -36,7 +36,7 @@ fn act_on_settings(challenges: &mut Challenges, edit: &mut Edit, action: Action)
 
     let setting = challenges.selected_setting();
     let level = challenges.selected_level();
-    let changed = match action {
+    let new_spec = match action {
         Action::Move(direction @ (Direction::Left | Direction::Right)) => {
             setting.step(level, edit.spec(), direction.way())
         }
@@ -48,20 +48,20 @@ fn act_on_settings(challenges: &mut Challenges, edit: &mut Edit, action: Action)
             return if has_moved { Reply::Handled } else { editor::act(edit, action) };
         }
     };
-    changed.map_or(Reply::Handled, |changed| change_setting(edit, changed))
+    new_spec.map_or(Reply::Handled, |new_spec| change_setting(edit, new_spec))
 }
 
 /// Applies a changed setting or, if that makes the run invalid, shows the reason.
-fn change_setting(edit: &mut Edit, changed: RunSpec) -> Reply {
-    if let Err(errors) = changed.check() {
-        // As a heuristic, blame a lookup by key if the run has one, because that depends on other settings.
-        edit.refused = Some(if changed.base_scenario().strategy.verify == Verify::ByKey {
+fn change_setting(edit: &mut Edit, new_spec: RunSpec) -> Reply {
+    if let Err(errors) = new_spec.check() {
+        // A lookup by key is valid only if other settings match it. So if the run has one, assume that it is the cause.
+        edit.refused = Some(if new_spec.base_scenario().strategy.verify == Verify::ByKey {
             "A lookup by key needs a key, and a service that supports it.".to_owned()
         } else {
             errors.without_lines().to_string()
         });
         return Reply::Handled;
     }
-    edit.replace_spec(changed);
+    edit.replace_spec(new_spec);
     Reply::Edited
 }

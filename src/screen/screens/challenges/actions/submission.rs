@@ -1,8 +1,15 @@
 //! Submits a player's solution for grading, and applies the result.
 //!
-//! A player can submit a fixed agent, or the claim that no moves can win a game. No single run proves either, so a
-//! background search tries every combination of the challenge's moves. If it finds a *counterexample*, such as a lost
-//! response that still causes a duplicate, the player sees their fix fail under those moves.
+//! What the player submits depends on the challenge:
+//!
+//! - In a *fix-it challenge* (`Kind::Mend`), the player changes an agent's settings, and submits that fix.
+//! - In a *game*, the player makes moves against an agent, and can submit the claim that no moves can win.
+//!
+//! A single run cannot prove a fix or a claim, so a background search tries every combination of the challenge's moves.
+//! It may find a *counterexample*, such as a lost response that still causes a duplicate. The counterexample's moves
+//! are then added to `edit`, the run that the player is editing, so that the player sees the failure.
+//!
+//! A second background search works out a game's par. Its result is applied here too.
 
 use retryscope_core::challenge::{Grade, Kind};
 use retryscope_core::internal::challenge::GradedSubmission;
@@ -24,15 +31,16 @@ pub(super) fn submit(challenges: &mut Challenges, edit: &Edit, spawner: &Spawner
 /// The grade from a background search, and the run that the app should show with it.
 pub(crate) struct Graded {
     pub(crate) grade: Grade,
-    /// Whether the editor now holds the run that breaks the submitted fix.
+    /// Whether the run that the player is editing now includes the moves of a counterexample.
     pub(crate) editor_has_counterexample: bool,
     /// A fix without a counterexample may be tested further, with events that this challenge does not offer as moves,
-    /// such as a 503. This is a run in which such a test fails. The app shows it without copying it to the editor.
+    /// such as a 503. This is a run in which such a test fails. The app shows it, but leaves the player's run
+    /// unchanged.
     pub(crate) failure_in_further_test: Option<Failure>,
 }
 
-/// Applies the result of a background search, for the par or for the grade of a submission. `None` if the search was
-/// for the par, and there is no won game to grade against it.
+/// Applies the result of either search. Returns `None` if the par was found but the player has not won yet, because
+/// there is then nothing to grade.
 pub(crate) fn apply_finished_search(
     challenges: &mut Challenges,
     edit: &mut Edit,
@@ -66,8 +74,8 @@ fn show_win(challenges: &mut Challenges, edit: &mut Edit) {
         game.accept_claim();
     }
 
-    // A fix can be submitted from the field editor, which has no banner for a win. So leave the editor, and discard any
-    // text that the player was still typing.
+    // A fix-it challenge has two views: a short list of settings, and an editor for the run's fields. Only the list can
+    // announce a win. So if the field editor is open, discard any half-typed text and switch to the list.
     let is_fix = challenges.selected_challenge().kind == Kind::Mend;
     let is_fix_in_field_editor = is_fix && !challenges.shows_settings_list();
     if is_fix_in_field_editor {

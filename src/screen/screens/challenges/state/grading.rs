@@ -1,8 +1,8 @@
 //! The searches of the open challenge, which run in the background: for its par, and for the grade of a submission.
 //!
 //! A *submission* is a player's fix, or their claim that no faults can break the strategy. The *par* is the fewest
-//! tricks that win the challenge. [`Grading::start`] begins the search for the par, [`Grading::submit`] begins that for
-//! a grade, and [`Grading::poll`] collects each result once.
+//! tricks that win the challenge. [`Grading::start`] begins the search for the par, and [`Grading::submit`] begins the
+//! search that grades a submission. [`Grading::poll`] collects each result once.
 //!
 //! All players in a workshop share a cache, which has one *slot* for each distinct search. If two players submit the
 //! same fix, the first search locks the slot and fills it. The second waits for the lock, and takes that result.
@@ -38,7 +38,8 @@ pub(crate) enum Finished {
 }
 
 impl Grading {
-    /// Starts the search for the par, unless the challenge's file states it, or asks for a fix (`Kind::Mend`).
+    /// Starts the search for the par. No search is needed if the challenge's file states the par, or if the player has
+    /// to fix an agent (`Kind::Mend`) instead of playing tricks.
     pub(super) fn start(challenge: &ChallengeSpec, cache: &GradeCache, spawner: &Spawner) -> Self {
         let par = challenge.rules().par;
         if par.is_some() || challenge.challenge().kind == Kind::Mend {
@@ -69,8 +70,8 @@ impl Grading {
         self.par_search.is_some()
     }
 
-    /// Whether the worker is still computing the par. A seat's other searches wait behind it, so their time limit is
-    /// not enforced meanwhile.
+    /// Whether the search for the par is still running. This becomes false as soon as the search ends, even if
+    /// [`Self::poll`] has not collected the par yet.
     pub(crate) fn is_searching_for_par(&mut self) -> bool {
         let Some(search) = &mut self.par_search else { return false };
         search.task.poll();
@@ -125,15 +126,16 @@ impl<T: Clone + Send + 'static> Search<T> {
 
         let monitored_challenge = challenge.watched_by(Arc::clone(&monitor));
         let worker_monitor = Arc::clone(&monitor);
-        // A workshop's queue can interrupt one job to make way for another. That is pointless if both compute the same
-        // result, so such jobs get the same *subject*. Equal searches share a slot, whose address serves as that ID.
-        let subject = Arc::as_ptr(&slot).addr();
+        // In a workshop, a long search may be stopped to let another player's search run. That gains nothing if the two
+        // searches are equal, so give the spawner an ID by which to recognise equal searches. They share a slot, so the
+        // slot's address serves as the ID.
+        let search_id = Arc::as_ptr(&slot).addr();
         let mut task = Task::default();
         let initial_result = None;
-        task.start_with(&spawner.with_subject(subject), initial_result, move |publisher| {
+        task.start_with(&spawner.with_subject(search_id), initial_result, move |publisher| {
             let mut cached = slot.lock();
             let result = cached.clone().unwrap_or_else(|| search(&monitored_challenge));
-            // A cancelled search has an incomplete result, which could pass a wrong fix.
+            // A cancelled search may have missed the run that breaks a fix, so its result must not be used.
             if !worker_monitor.is_cancelled() {
                 *cached = Some(result.clone());
                 let full_progress = (1, 1);
@@ -143,7 +145,8 @@ impl<T: Clone + Send + 'static> Search<T> {
         Self { task, monitor }
     }
 
-    /// Removes a search that has ended. It has no result if no thread could be started for it.
+    /// If the search has ended, removes it and returns its result. A search whose thread could not be started ends
+    /// without a result.
     fn take_result(search: &mut Option<Self>) -> Option<T> {
         search.as_mut()?.task.poll();
         let mut ended = search.take_if(|search| search.task.has_worker_finished())?;

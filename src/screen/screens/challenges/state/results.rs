@@ -1,4 +1,5 @@
-//! The results of earlier searches, so that equal ones run only once. All players in a workshop share them.
+//! An LRU cache for the results of searches, such as the search for a level's par. All players in a workshop share the
+//! cache, so equal searches run only once.
 
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -1,4 +1,5 @@
-//! The list of challenges on a workshop's projector: how to join, and how far the players have come.
+//! The list of challenges on a workshop's projector: how to join, and how far the players have come. Each column counts
+//! players. Here, 21 players have solved the first challenge, and 18 of them reached its par.
 //!
 //! ```text
 //! ─ Challenges ──────────────────────────────────────────── 24 seats ─
@@ -28,7 +29,7 @@ use crate::widgets::{list, qr_code};
 /// In a wider terminal, the QR code would be far from the table.
 const COLUMNS_MAX: u16 = 124;
 const HEADINGS: [&str; 3] = [" Playing", "  Solved", "  Par"];
-const COUNT_COLUMNS: usize = HEADINGS[0].len() + HEADINGS[1].len() + HEADINGS[2].len();
+const COUNTS_WIDTH: usize = HEADINGS[0].len() + HEADINGS[1].len() + HEADINGS[2].len();
 /// A challenge's number and a space.
 const NUMBER_COLUMNS: usize = 3;
 /// Names are cut to this width to make room for the QR code.
@@ -36,7 +37,7 @@ const NAME_COLUMNS_MIN: usize = 20;
 /// The columns that a list keeps for the selection's marker and its right margin.
 const LIST_MARGIN_COLUMNS: usize = 2;
 /// The narrowest table, with one blank column between it and the QR code.
-const TABLE_COLUMNS_MIN: usize = NUMBER_COLUMNS + NAME_COLUMNS_MIN + COUNT_COLUMNS + LIST_MARGIN_COLUMNS + 1;
+const TABLE_COLUMNS_MIN: usize = NUMBER_COLUMNS + NAME_COLUMNS_MIN + COUNTS_WIDTH + LIST_MARGIN_COLUMNS + 1;
 
 pub(crate) fn draw(
     frame: &mut Frame<'_>,
@@ -58,7 +59,8 @@ pub(crate) fn draw(
     let headlines = [format!("Play in your browser: {address}"), format!("Play at {address}"), address.clone()];
     let headline = best_fit(appearance, &headlines, chrome::headline_columns(body));
     let who_can_join = wrapped(appearance, StyleRole::Text, audience.who_can_join, columns_in(body));
-    let table_rows = challenges.iter_with_status().len() + 1;
+    let heading_rows = 1;
+    let table_rows = challenges.iter_with_status().len() + heading_rows;
 
     // Take the largest QR code that fits, if any.
     let fits = |qr: &Vec<Line<'_>>| {
@@ -82,19 +84,19 @@ pub(crate) fn draw(
 
 fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challenges: &Challenges, audience: &Audience) {
     let names: Vec<&str> = challenges.iter_with_status().map(|(challenge, _)| challenge.name.as_str()).collect();
-    let free_columns = usize::from(area.width).saturating_sub(LIST_MARGIN_COLUMNS + COUNT_COLUMNS);
+    let free_columns = usize::from(area.width).saturating_sub(LIST_MARGIN_COLUMNS + COUNTS_WIDTH);
     let longest = names.iter().map(|name| width(name)).max().unwrap_or(0);
-    let counts_column = free_columns.min(NUMBER_COLUMNS + longest);
-    let [area, _] = split_at_column(area, capped_u16(counts_column + COUNT_COLUMNS + LIST_MARGIN_COLUMNS));
-    let heading = LineBuilder::new(appearance).pad_to(counts_column).text(StyleRole::Title, HEADINGS.concat());
+    let counts_x = free_columns.min(NUMBER_COLUMNS + longest);
+    let [area, _] = split_at_column(area, capped_u16(counts_x + COUNTS_WIDTH + LIST_MARGIN_COLUMNS));
+    let heading = LineBuilder::new(appearance).pad_to(counts_x).text(StyleRole::Title, HEADINGS.concat());
     write(frame, indented(area), &heading.line());
 
     let row = |index: usize| {
         let Counts { playing, solved, at_par } = audience.counts(index);
         let mut line = LineBuilder::new(appearance)
             .text(StyleRole::Key, format!("{:>2} ", index + 1))
-            .truncated_text(StyleRole::Text, names[index], counts_column)
-            .pad_to(counts_column);
+            .truncated_text(StyleRole::Text, names[index], counts_x)
+            .pad_to(counts_x);
         let cells = [(playing, StyleRole::Title), (solved, StyleRole::Good), (at_par, StyleRole::Good)];
         for ((count, role), heading) in cells.into_iter().zip(HEADINGS) {
             let role = if count == 0 { StyleRole::Dim } else { role };
@@ -111,6 +113,7 @@ fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challen
     // Double spacing is easier to read from a distance. Each challenge is then drawn as a list of one row.
     for (index, area) in (0..names.len()).zip(rows.rows().skip(1).step_by(2)) {
         let selection = (index == challenges.choice).then_some(0);
-        list::draw_with_optional_selection(frame, area, appearance, (selection, 1), |_, _| row(index));
+        let row_count = 1;
+        list::draw_with_optional_selection(frame, area, appearance, (selection, row_count), |_, _| row(index));
     }
 }

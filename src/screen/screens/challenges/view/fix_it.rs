@@ -60,7 +60,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
         return result::win(input, grade).draw(frame, body, view, &scene);
     }
 
-    // The goal gets margins only if the form below it stays tall enough for its own blank rows.
+    // The goal gets margins only if the form below it still has room for the gaps between its parts.
     let rows_needed_below = usize::from(HEIGHT_FOR_BLANK_ROWS);
     let below_goal = chrome::headline(frame, body, view.appearance, &challenge.ask, rows_needed_below);
     let run_area = draw_form_and_code(frame, below_goal, input, open, &scene);

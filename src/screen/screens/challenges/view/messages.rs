@@ -1,7 +1,7 @@
 //! The texts around an open challenge: its title, its target, hints, and feedback on the player's solution.
 //!
 //! The player must `Break` a strategy with faults, `Mend` (fix) one, or `Read` a given ledger and reproduce it.
-//! `OpenChallenge::judged` is the grade of the latest solution, and a grade's `told` is its feedback for the player.
+//! Each solution gets a grade, whose field `told` is the feedback for the player.
 
 use ratatui::text::Line;
 use retryscope_core::challenge::{Challenge, Kind, facts};

@@ -1,6 +1,9 @@
-//! An open challenge. A game, which is played move by move, has its own view, and so does a fix (`Kind::Mend`). This
-//! file chooses the view, and draws the third one: the *field editor*, in which the player changes the fields of the
-//! run directly. Tab opens it from either of the other views, except in a game that lists its tricks.
+//! Draws the challenge that the player has opened, in one of three views:
+//!
+//! - The *game*, in which the player makes one move at a time. [`game`] draws it.
+//! - The *settings list*, in which the player fixes an agent (`Kind::Mend`) by choosing a few settings. [`fix_it`]
+//!   draws it.
+//! - The *field editor*, in which the player changes the fields of the scenario directly. This file draws it:
 //!
 //! ```text
 //!  the goal
@@ -29,7 +32,7 @@ use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::widgets::lines::{capped_u16, columns_in, styled, wrap, wrap_to_rows};
 
-/// The height of the status and the instructions.
+/// The height of the status and the guidance.
 const PANEL_ROWS: u16 = 5;
 /// The most rows for the *target*: the ledger and reports that some games ask the player to reproduce.
 const TARGET_ROWS: usize = 3;
@@ -73,7 +76,8 @@ fn draw_field_editor(
     view.announce_to_screen_reader(Topic::Goal, &challenge.ask);
     let title_status = format!("{}{}", change_count(input), titles::playback(view));
     let body = chrome::draw_title_and_footer(frame, area, view, &messages::title(challenges), &title_status);
-    let body = chrome::headline(frame, body, view.appearance, &challenge.ask, editor::ROWS_MIN - 1);
+    let rows_needed_below_goal = editor::ROWS_MIN - 1;
+    let body = chrome::headline(frame, body, view.appearance, &challenge.ask, rows_needed_below_goal);
 
     let [list, stage] = editor::list_and_stage(body);
     let field_rows = capped_u16(edit.rows().len()).min(list.height.saturating_sub(PANEL_ROWS));
@@ -83,7 +87,8 @@ fn draw_field_editor(
     preview::draw_current(frame, stage, &Scene::of(view, view.trace()));
 }
 
-/// The moves that the player has used, such as `1 of 2 moves`, or in a fix the number of edits. Two spaces follow it.
+/// A count for the title bar, with two trailing spaces. If the player is fixing an agent, it counts their edits.
+/// Otherwise it counts their moves, such as `1 of 2 moves`.
 fn change_count(input: &ChallengeInput<'_>) -> String {
     let level = input.challenges.selected_level();
     if level.challenge().kind == Kind::Mend {
@@ -109,7 +114,7 @@ fn in_lesson_words(value: String, spec: &RunSpec) -> String {
     }
 }
 
-/// Draws an error, or the status and the instructions.
+/// Draws an error, or the status and the guidance.
 fn draw_panel(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -118,14 +123,15 @@ fn draw_panel(
     open: &OpenChallenge,
 ) {
     let appearance = input.view.appearance;
-    if let Some(refused) = &input.edit.refused {
+    if let Some(error) = &input.edit.refused {
+        let no_status_lines = Vec::new();
         return editor::draw_panel(
             frame,
             area,
             appearance,
-            Vec::new(),
+            no_status_lines,
             StyleRole::Bad,
-            &labels::replace_field_names(refused),
+            &labels::replace_field_names(error),
         );
     }
 
@@ -143,7 +149,8 @@ fn draw_panel(
     editor::draw_panel(frame, area, appearance, lines, role, &guidance);
 }
 
-/// The target, and below it the ledger and reports of the player's run. If rows are short, the latter are cut first.
+/// The target, and below it the *facts* of the player's run: its ledger and reports. If there are too few rows, the
+/// facts are cut.
 fn target_and_facts(view: &ViewInput<'_>, target: &str, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let appearance = view.appearance;
     let facts: Vec<String> = facts(view.trace()).iter().map(ToString::to_string).collect();

@@ -24,10 +24,9 @@ const LABEL_PADDING: usize = 2;
 /// Draws as many settings around the selected one as fit.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>) {
     let settings = Setting::offered_by(input.challenges.selected_level());
-    for (row, area) in
-        list::visible_range(input.challenges.selected_setting_index, settings.len(), area.height).zip(area.rows())
-    {
-        draw_setting(frame, area, input, row, settings[row]);
+    let visible = list::visible_range(input.challenges.selected_setting_index, settings.len(), area.height);
+    for (row, row_area) in visible.zip(area.rows()) {
+        draw_setting(frame, row_area, input, row, settings[row]);
     }
 }
 

@@ -58,7 +58,8 @@ pub(super) fn headline(input: &ViewInput<'_>, compare: &Compare) -> String {
     };
 
     // "Only run 4 ends with exactly one charge" would be false if another run charged once, but reported "failed" or
-    // "unknown". That wording needs all other runs to be unsafe: to have a duplicate, or a false "completed".
+    // "unknown". So that wording is used only if every other run is *unsafe*: it has a duplicate, or a false
+    // "completed". A false "failed" is wrong, but not unsafe.
     let all_are_judged = outcomes.runs.len() == compare.runs.rows.len();
     let mut other_runs = outcomes.runs.iter().filter(|run| run.kind != OutcomeKind::Right);
     if all_are_judged && other_runs.all(|run| is_unsafe(run.kind)) {

@@ -71,6 +71,8 @@ pub(super) fn rename_edited_parts(document: &mut Value, original: &Value, run: &
 fn preset_json(part: &str, name: &str, run: &RunSpec) -> Value {
     match part {
         "strategy" => match Policy::named(name) {
+            // A pinned key lists its material arguments, whose names come from the run. So put the strategy and its key
+            // into the run, and read the JSON back.
             Some(preset) => run.with_strategy_restoring_key(&preset.strategy).to_expanded_json()["strategy"].take(),
             None => Value::Null,
         },

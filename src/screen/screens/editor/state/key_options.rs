@@ -16,6 +16,7 @@ pub(super) fn update_after_edit(document: &mut Value, before: &RunSpec) {
     let strategy = &mut document["strategy"];
     let was_pinned = before.key().pin().is_some();
     if strategy["key"] == "pinned" && !was_pinned {
+        // Pin the key in a copy of the old run, only to learn the default material arguments, such as `amountCents`.
         let pinned = before.with(Parts::pin_key);
         strategy["material"] = json!(pinned.key().pin().and_then(|pin| pin.material.as_ref()));
     }

@@ -1,11 +1,22 @@
 //! The values to which the arrow keys step a field of the editor.
 //!
-//! A field accepts one or more *kinds* of value (`Row::accepts`): constants, then durations (`Span`) or numbers, then
-//! objects. A step stays within the current kind if it can, and otherwise goes to the initial value of the adjacent
-//! kind. So a field that accepts `forever` or a duration steps forward from `forever` to `30s`, and then to `40s`.
+//! Each field is a `Row`, and `Row::accepts` lists the *kinds* of value that the field accepts: constants, then
+//! durations (`Span`) or numbers, then objects or lists (`Composite`). A step stays within the current kind if it can,
+//! and otherwise goes to the initial value of the adjacent kind. So a field that accepts `forever` or a duration steps
+//! forward from `forever` to `30s`, and then to `40s`.
 //!
-//! An object that the user has edited, such as a strategy, becomes one more kind. [`CustomValues`] remembers it, so
-//! that stepping to a preset and back restores the edits.
+//! A `Composite` kind holds its own initial value. Any object that has the same fields belongs to that kind.
+//!
+//! The user may edit an object, step away to a preset, and step back. The edits should then return, so [`CustomValues`]
+//! makes the edited object the initial value. For example, a strategy accepts:
+//!
+//! ```text
+//! before an edit:  Constant("naive-retry"), …, Composite(the default object)
+//! after an edit:   Constant("naive-retry"), …, Composite(the edited object)
+//! ```
+//!
+//! If the user has edited several strategies, each gets its own `Composite`. The editor stores this updated list in
+//! `Row::accepts` before it calls [`candidates`].
 
 use std::collections::BTreeMap;
 
@@ -36,8 +47,9 @@ pub(super) fn candidates(row: &Row, way: StepDirection) -> Vec<Value> {
 }
 
 fn next_across_kinds(row: &Row, current: &Value, way: StepDirection) -> Option<Value> {
-    // Several edited objects can have the same fields, so look for the exact value first.
-    let exact = row.accepts.iter().position(|kind| matches!(kind, ValueKind::Composite(custom) if custom == current));
+    // Two edited strategies have the same fields, so `kind_index` would put both in the first `Composite`. To tell them
+    // apart, first look for a `Composite` that holds exactly the current value.
+    let exact = row.accepts.iter().position(|kind| matches!(kind, ValueKind::Composite(initial) if initial == current));
     let current_kind = exact.or_else(|| kind_index(row, current));
     if let Some(index) = current_kind
         && let Some(next) = next_within_kind(&row.accepts[index], current, way)
@@ -67,8 +79,8 @@ fn is_of_kind(kind: &ValueKind, value: &Value) -> bool {
         ValueKind::Number(..) => value.is_u64(),
         ValueKind::Span => value.as_str().is_some_and(|text| text.parse::<SimDuration>().is_ok()),
         ValueKind::Text => value.is_string(),
-        ValueKind::Composite(sample) => match (sample, value) {
-            (Value::Object(sample), Value::Object(value)) => sample.keys().all(|name| value.contains_key(name)),
+        ValueKind::Composite(initial) => match (initial, value) {
+            (Value::Object(initial), Value::Object(value)) => initial.keys().all(|name| value.contains_key(name)),
             (Value::Array(_), Value::Array(_)) => true,
             _ => false,
         },
@@ -101,7 +113,7 @@ fn initial_value(kind: &ValueKind) -> Value {
         ValueKind::Number(minimum, _) => (*minimum).into(),
         ValueKind::Span => INITIAL_DURATION.into(),
         ValueKind::Text => "".into(),
-        ValueKind::Composite(sample) => sample.clone(),
+        ValueKind::Composite(initial) => initial.clone(),
     }
 }
 
@@ -131,14 +143,15 @@ impl CustomValues {
         let Some(current @ (Value::Object(_) | Value::Array(_))) = &row.value else { return };
         let saved = self.by_json_pointer.entry(row.pointer.clone()).or_default();
         let kind = kind_index(row, current);
-        // `["name"]` is null for lists and unnamed objects, so those of one kind replace each other.
+        // A list or an unnamed object has a `["name"]` of null. All such names are equal, so only the kind matters.
         match saved.iter_mut().find(|earlier| earlier["name"] == current["name"] && kind_index(row, earlier) == kind) {
             Some(earlier) => *earlier = current.clone(),
             None => saved.push(current.clone()),
         }
     }
 
-    /// The kinds that the row accepts, with the remembered values in place of the schema's initial object or list.
+    /// The new value for `Row::accepts`. A `Composite` for which values were remembered is replaced by one `Composite`
+    /// for each of those values.
     pub(super) fn accepted_kinds(&self, row: &Row) -> Vec<ValueKind> {
         let Some(saved) = self.by_json_pointer.get(&row.pointer) else { return row.accepts.clone() };
         let mut accepted = Vec::new();

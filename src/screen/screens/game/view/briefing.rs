@@ -117,7 +117,7 @@ impl Briefing<'_> {
     fn draw_stacked(&self, frame: &mut Frame<'_>, area: Rect) -> Rect {
         /// The rows for the stage and the prompt, which wraps on a narrow screen.
         const ROWS_BELOW: u16 = 14;
-        const ROWS_BELOW_LONG_NOTES: u16 = 12;
+        const ROWS_BELOW_MIN: u16 = 12;
 
         let columns = columns_in(area);
         let briefing_rows = usize::from(area.height.saturating_sub(ROWS_BELOW));
@@ -131,8 +131,7 @@ impl Briefing<'_> {
         deadlines.truncate(deadline_rows);
 
         // A level cannot be solved without its notes, so they may take the code's rows, and some of the stage's.
-        let notes_rows_max =
-            usize::from(area.height.saturating_sub(ROWS_BELOW_LONG_NOTES)).saturating_sub(deadline_rows);
+        let notes_rows_max = usize::from(area.height.saturating_sub(ROWS_BELOW_MIN)).saturating_sub(deadline_rows);
         let notes = self.notes(columns).filter(|notes| notes.len() <= notes_rows_max).unwrap_or_default();
 
         let notes_and_code_rows = briefing_rows.saturating_sub(deadline_rows).max(1);

@@ -10,7 +10,7 @@ use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{LineBuilder, capped_u16, write};
 
 /// The width from which the buttons are further apart.
-const ROOMY_FROM: u16 = 100;
+const WIDE_GAP_COLUMNS_MIN: u16 = 100;
 const LEFT_MARGIN: u16 = 1;
 
 /// Each button with its place, counted from the top left corner.
@@ -24,11 +24,11 @@ impl ButtonRows {
         }
 
         // A key is drawn with a space on each side, so a small gap is enough.
-        let gap = if columns < ROOMY_FROM { 1 } else { 2 };
+        let gap = if columns < WIDE_GAP_COLUMNS_MIN { 1 } else { 2 };
         let mut next = Position::new(LEFT_MARGIN, 0);
         let mut placed = Vec::new();
         for button in buttons {
-            let width = capped_u16(line(&button, view.appearance).width());
+            let width = capped_u16(button_text(&button, view.appearance).width());
             let is_first_in_row = next.x == LEFT_MARGIN;
             if !is_first_in_row && next.x + width > columns {
                 next = Position::new(LEFT_MARGIN, next.y + 1);
@@ -47,12 +47,12 @@ impl ButtonRows {
         for (place, button) in &self.0 {
             let place = Rect { x: area.x + place.x, y: area.y + place.y, ..*place }.intersection(area);
             view.add_click_target(place, button.action);
-            write(frame, place, &line(button, view.appearance).line());
+            write(frame, place, &button_text(button, view.appearance).line());
         }
     }
 }
 
-fn line(button: &Button, appearance: Appearance) -> LineBuilder {
+fn button_text(button: &Button, appearance: Appearance) -> LineBuilder {
     // Only the arrows need other names in an ASCII terminal. `keys::label` takes a `&'static str`, hence the literals.
     let key = match button.key.as_str() {
         "←" => keys::label("←", appearance.ascii),

@@ -12,6 +12,7 @@ use crate::screens::game::state::Phase;
 use crate::screens::game::{buttons, words};
 
 pub(super) fn win_screen<'a>(input: &GameInput<'a>) -> Win<'a> {
+    // The *moral* is the level's one-sentence lesson, which appears in the banner.
     let moral = input.state.game().level().moral();
     Win {
         is_flawed: false,
@@ -47,8 +48,8 @@ fn notes(input: &GameInput<'_>) -> Vec<Note> {
         notes.push(note("Par", NotePriority::Shortfall, grade.told.clone()));
     }
 
-    // The *moral* is the level's one-sentence lesson, in the banner. It sums up the cause, so with a moral, the full
-    // cause gets a lower priority, and is dropped sooner on a small screen.
+    // The moral already sums up the cause. So if the level has a moral, the full cause gets a lower priority, and is
+    // dropped sooner on a small screen.
     let priority = if game.level().moral().is_some() { NotePriority::Explanation } else { NotePriority::Main };
     notes.push(note("Cause", priority, words::result::cause(game.trace())));
 

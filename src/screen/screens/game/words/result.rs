@@ -76,16 +76,18 @@ fn describe_first_crash(trace: &Trace) -> Option<String> {
 /// reporting "completed". The service already honours keys.`
 pub(crate) fn remedy(run: &RunSpec, fix: &RunFix) -> String {
     let mut sentences = Vec::new();
-    // With several operations, the ID tells them apart, so start with the recipe's first step: "Name the operation".
+    // Only an operation ID can tell two operations apart. So if the run has a second operation, start with the recipe's
+    // first step: "Name the operation".
     if fix.spec.circumstances().iter().any(|circumstance| circumstance.kind() == CircumstanceKind::SecondOperation) {
         sentences.push(recipe::STEPS[0].to_owned());
     }
-    sentences.extend_from_slice(&fix.needed);
+    let change_sentences = &fix.needed;
+    sentences.extend_from_slice(change_sentences);
     sentences.push(closing_remark(run, fix));
     sentences.join(" ")
 }
 
-/// Every fix comes with a general remark. The game has its own in two cases.
+/// The last sentence of the remedy. It is the fix's general remark, unless there is something more specific to say.
 fn closing_remark(run: &RunSpec, fix: &RunFix) -> String {
     if fix.changes_service {
         // The previous sentences ask for a change to the service, so say what the agent can do meanwhile.
@@ -98,8 +100,10 @@ fn closing_remark(run: &RunSpec, fix: &RunFix) -> String {
     fix.closing_remark.to_owned()
 }
 
-/// How slow a resend may be, if the service forgets its keys. A harness resends only during its pin's `key_lifetime`.
-/// If that is 45 s, and the service keeps keys for 60 s, the last resend has 15 s to arrive.
+/// How long a resend can take to arrive before the service has forgotten its key.
+///
+/// A harness resends a pinned key only during the `key_lifetime`. If that lifetime is 45 s, and the service keeps keys
+/// for 60 s, the last resend has 15 s to arrive.
 fn resend_margin(fixed: &RunSpec) -> Option<SimDuration> {
     let pin = fixed.key().pin()?;
     if pin.sends_once() {
@@ -136,23 +140,25 @@ pub(crate) fn near_miss(trace: &Trace) -> Option<String> {
 
 /// The service recognised the key of `request`, and replayed its response. Says whether other timing could have won.
 fn replay_near_miss(trace: &Trace, at: Time, request: MessageId, charge: Option<ChargeId>) -> Option<String> {
-    // Too early: the service would have forgotten the key later.
+    // The key has yet to expire, so the player's repeat arrived too early.
     if let Some(gap) = time_to_deadline(trace, at, DeadlineKind::KeyExpires) {
         return Some(format!("{} arrived {gap} before the key expired.", capitalised_name(trace, request)));
     }
 
-    // A crash can leave a key without a charge. Skip the replay of such a key.
+    // After a crash, the service may have a key but no charge for it. There is then no near miss to describe.
     let effect = trace.ledger().get(charge?.index())?;
     let id = trace.effect_id(effect.id);
     let name = capitalised_name(trace, request);
 
-    // A service locks a key to keep repeats out while it works. If the lock lasts 10 s and the work 30 s, a repeat can
-    // charge again in between, so this one came too late. If the lock outlasts the work, there is no such gap.
+    // While a service works on a request, it locks the key to keep repeats out.
     let contract = &trace.scenario().contract;
     let lock_outlasts_work = contract.lock.holds(contract.processing);
     Some(if lock_outlasts_work {
+        // The key was locked until the work ended, so an earlier repeat would not have won either.
         format!("{name} had the same key as {id}, so the service returned that.")
     } else {
+        // If the lock lasts 10 s and the work 30 s, a repeat between 10 s and 30 s would have won. The player's repeat
+        // arrived after the work had ended.
         format!("{name} arrived {} after {id} was finished.", at.since(effect.at).human())
     })
 }

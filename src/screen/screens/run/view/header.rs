@@ -26,7 +26,8 @@ const TITLE_MARGINS: usize = 5;
 pub(super) fn minimums(input: &RunInput<'_>, columns: u16) -> Minimums {
     let title_rows = u16::from(title(input, columns).is_some());
     let selector_rows = if has_selectors(input) { selectors::ROWS } else { 0 };
-    // The conditions are the circumstances and the name of the service.
+    // The *conditions* are the circumstances and the name of the service. They are drawn just below the header, in the
+    // row that the layout calls `above_text`.
     let condition_rows = u16::from(has_selectors(input) && selectors::has_conditions(input.view));
     Minimums { header: title_rows + selector_rows, above_text: condition_rows, ..Minimums::default() }
 }
@@ -72,13 +73,13 @@ fn title(input: &RunInput<'_>, columns: u16) -> Option<String> {
     })
 }
 
-/// The bar's right corner has a label, such as "paused", or else the fixes that the lesson has tried, such as `× naive
-/// retry`.
+/// The bar's right corner has a label, such as "paused". Without a label, the corner lists the *fixes*: the strategies
+/// that the lesson has tried so far, such as `× naive retry`.
 fn draw_title_bar(frame: &mut Frame<'_>, row: Rect, input: &RunInput<'_>, title: &str) {
     let label = corner_label(input, row.width).unwrap_or_default();
     chrome::title_bar(frame, row, input.view, title, &label);
 
-    // Kiosk mode, in which the pages turn by themselves, never shows the fixes.
+    // Autoplay, in which the pages turn by themselves, never shows the fixes.
     let is_corner_free = label.is_empty() && !input.page.is_autoplay;
     let corner_columns = usize::from(row.width).saturating_sub(width(title) + TITLE_MARGINS);
     if is_corner_free && let Some(fixes) = input.state.earlier_fixes.line(input.page, corner_columns) {

@@ -1,5 +1,8 @@
-//! The run screen is a stack of horizontal *bands*. This one is above the stage, and holds a caption or a lesson page's
-//! text, and a code listing if one is asked for.
+//! The run screen is a stack of horizontal *bands*. This file draws the band above the stage. It holds a caption or a
+//! lesson page's text, and a code listing if one is asked for.
+//!
+//! The code goes beside the text if it fits there, and otherwise below. The exception is a *snippet*: a listing of only
+//! a few lines on a lesson page. A snippet always goes below the text, and its long lines are wrapped.
 //!
 //! ```text
 //!  Code beside the text          Code below the text
@@ -11,7 +14,7 @@
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect, Size};
 use ratatui::text::Line;
-use retryscope_core::internal::lesson::FOLDED_LINES_MAX;
+use retryscope_core::internal::lesson::FOLDED_LINES_MAX as SNIPPET_LINES_MAX;
 
 use super::layout::{Band, Bands, Minimums};
 use super::{RunInput, narration};
@@ -77,8 +80,7 @@ impl TextBand {
         Self { block, text_columns: columns, listing, voting_line, is_voting_line_required }
     }
 
-    /// Adds this band's minimum heights to those of the other bands. A lesson page reserves the rows of its final text
-    /// from the start, so that the stage does not move when that text appears.
+    /// Adds this band's minimum heights to those of the other bands.
     pub(super) fn reserve_rows(&self, others: Minimums) -> Minimums {
         let text = capped_u16(self.block.required_rows());
         let text_with_code = match self.listing {
@@ -91,9 +93,10 @@ impl TextBand {
     }
 
     pub(super) fn draw(mut self, frame: &mut Frame<'_>, bands: &Bands, input: &RunInput<'_>, scene: &Scene<'_>) {
-        // While a page's run plays, an interim text is shown. The page's final text and code appear at the end.
-        let has_room_for_tall_headline = self.block.is_tall;
-        if let Some(interim) = page::interim_text(has_room_for_tall_headline, input.page, scene, self.text_columns) {
+        // While a lesson page's run plays, an interim text replaces the page's final text and code. The rows were
+        // reserved for the final text, so the stage does not move when that text appears.
+        // The interim text may have a tall headline only if the final text may.
+        if let Some(interim) = page::interim_text(self.block.is_tall, input.page, scene, self.text_columns) {
             self.block = interim;
             self.listing = None;
             self.voting_line = None;
@@ -104,7 +107,7 @@ impl TextBand {
             Some(Listing { placement: Placement::BelowText, size, .. }) => size.height,
             _ => 0,
         };
-        let would_touch_stage = bands.area(Band::BelowText).is_empty() && code_rows_below == 0;
+        let would_touch_stage = bands.area(Band::GapBelowText).is_empty() && code_rows_below == 0;
         let blank_rows = u16::from(would_touch_stage);
         self.block.fit(band.height.saturating_sub(code_rows_below + blank_rows));
 
@@ -122,8 +125,8 @@ impl TextBand {
             };
             // No row is reserved for the listing's title. It gets one only if the area has a row to spare.
             let height = area.height.min(size.height + 1);
-            // A listing that is cut off shows the number of hidden lines at its right edge. Keep that edge near the
-            // code.
+            // A listing that is cut off shows the number of hidden lines at its right edge. Limit the width, so that
+            // this number stays near the code in a wide window.
             let width = area.width.min(size.width.max(CODE_COLUMNS_USUAL));
             code::draw(frame, Rect { height, width, ..area }, scene.appearance, code);
         }
@@ -131,29 +134,30 @@ impl TextBand {
 }
 
 impl Listing {
-    /// Places the code beside the text if it fits there. A lesson page's short snippet always goes below the text.
+    /// Measures the code, and decides whether it goes beside or below the text.
     fn new(code: CodeView, input: &RunInput<'_>, band_columns: u16) -> Self {
         // Outside a lesson, code is generated from the settings. It gets a minimum width, so that the text beside it
         // stays in place when the strategy changes.
         let is_generated = !input.view.is_lesson_page();
         let size = code::size(&code, is_generated);
 
-        // This counts the lines after folding, so code that `code_to_show` has lengthened may no longer be a snippet.
-        let is_snippet = input.view.is_lesson_page() && usize::from(size.height) <= FOLDED_LINES_MAX;
+        // Long lines have already been wrapped. A snippet that has grown past the limit is placed like any other
+        // listing.
+        let is_snippet = input.view.is_lesson_page() && usize::from(size.height) <= SNIPPET_LINES_MAX;
         let fits_beside = size.height > 0 && TEXT_COLUMNS_MIN + size.width <= band_columns;
         let placement = if fits_beside && !is_snippet { Placement::BesideText } else { Placement::BelowText };
         Self { code, size, placement }
     }
 }
 
-/// The code listing, if one is asked for. In a lesson page's short snippet, long lines are folded to fit the window.
+/// The code listing, if one is asked for. A snippet's long lines are wrapped to fit the window.
 fn code_to_show(screen: Rect, input: &RunInput<'_>, scene: &Scene<'_>) -> Option<CodeView> {
     if !input.page.shows_code || input.page.is_playing_answer {
         return None;
     }
 
     let mut code = input.state.code(input.page.lesson_on_screen(), input.view.grid, &scene.snapshot)?;
-    if input.view.is_lesson_page() && code.lines.len() <= FOLDED_LINES_MAX {
+    if input.view.is_lesson_page() && code.lines.len() <= SNIPPET_LINES_MAX {
         let columns = columns_in(content_area(screen)).saturating_sub(code::MARKER_COLUMNS);
         code.lines = code.lines.iter().flat_map(|line| code::break_wide_line(line, columns)).collect();
     }

@@ -1,9 +1,9 @@
 //! The state of the map tab, which shows how the outcome of a run depends on two of its parameters.
 //!
 //! The *current run* is the scenario that the user has open. Each *cell* of the map is that scenario with one value of
-//! the x parameter and one of the y parameter. For example, the timeout runs across and the delay of the late request
-//! runs up, so the map shows the boundary beyond which a retry causes a duplicate. The cells are simulated in the
-//! background, and the cursor selects one of them.
+//! the x parameter and one of the y parameter. For example, x is the timeout, and y is the delay of the late request.
+//! The map then shows the boundary beyond which a retry causes a duplicate. The cells are simulated in the background,
+//! and the cursor selects one of them.
 //!
 //! A cell is *blank* (`None`) if its run has too many events, or has a *caveat*: a problem that the number of charges
 //! does not show, such as a request that is still in flight when the run ends.
@@ -125,8 +125,8 @@ impl HeatMap {
     /// some kind. A uniform map shows no boundary, so the view replaces it with a sentence.
     pub(crate) fn uniform_outcomes(&self) -> Option<Vec<OutcomeKind>> {
         let map = self.task.latest.as_ref()?;
-        // `cells` holds only the cells that have been computed so far.
         let cells_with_outcome = map.counts.all();
+        // `map.cells` holds only the cells that have been computed so far.
         let has_blank_cell = cells_with_outcome != map.cells.len() as u64;
         if has_blank_cell {
             return None;

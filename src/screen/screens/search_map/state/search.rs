@@ -132,6 +132,7 @@ impl Search {
 
     /// The findings so far, if any. [`Self::is_too_large`] tells a refused search from one that has only just started.
     pub(crate) fn findings(&self) -> Option<&Findings> {
+        // `latest` is `None` until the search publishes something, and `Some(None)` if the search was too large.
         self.task.latest.as_ref()?.as_ref()
     }
 

@@ -100,7 +100,8 @@ fn draw_results(
     let headline_rows = wrap(&headline, chrome::headline_columns(area)).len();
     let spare_rows = usize::from(area.height).saturating_sub(headline_rows + details.len() + notes.len());
 
-    // Spare rows go to the chart, and then to an optional sentence for a strategy that fails on several assumptions.
+    // Spare rows go to the chart first. If the strategy makes several wrong assumptions, any rows that are still left
+    // go to a sentence about the assumptions after the first.
     let chart = whole_or_nothing(chart(appearance, search, columns), spare_rows);
     if let Some(sentence) = search.conclusion().and_then(verdict::further_failed_assumptions) {
         let lines = wrapped(appearance, StyleRole::Text, &sentence, columns);

@@ -75,14 +75,14 @@ fn draw_with_outcome(
 ) {
     let appearance = input.view.appearance;
     let scenario = run.scenario();
-    let outcome = if caveat.is_some() { WITH_CAVEAT } else { outcome_style(kind) };
+    let look = if caveat.is_some() { WITH_CAVEAT } else { outcome_style(kind) };
     let counts = tally.charged_each(scenario);
     let number = joined_counts(&counts);
     let with_noun = scenario.task.effect().counted_each(&counts);
 
     // An alarm fills the whole cell. Without colours, that fill is all that sets a wrong outcome apart.
-    let is_alarm = outcome.role == StyleRole::Bad || (appearance.theme == Theme::Mono && is_wrong(kind));
-    let roles = if is_alarm { [StyleRole::Alarm; 3] } else { [StyleRole::Dim, outcome.role, StyleRole::Text] };
+    let is_alarm = look.role == StyleRole::Bad || (appearance.theme == Theme::Mono && is_wrong(kind));
+    let roles = if is_alarm { [StyleRole::Alarm; 3] } else { [StyleRole::Dim, look.role, StyleRole::Text] };
     let [outcome_row_style, count_style, report_style] = roles.map(|role| appearance.style(role));
     if is_alarm {
         pane::fill(frame, area, " ", count_style);
@@ -97,16 +97,17 @@ fn draw_with_outcome(
     let mut count_labels = if is_count_enough(kind, caveat) {
         vec![count_label(appearance, kind, &with_noun), count_label(appearance, kind, &number)]
     } else {
-        let glyph = appearance.glyph(outcome.glyph);
+        let glyph = appearance.glyph(look.glyph);
         vec![format!("{glyph} {with_noun}"), format!("{glyph}{with_noun}"), format!("{glyph} {number}")]
     };
 
-    // Three rows can be centred only in an odd height. With two rows, a problem follows the count if it fits.
+    // The outcome gets its own row only if three rows can be centred, which needs an odd height. Otherwise, if the run
+    // has a problem, the outcome's label follows the count.
     let has_outcome_row = text_area.height >= 3 && text_area.height % 2 == 1;
     let has_problem = kind != OutcomeKind::Right || caveat.is_some();
     if has_problem && !has_outcome_row {
         let longest_count = &count_labels[0];
-        let with_outcome = outcome_labels.map(|outcome| format!("{longest_count}: {outcome}"));
+        let with_outcome = outcome_labels.map(|label| format!("{longest_count}: {label}"));
         count_labels = with_outcome.into_iter().chain(count_labels).collect();
     }
 

@@ -5,7 +5,13 @@
 //!  All 16 runs report "completed", and 7 end in a duplicate.                   totals
 //! ```
 //!
-//! That headline is used only if the table proves it. Any other table has its totals as the headline.
+//! That headline is used only if the table proves it. Any other table has its totals as the headline, and up to two
+//! more lines:
+//!
+//! ```text
+//!  In each run, the agent restarts.                                            circumstances
+//!  Column 5 has up to 6 attempts (not 3).                                      retry settings
+//! ```
 
 use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::spec::Policy;
@@ -45,17 +51,22 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     }
 }
 
-/// Adds the circumstances below a lesson page's own text. If that text is only a headline, and all runs report the
-/// same, the totals come first: `All 16 runs report "completed", …`.
+/// Adds to a lesson page's own text: first the totals, if they belong there, and then the circumstances.
 pub(super) fn add_to_page(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
-    if super::says_all_runs_report_same(input) && input.lesson.staging().headline.is_some() {
+    // The summary says `All 16 runs report "completed", …` if that is true and the page has no sentences of its own.
+    let should_state_common_report = super::says_all_runs_report_same(input);
+    // A page without a headline has its totals below the table instead.
+    if should_state_common_report && input.lesson.staging().headline.is_some() {
         add_totals(text, input, columns);
     }
     text.add(Priority::Required, circumstances::line(input.view, "In each run,", columns));
 }
 
 fn add_totals(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
-    page::add_sentences(text, input, &[Text::new(&totals_sentence(input, usize::MAX))], StyleRole::Title, columns);
+    // The sentence is wrapped here, so it never has to be shortened.
+    let unlimited_columns = usize::MAX;
+    let sentence = totals_sentence(input, unlimited_columns);
+    page::add_sentences(text, input, &[Text::new(&sentence)], StyleRole::Title, columns);
 }
 
 /// The column of the pinned key, if the table has the standard runs and no other strategy is right in all of them.
@@ -102,9 +113,8 @@ pub(super) fn totals_sentence(input: &PageInput<'_>, columns: usize) -> String {
     let runs = counts.all();
     let duplicates = grid.cells().filter(|cell| has_duplicate(grid, *cell)).count() as u64;
 
-    if super::says_all_runs_report_same(input)
-        && let Some(report) = grid.common_report()
-    {
+    let should_state_common_report = super::says_all_runs_report_same(input);
+    if should_state_common_report && let Some(report) = grid.common_report() {
         let duplicates = match duplicates {
             0 if has_late_request(grid) => "none has a duplicate so far".to_owned(),
             0 => "none ends in a duplicate".to_owned(),

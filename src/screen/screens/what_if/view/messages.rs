@@ -47,8 +47,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, body: Rect, input: &ViewInput<'_>, fau
 
     let list_columns = (body.width / 3).clamp(LIST_COLUMNS_MIN, LIST_COLUMNS_MAX) - DIVIDER_COLUMNS;
     let scenes = runs.traces().map(|trace| comparison::scene(input, trace)).collect();
-    let area_left_for_list = draw_runs(frame, body, list_columns, scenes);
-    draw_options(frame, area_left_for_list, input, faults);
+    let list_area = draw_runs(frame, body, list_columns, scenes);
+    draw_options(frame, list_area, input, faults);
 }
 
 fn selected_message_name(trace: &Trace, faults: &WhatIf) -> String {

@@ -177,6 +177,7 @@ fn scenario_of_cell(base: &Scenario, n: usize, contract: &Contract) -> Scenario 
 
 fn search(scenario: &Scenario, publisher: &Publisher<Vec<Page>>) -> Findings {
     let mut search = Exploration::new(scenario, bounds(), Forbid::USUAL.to_vec());
+    // `advance` does the next part of the search, and returns whether any work remains.
     while !publisher.is_stopped() && search.advance(SEARCH_CHUNKS_PER_STEP, || publisher.is_stopped()) {}
     search.findings().clone()
 }

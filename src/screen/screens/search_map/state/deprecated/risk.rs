@@ -1,4 +1,4 @@
-//! The share of continuations that end in a duplicate, along a run. Only library users still need it.
+//! For each moment of a run, the share of continuations that end in a duplicate. Only library users still need it.
 //!
 //! A *continuation* is one way in which the run could go on from a given moment, with or without further faults.
 
@@ -24,6 +24,7 @@ pub struct RiskLane {
 
 /// The bounds of the continuations.
 pub fn bounds() -> Bounds {
+    // With `pauses: 0`, the lengths of jittered backoffs are not varied. They come from the scenario's seed.
     Bounds { faults: 2, pauses: 0, ..Bounds::default() }
 }
 

@@ -21,8 +21,8 @@ pub(super) fn axis_through(scenario: &Scenario, parameter: Parameter, cells: usi
     axis
 }
 
-/// At most `cells` evenly spaced round values, from the parameter's minimum to its default end, or to a third beyond
-/// `current_value` if that is more.
+/// At most `cells` evenly spaced round values, starting from the parameter's minimum. The axis aims to reach the
+/// parameter's default end, or a third beyond `current_value` if that is more. Rounding can take it further.
 ///
 /// For example, the timeout's default end is 120 s. So a timeout of 30 s and 25 cells give
 /// 5 s, 10 s, and so on up to 125 s.

@@ -59,6 +59,7 @@ fn result_sentence(forbidden_label: &str, findings: &Findings, conclusion: &Conc
             format!("{} of {combinations} {verb} in {forbidden_label}.", thousands(findings.forbidden))
         }
         Trigger::Exhaustion => format!("If every attempt fails, the run ends in {forbidden_label}."),
+        // The service refuses this client even without a fault, as when a required key is missing.
         Trigger::Witness if conclusion.assumptions.never_works() => "This client never takes effect.".to_owned(),
         trigger => format!("{} ends in {forbidden_label}.", capital(coverage::event_of(trigger))),
     }

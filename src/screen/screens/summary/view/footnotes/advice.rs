@@ -54,7 +54,8 @@ fn add_next_step(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, sc
         Some(lesson) if lesson.has_recipe() => return,
         // A tall window keeps blank rows around the table. This line must not take them, so it has the lowest priority.
         None if screen_rows >= HEIGHT_FOR_BLANK_ROWS => Priority::Spacing,
-        // A short window has no such rows to protect, and a lesson without a recipe page names the command here.
+        // A short window has no blank rows to protect. In a lesson without a recipe page, this line is needed to name
+        // the command.
         _ => Priority::Required,
     };
     text.add(priority, prose(input.view.appearance, StyleRole::Text, recipe::STARTER_HINT, columns));

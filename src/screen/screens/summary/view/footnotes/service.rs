@@ -21,6 +21,8 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, s
 
     if !input.view.is_lesson_page() {
         let scenario = &input.view.grid.base;
+        // For example: "The same idempotency key reused for another amount: charged again." If the effect is not a
+        // charge, `substitute_nouns` adapts the wording.
         let key_reuse_sentence = scenario.task.effect().substitute_nouns(&key_reuse(&scenario.contract));
         text.add(Priority::Required, wrapped(input.view.appearance, StyleRole::Dim, &key_reuse_sentence, columns));
     }

@@ -23,10 +23,11 @@ use crate::widgets::pane::{Border, fill};
 impl Table {
     pub(crate) fn draw(&self, frame: &mut Frame<'_>, input: &PageInput<'_>) {
         let appearance = input.view.appearance;
-        // While the runs play, marks would give the end away. Of a lesson's summaries, only the last has a cursor.
         let is_playing = input.view.clock.summary_playback_time.is_some();
+        // In a lesson, only the last summary has a cursor.
         let has_cursor = !input.view.is_lesson_page() || input.is_selectable_summary();
         let cursor = if has_cursor && !is_playing { Some(input.view.grid.cursor()) } else { None };
+        // While the runs play, marks would give the end away.
         let marked = if is_playing { Vec::new() } else { self.marked_cells(input) };
 
         self.draw_lines(frame, appearance);
@@ -138,7 +139,7 @@ impl Table {
         for fault in self.fault_range.clone() {
             let cell = self.area_of(Cell { strategy: self.strategy_range.start, fault });
             let middle = skip_rows(cell, usize::from(cell.height.saturating_sub(1) / 2));
-            // On the narrowest phones, the names have no margin.
+            // In the narrowest windows, the names have no margin.
             let margin = u16::from(self.names_width >= FAULT_NAMES_WIDTH_MIN);
             let row = Rect { x: self.area.x + margin, width: self.names_width - margin, ..middle };
 
