@@ -53,7 +53,7 @@ pub fn run(program: &mut impl Program, choice: ThemeChoice) -> Result<u8, termin
 /// if the terminal supports that.
 pub fn run_walkthrough(runtime: &mut Runtime, choice: ThemeChoice) -> Result<u8, terminal::Error> {
     // If the user's strategy crashes or rewords its retry, the preset strategies do too.
-    runtime.app_mut().share_circumstances();
+    runtime.app_mut().share_crash_and_rewording();
     runtime.app_mut().start_motion();
     terminal::run_with(runtime, choice, &Runtime::EXTENSIONS)
 }

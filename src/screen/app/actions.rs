@@ -13,7 +13,9 @@ use crate::screens::reply::SaveRequest;
 
 impl App {
     pub(super) fn act(&mut self, action: Action) {
-        self.end_clicker_return_if_exploring(action);
+        // Esc on a lesson page opens the page's run. That may be an accident, so at first PgDn leads back to the page.
+        // Once the speaker starts exploring the run, PgDn gets its usual meaning back.
+        self.restore_usual_keys_if_exploring(action);
 
         // A run that is observed from a real client gives some keys another meaning.
         if self.act_on_observed(action) {
@@ -30,12 +32,12 @@ impl App {
         }
 
         let game_time_before = self.current_game().map(Game::now);
-        // `Layer::Place` is the screen itself, as opposed to a popup over it.
-        let is_handled = self.offer_to_layer(Layer::Place(self.view()), action);
+        let is_handled = self.offer_to_layer(Layer::Screen(self.view()), action);
         if !is_handled {
             return self.apply_shared_action(action);
         }
 
+        // In the game, a move makes the clock jump ahead. Animate the time that the move has skipped.
         let may_be_game_move = matches!(action, Action::Open | Action::Nth(_) | Action::JumpToEvent(_));
         if may_be_game_move && let Some(start) = game_time_before {
             self.animate_game_move(start);
@@ -58,14 +60,12 @@ impl App {
             Action::End => self.seek(self.end_on_screen()),
             Action::Play => self.toggle_playback(),
             Action::Replay => self.replay(),
-            Action::Speed(way) => self.change_speed(way),
+            Action::Speed(direction) => self.change_speed(direction),
+            // Shows or hides the events after the time on the clock.
             Action::Future => self.future = !self.future,
             Action::Code => self.place.run.shows_code = !self.place.run.shows_code,
-            Action::Contract(way) => self.cycle_contract(way),
-            Action::ResetContract => {
-                let [scenario_as_opened, _as_edited] = &self.place.grid.own;
-                self.switch_contract(scenario_as_opened.contract.clone());
-            }
+            Action::Contract(direction) => self.cycle_contract(direction),
+            Action::ResetContract => self.switch_contract(self.grid().scenario_as_opened().contract.clone()),
             Action::Theme => self.look.theme = self.look.theme.next(),
             Action::Notes => self.notes = !self.notes,
             Action::LargeType => self.toggle_type_size(),

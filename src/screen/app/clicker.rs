@@ -20,7 +20,7 @@ impl App {
     pub(super) fn clicker_command(&self, key: KeyCode, action: Option<Action>) -> Option<Command> {
         // PgUp turns back within a popup. On the popup's first page, it closes the popup instead.
         if self.has_popup() {
-            let closes = key == KeyCode::PageUp && self.is_on_page() && self.is_popup_on_first_page();
+            let closes = key == KeyCode::PageUp && self.is_on_lesson_page() && self.is_popup_on_first_page();
             return closes.then_some(Command::InPopup(Action::Close));
         }
 
@@ -48,7 +48,7 @@ impl App {
     }
 
     /// A user who explores the run after Esc has left the page on purpose, so the keys get their usual meaning back.
-    pub(super) fn end_clicker_return_if_exploring(&mut self, action: Action) {
+    pub(super) fn restore_usual_keys_if_exploring(&mut self, action: Action) {
         // An arrow steps the run's clock, but in the middle of a talk the speaker probably meant to turn the page.
         let may_mean_page_turn = matches!(action, Action::StepClock(_)) && self.is_mid_talk();
         if self.place.origin.is_escape_from_page() && action.explores_run() && !may_mean_page_turn {

@@ -14,13 +14,12 @@ impl App {
     /// mainly text to read or copy, such as a slide or the result of Advice, are not clickable.
     pub(crate) fn is_clickable(&self) -> bool {
         match self.layer() {
-            // `Place` is a screen with no popup over it.
-            Layer::Place(View::Page) => self.slide().is_none(),
-            Layer::Place(View::Advice) => !self.shows_advice_result(),
+            Layer::Screen(View::Page) => self.slide().is_none(),
+            Layer::Screen(View::Advice) => !self.shows_advice_result(),
             // A host may want to copy the room's address.
-            Layer::Place(View::Levels) => !self.is_hosting_seats(),
-            Layer::Place(View::Incidents | View::Why | View::Search | View::Editor) => false,
-            Layer::Place(_) => true,
+            Layer::Screen(View::Levels) => !self.is_hosting_seats(),
+            Layer::Screen(View::Incidents | View::Why | View::Search | View::Editor) => false,
+            Layer::Screen(_) => true,
             // Of the layers that cover a screen, only the menu takes clicks.
             layer => matches!(layer, Layer::Modal(Modal::Menu { .. })),
         }
@@ -61,7 +60,7 @@ impl App {
 
         self.finish_playback();
         // Only the lesson's last summary lets the user select a run. From an earlier one, go to a summary that does.
-        if self.is_on_page() && !self.is_on_selectable_summary() {
+        if self.is_on_lesson_page() && !self.is_on_selectable_summary() {
             self.act(Action::Summary);
         }
         self.move_summary_cursor_to(cell);

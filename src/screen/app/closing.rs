@@ -9,8 +9,8 @@
 //! 0  the lesson's page
 //! ```
 //!
-//! `Action::Quiz` closes only the old quiz, so the highest of these places that stays open is 1. For `Action::Lesson`
-//! it is 0, so that action would also discard the edit.
+//! `Action::Quiz` starts a new quiz, and first closes the old quiz. The highest place that stays open then has depth
+//! 1. `Action::Lesson` returns to depth 0, so it would also discard the edit.
 //!
 //! A *prepared answer* is an advanced chapter of the lesson, for a question from the audience. Like a quiz, it opens
 //! as a place of its own.
@@ -31,7 +31,7 @@ impl App {
                 self.stack_depth_after_opening_chapter(chapter)
             }
             Command::Choose(Target::AllPreparedAnswers) => {
-                self.stack_depth_after_opening_chapter(self.main_lesson().advanced_chapters().start)
+                self.stack_depth_after_opening_chapter(self.lesson_ignoring_quiz().advanced_chapters().start)
             }
             Command::BackToPage => self.depth_of_nearest(View::Page, self.depth()),
             _ => self.depth(),
@@ -65,11 +65,11 @@ impl App {
         }
     }
 
-    /// Opening a chapter first closes any quiz or prepared answer. A prepared answer then opens over the remaining
-    /// places, and any other chapter returns to the lesson's page.
+    /// Opening a chapter first closes any open quiz or prepared answer. If the new chapter is itself a prepared
+    /// answer, it opens over the remaining places. For any other chapter, the app returns to the lesson's page.
     fn stack_depth_after_opening_chapter(&self, chapter: usize) -> usize {
         let depth = self.depth_below(|origin| origin.is_quiz() || origin.is_prepared_answer());
-        let is_prepared_answer = self.main_lesson().advanced_chapters().contains(&chapter);
+        let is_prepared_answer = self.lesson_ignoring_quiz().advanced_chapters().contains(&chapter);
         if is_prepared_answer { depth } else { self.depth_of_nearest(View::Page, depth) }
     }
 

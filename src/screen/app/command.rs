@@ -17,8 +17,9 @@ use crate::screens::{audience_questions, details, menu};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Command {
-    /// Does only what every key does: stops autoplay, and closes the blank screen or the join screen for phones.
-    AnyKey,
+    /// A key that has no action here, or whose action is ignored. Like any key, it stops autoplay, and closes the
+    /// blank screen or the join screen for phones.
+    UnboundKey,
     /// Removes a prompt, a message or the presenter's notes.
     DismissNotice,
     /// An action that stays within a popup, such as moving down the menu.
@@ -53,22 +54,22 @@ impl Command {
 impl App {
     /// `action` is `None` for an unbound key. A popup that passes the action on is closed here.
     pub(super) fn resolve(&mut self, action: Option<Action>) -> Command {
-        let Some(action) = action else { return Command::AnyKey };
+        let Some(action) = action else { return Command::UnboundKey };
         // Quitting, interrupting and suspending work under any popup, and during autoplay.
         if action.control_flow() != ControlFlow::Continue {
             return Command::Act(action);
         }
-        if action == Action::Close && self.has_notice() {
+        if action == Action::Close && self.escape_only_dismisses_notice() {
             return Command::DismissNotice;
         }
         if self.is_autoplaying() {
-            return Command::AnyKey;
+            return Command::UnboundKey;
         }
 
         match self.layer() {
-            Layer::Blank => Command::AnyKey,
+            Layer::Blank => Command::UnboundKey,
             Layer::Join => self.resolve_on_join_screen(action),
-            Layer::Place(_) => match self.action_on_page(action) {
+            Layer::Screen(_) => match self.action_on_page(action) {
                 Action::FirstPage if self.home_restarts() => Command::RestartLesson,
                 action => Command::Act(action),
             },
@@ -84,8 +85,9 @@ impl App {
             }
             // The key that opened this screen now switches to another address.
             Action::ShowJoinAddress if self.has_address_choice() => Command::Act(action),
+            // `r` usually replays a run. On the join screen of a resumed workshop, it means "start afresh".
             Action::Replay if self.has_workshop_just_resumed() => Command::DiscardWorkshop,
-            _ => Command::AnyKey,
+            _ => Command::UnboundKey,
         }
     }
 
@@ -97,8 +99,8 @@ impl App {
             return true;
         }
 
-        // A jump happens without confirmation, so a stray Home could disturb an audience's vote. In that case, even
-        // the first press counts as a restart, for which the app asks first.
+        // The jump needs no confirmation, so a stray Home could disturb an audience's vote. If the jump would do so,
+        // even the first press counts as a restart, because the app asks before it restarts.
         let is_quiz = lesson.is_taking_quiz();
         let jump_disturbs_vote = match lesson.page().kind {
             // Leaving a lesson's question closes its vote. In a quiz, the host may move freely among the questions.

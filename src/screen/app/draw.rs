@@ -28,8 +28,8 @@ pub(super) fn annotated(app: &App, (width, height): (u16, u16)) -> (Picture, Ann
     (picture, view.annotations.unwrap_or_default().into_inner())
 }
 
-/// Like [`draw`], with the headline in double size if the terminal, the user and its length allow that. Returns the
-/// upper one of the two rows that the terminal must then double.
+/// Like [`draw`], but the headline is in double size if it fits, and if the terminal and the user allow that. Returns
+/// the upper of the two rows that the terminal must then double.
 pub(crate) fn draw_with_double_headline(frame: &mut Frame<'_>, app: &App) -> Option<u16> {
     let headline = draw_in_normal_size(frame, app, &app.view_input(frame.area()))?;
     if !app.allows_double_headline() {
@@ -49,12 +49,12 @@ fn draw_in_normal_size(frame: &mut Frame<'_>, app: &App, view: &ViewInput<'_>) -
 
     let (min_width, min_height) = SIZE_MIN;
     let is_too_small = area.width < min_width || area.height < min_height;
+    // A speaker can blank the screen for a pause. A blank screen fits any size.
     if is_too_small && app.layer() != Layer::Blank {
         draw_too_small_notice(frame, area, appearance);
     } else {
         app.draw_layer(frame, area, app.layer(), view);
     }
-    // This does nothing unless the appearance is limited to ASCII.
     replace_non_ascii_if_needed(frame, appearance);
 
     // The view has marked the cells of its headline. This removes the marks, and returns their area.

@@ -1,20 +1,18 @@
-//! Where Esc leads. The first rule that applies decides, and the key, the help and the key bar all follow it.
+//! Decides what Esc does. The help and the key bar describe Esc from the same rules.
 //!
-//! 1. The help, the details or a value that is being typed closes. Those take the key before it gets here.
-//! 2. A prompt, a message or the presenter's notes disappear: [`App::has_notice`]. A *seat*, which is the app in a
-//!    participant's browser, skips this rule, because its button for Esc names the destination.
-//! 3. The menu closes, or the speaker's list of prepared answers. Either list is a [`Modal`].
-//! 4. The screen uses the key itself, to stop a search or the grading of a fix, or to go from the result of Advice back
-//!    towards its questions.
-//! 5. The screen closes, and the screen from which it was opened returns as it was left. Open screens form a stack of
-//!    [`Place`]s. The module `risk` asks first if closing would discard edits or answers, or end a vote.
-//! 6. The first screen, which the command has opened, stays. Only a run of `import` returns to the list of findings.
+//! The help, a run's details and a text field handle Esc themselves. Everywhere else, the first rule that applies
+//! decides:
 //!
-//! A talk has two exceptions. The first comes before rule 5, and the second replaces rule 6.
+//! 1. If a list such as the menu is open, Esc closes the list.
+//! 2. If the previous key jumped to another page of the lesson, as `End` does, Esc undoes the jump.
+//! 3. If the screen has a use for Esc, such as stopping a search, Esc does that.
+//! 4. If the screen was opened from another screen, Esc returns there. Open screens form a stack of [`Place`]s.
+//! 5. On a lesson page, Esc opens the page's run for exploring.
+//! 6. If the run was opened from the list of findings of `retryscope import`, Esc returns to that list.
+//! 7. Otherwise the screen stays open.
 //!
-//! - Directly after a jump to another page, as by `End`, Esc undoes the jump. Only then is `talk.before_jump` set.
-//! - If the lesson is the first screen, Esc on a page opens that page's run for exploring. A second Esc returns
-//!   by rule 5.
+//! A *notice* is a prompt, a message or the presenter's notes. While a notice is shown, Esc usually just dismisses the
+//! notice instead of following these rules. [`App::escape_only_dismisses_notice`] decides that.
 
 use super::command::Command;
 use super::{App, Modal, Opener, Origin, Place, View};
@@ -36,17 +34,20 @@ pub(super) enum Escape {
 }
 
 impl App {
-    /// Whether Esc has a prompt, a message or the notes to dismiss (rule 2).
-    pub(super) fn has_notice(&self) -> bool {
+    pub(super) fn escape_only_dismisses_notice(&self) -> bool {
+        // In a seat, Esc is a button whose label names a destination. The button must go there at the first tap.
+        if self.is_seat() {
+            return false;
+        }
         // After "Press Esc again", Esc confirms the prompt.
-        if self.is_seat() || self.is_awaiting_confirmation_of(Command::Act(Action::Close)) {
+        if self.is_awaiting_confirmation_of(Command::Act(Action::Close)) {
             return false;
         }
         // Esc declines the prompts to quit and to discard a resumed workshop, even over the menu.
         if self.is_asking_to_quit() || self.is_awaiting_confirmation_of(Command::DiscardWorkshop) {
             return true;
         }
-        // One press closes the menu or undoes a jump, and removes any message as well.
+        // If there is a list to close or a jump to undo, Esc does so at once. Any message disappears at the same time.
         if self.has_popup() || self.talk.before_jump.is_some() {
             return false;
         }
@@ -65,26 +66,23 @@ impl App {
         }
     }
 
-    /// What Esc does from rule 3 on. `None` if the screen stays.
+    /// Applies the numbered rules above. Returns `None` if Esc does nothing.
     pub(super) fn next_escape(&self) -> Option<Escape> {
         if let Some(modal) = self.modal {
             return Some(Escape::CloseList(modal));
         }
-        let search_screen = &self.evidence;
         match (self.view(), self.place_below()) {
-            // Rule 4, and the jump in a talk.
             (View::Page, _) if self.talk.before_jump.is_some() => Some(Escape::UndoJump),
-            (View::Search, _) if search_screen.task().is_running() => Some(Escape::StopSearch),
+            (View::Search, _) if self.search_screen().task().is_running() => Some(Escape::StopSearch),
             (View::Game | View::Fix, _) if self.is_grading_submission() => Some(Escape::StopGrading),
             (View::Advice, _) if self.shows_advice_result() => Some(Escape::PreviousAdvicePage),
 
-            // Rule 5.
             (_, Some(below)) => Some(Escape::Back(below.view())),
 
-            // Rule 6: nothing is below, so this is the first screen.
+            // In the remaining arms, no screen is below this one.
             (View::Page, None) => Some(Escape::ExplorePage),
-            // Another crate has set the public field `App::screen`, which changes `self.view()` but not the stack.
-            // Return to the screen that the stack has.
+            // A caller of the library can show another screen by assigning to `App::screen`. `view` is then that
+            // screen, and `self.place` is still the previous screen, to which Esc returns.
             (view, None) if view != self.place.view() => Some(Escape::Back(self.place.view())),
             (_, None) => (self.opener == Opener::Findings).then_some(Escape::BackToFindings),
         }
@@ -95,8 +93,7 @@ impl App {
             Some(Escape::CloseList(_)) => self.modal = None,
             Some(Escape::UndoJump) => self.undo_jump(),
             Some(Escape::StopSearch) => {
-                let search_screen = &mut self.evidence;
-                _ = search_screen.stop();
+                _ = self.search_screen_mut().stop();
             }
             Some(Escape::StopGrading) => self.analysis.challenges.grading.cancel_submission(),
             Some(Escape::PreviousAdvicePage) => self.analysis.advising.iter_mut().for_each(AdviceState::go_back),
@@ -122,6 +119,7 @@ impl App {
             Escape::ExplorePage if self.shows_summary() => "explore: open any run",
             Escape::ExplorePage => "explore this run yourself",
             Escape::BackToFindings => "go back to the findings",
+            // A question on the "What if" screen has changed the run. Going back undoes the change.
             Escape::Back(_) if matches!(self.place.origin, Origin::WhatIfQuestion) => "take the question back",
             Escape::Back(_) if self.place.origin.is_quiz() => "leave the quiz",
             Escape::Back(View::Page) if !self.is_over_summary() => "go back to the lesson",

@@ -15,12 +15,12 @@ impl App {
         if command != Command::Act(Action::PageForward) {
             self.talk.skim_time_left = None;
         }
-        self.end_previous_input_except_skimming();
+        self.clear_transient_state_except_skimming();
 
         // `End`, for example, jumps to another page. Note the current page first, so that Esc can return to it.
         let earlier_position = self.position_before_jump(command);
         match command {
-            Command::AnyKey => {
+            Command::UnboundKey => {
                 // Any key closes the blank screen and the address for phones, even a key without a binding.
                 self.overlay.take_if(|overlay| matches!(overlay, Overlay::Blank | Overlay::Join));
             }
@@ -45,23 +45,23 @@ impl App {
             Command::Seek(at) => self.seek(at),
             Command::OpenRun(cell) => self.open_clicked_run(cell),
         }
-        // If the command did jump, keep the earlier page for Esc.
+        // Keep the earlier page for Esc. `lesson_to_restore` returns `None` if the page has not changed.
         self.talk.before_jump = earlier_position.and_then(|position| self.lesson_to_restore(position));
 
         command.action().map_or(ControlFlow::Continue, Action::control_flow)
     }
 
     /// Clears what the previous input has left behind, such as the prompt "Press q again", and stops autoplay.
-    pub(super) fn end_previous_input(&mut self) {
+    pub(super) fn clear_transient_state(&mut self) {
         self.talk.skim_time_left = None;
-        self.end_previous_input_except_skimming();
+        self.clear_transient_state_except_skimming();
     }
 
-    fn end_previous_input_except_skimming(&mut self) {
+    fn clear_transient_state_except_skimming(&mut self) {
         self.clear_message();
         self.prompt = None;
         self.exit = None;
-        self.talk.autoplay_timer = None;
+        self.talk.autoplay_elapsed = None;
         if let Some(edit) = &mut self.analysis.edit {
             // The editor's error message about a change that it did not apply.
             edit.refused = None;

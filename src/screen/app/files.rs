@@ -11,7 +11,7 @@ use crate::screens::reply::SaveRequest;
 impl App {
     /// Whether saving the scenario file reloads it. Lessons and challenges have their own runs.
     pub fn follows_file(&self) -> bool {
-        !self.is_on_page() && self.challenges().open.is_none()
+        !self.is_on_lesson_page() && self.challenges().open.is_none()
     }
 
     /// Replaces the scenario, keeping the clock and the open screen. An invalid scenario leaves the run unchanged. The
@@ -34,8 +34,10 @@ impl App {
         self.follow_public_screen_field();
         let at = self.place.at;
         let compared_by = self.analysis.compare.as_ref().map(|compare| compare.by);
-        self.clear_message();
 
+        // `show_reloaded_run` reports a failure by showing a problem. Clear the message first, so that an older
+        // problem is not mistaken for such a failure.
+        self.clear_message();
         self.show_reloaded_run(spec);
         self.file_is_wrong = matches!(self.message(), Some(StatusMessage::Problem(_)));
 
@@ -71,7 +73,7 @@ impl App {
                 None => self.clear_message(),
             }
         } else {
-            self.open_grid(Grid::around_spec_sharing_settings(&spec));
+            self.replace_grid_and_rewind(Grid::around_spec_sharing_settings(&spec));
         }
     }
 

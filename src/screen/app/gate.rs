@@ -1,22 +1,24 @@
-//! The one gate for input. Every key, click and tap passes it, after `command` has settled what the input will do.
+//! Decides whether a command may run. Every key press, click and tap passes this gate.
+//!
+//! The gate protects a talk from accidental input. A key may be held down for too long. A speaker may also hit the
+//! start button of a *clicker*, a remote control for presentations. That button sends F5 and Esc in turn, and F5 means
+//! "back to the lesson". For more protection, a speaker can *lock* the lesson with Ctrl-L, so that only the keys for
+//! presenting work.
 //!
 //! The first row that applies decides:
 //!
 //! | The command | [`Decision`] |
 //! |---|---|
 //! | would confirm a prompt, but may come from a held key | `SayTooSoon` |
-//! | comes from a held key or a burst, and would rush past a question or the end of a run | `Ignore` |
+//! | comes from a held key or quick presses, and would rush past a question or the end of a run | `Ignore` |
 //! | is not for presenting, and the lesson is locked | `TreatAsUnboundKey` |
 //! | is unavailable (see `refusal`) | `Refuse` |
 //! | comes from F5, and has a risk or leaves a workshop's quiz | `Refuse` |
 //! | risks an answer, votes or edits (see `risk`), and is not confirmed yet | `Ask` |
 //! | is anything else | `Run` |
 //!
-//! For example, while an audience votes on a question, Esc shows a prompt, and a second Esc leaves the question. A
-//! clicker's start button sends F5 and Esc in turn, so it never repeats a command, and cannot confirm a prompt.
-//!
-//! A *clicker* is a presenter's remote control. A speaker *locks* the lesson with Ctrl-L, so that only the keys for
-//! presenting work.
+//! For example, while an audience votes on a question, Esc only shows a prompt. A second Esc confirms the prompt, and
+//! leaves the question.
 
 use std::time::Duration;
 
@@ -30,14 +32,14 @@ use crate::frame::input::StatusMessage;
 use crate::keys::step::StepDirection::{Back, Forward};
 use crate::keys::{self, Action, Context};
 
-// The time since the same key last arrived tells a held key from a second press:
-//
-//   under 140 ms   a held key, once it has begun to repeat
-//   under 400 ms   a double press
-//   under 700 ms   perhaps the first repeat of a held key: 500 ms on macOS and GNOME, and 660 ms on X11
-//   any longer     a new press
+// A held key sends one press, then nothing for a while, and then fast repeats. These limits apply to the time since
+// the same key last arrived.
+
+/// The fast repeats of a held key arrive within this time.
 const HELD_WITHIN: Duration = Duration::from_millis(140);
+/// A deliberate double press arrives within this time, which is too soon for the first repeat of a held key.
 const DOUBLE_PRESS_WITHIN: Duration = Duration::from_millis(400);
+/// The first repeat comes after 500 ms on macOS and GNOME, and after 660 ms on X11. A later key is a new press.
 const RELEASED_AFTER: Duration = Duration::from_millis(700);
 
 const TOO_SOON: &str = "That press came too soon, so wait a second.";
@@ -77,17 +79,17 @@ pub(super) struct Prompt {
 /// | | Under 400 ms | 400 to 699 ms | From 700 ms |
 /// |---|---|---|---|
 /// | `AnyPress` | confirms | confirms | confirms |
-/// | `NotHeld` | confirms | too soon | confirms |
+/// | `DoublePressOrPause` | confirms | too soon | confirms |
 /// | `AfterPause`, `AfterReminder` | too soon | too soon | confirms |
 ///
-/// `NotHeld` can accept fast presses, because a held key's first repeat is slow. Suppose that `q` is held. The press
-/// opens the prompt. The first repeat, 500 ms later, is too soon, and `remind_to_pause` switches the prompt to
-/// `AfterReminder`. That rejects the fast repeats that follow.
+/// A held key never passes for a double press. Suppose that `q` is held. The press opens the prompt. The first repeat
+/// comes 500 ms later, which is too soon. The prompt then switches to `AfterReminder`, and so rejects the fast repeats
+/// that follow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Confirmation {
     AnyPress,
     /// A double press confirms, but the repeat of a held key does not.
-    NotHeld,
+    DoublePressOrPause,
     /// Only a press after the key has been released for long enough to read the prompt.
     AfterPause,
     /// Like `AfterPause`, but the prompt already says that a press came too soon.
@@ -140,7 +142,7 @@ impl App {
     }
 
     /// Adds the reason for an ignored press to the prompt, once.
-    pub(super) fn remind_to_pause(&mut self) {
+    pub(super) fn say_press_came_too_soon(&mut self) {
         let Some(prompt) = &mut self.prompt else { return };
         if prompt.confirmation == Confirmation::AfterReminder {
             return;
@@ -164,7 +166,7 @@ impl App {
         if let Some(prompt) = self.prompt.filter(|prompt| prompt.command == command) {
             let confirms = match prompt.confirmation {
                 Confirmation::AnyPress => true,
-                Confirmation::NotHeld => source.repeats_within(DOUBLE_PRESS_WITHIN),
+                Confirmation::DoublePressOrPause => source.repeats_within(DOUBLE_PRESS_WITHIN),
                 Confirmation::AfterPause | Confirmation::AfterReminder => false,
             };
             return !confirms;
@@ -186,10 +188,11 @@ impl App {
         }
     }
 
-    /// Whether the page shows a question that is about to be answered, or the results of a workshop's quiz. A page
-    /// whose run is still playing does not count, so quick presses can skip to the end of that run.
+    /// Whether quick presses must not turn the page. This protects a question that is about to be answered. In a
+    /// workshop, it protects every page of a quiz, including the results, until the review of the answers begins.
+    ///
+    /// A page whose run is still playing is not protected, so quick presses can skip to the end of that run.
     fn must_not_rush_past_page(&self) -> bool {
-        // A quiz hides its answers from its first question up to and including its page of results.
         let is_taking_workshop_quiz = self.is_on_workshop_quiz() && self.lesson_or_quiz.is_taking_quiz();
         (self.awaits_answers() || is_taking_workshop_quiz) && !self.is_page_unfinished()
     }
@@ -205,7 +208,7 @@ impl App {
             // `InPopup` is an action within the help, the details or a list.
             Command::Act(action) | Command::InPopup(action) => action.works_while_locked(),
             Command::RestartLesson | Command::OpenRun(_) => false,
-            Command::AnyKey
+            Command::UnboundKey
             | Command::DismissNotice
             | Command::Choose(_)
             | Command::BackToPage

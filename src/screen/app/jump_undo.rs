@@ -10,7 +10,8 @@ use crate::lesson::state::LessonState;
 
 pub(super) struct PositionBeforeJump {
     lesson: LessonState,
-    /// The page from which the speaker opened the current advanced chapter, if any, to answer a question.
+    /// A *prepared answer* is an advanced chapter that the speaker opens for a question from the audience. If one is
+    /// open, this is the page from which it was opened.
     return_page: Option<usize>,
 }
 
@@ -30,8 +31,8 @@ impl App {
         let now = self.lesson_if_on_page()?;
         let mut before = start.lesson;
 
-        // Suppose that the speaker opens an advanced chapter from page 5, and then jumps to page 1. That jump has
-        // closed the chapter, so Esc leads to page 5.
+        // Suppose that the speaker opens a prepared answer from page 5, and then jumps to page 1. That jump has closed
+        // the prepared answer, so Esc leads to page 5.
         let is_in_main_chapters = !now.is_advanced();
         if is_in_main_chapters && let Some(page) = start.return_page {
             before.open_page(page);

@@ -1,28 +1,25 @@
 //! Which layer of the screen is active. Keys, the key bar and drawing all take that from here.
 //!
-//! Up to three layers are open at once. From the top, they are an [`Overlay`], a [`Modal`] list, and the *place*: the
-//! screen that was opened last. For example, the help can cover the menu, which covers a lesson page. Overlays and
-//! modals are both *popups*.
+//! Up to three layers are open at once. From the top, they are an [`Overlay`], a [`Modal`] list, and the screen. For
+//! example, the help can cover the menu, which covers a lesson page. Overlays and modals are both *popups*.
 //!
-//! A [`Context`] names a set of key bindings. The three methods that return one usually agree. They differ here:
+//! A [`Context`] names a set of key bindings. Three methods return a context, and they usually agree:
 //!
-//! | On screen                      | `context` | `context_for_hints` | `context_for_input` |
-//! |--------------------------------|-----------|---------------------|---------------------|
-//! | the help, over the menu        | `Menu`    | `Menu`              | `Help`              |
-//! | the join screen, over the menu | `Menu`    | `Menu`              | `Lesson`            |
-//! | a title page that shows a run  | `Lesson`  | `FirstPage`         | `FirstPage`         |
+//! - `context` says what the user is working with. If the help covers the menu, that is still the menu.
+//! - `context_for_hints` says which keys the key bar and the help list.
+//! - `context_for_input` says which keys work right now. If the help is open, those are the help's own keys.
 
 mod routes;
 
 use super::{App, Overlay, View};
 use crate::keys::Context;
 
-/// A copy of one layer, so that a single `match` can cover overlays, modals and places.
+/// A copy of one layer, so that a single `match` can cover overlays, modals and screens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Layer {
     /// An empty screen, which any key closes.
     Blank,
-    /// The address at which phones join the room.
+    /// The *join screen*, with the address at which phones join the room.
     Join,
     Help {
         page: usize,
@@ -31,10 +28,10 @@ pub(super) enum Layer {
         first_paragraph: usize,
     },
     Modal(Modal),
-    Place(View),
+    Screen(View),
 }
 
-/// A list that opens over the current place and takes its keys. An [`Overlay`] can cover it in turn.
+/// A list that opens over the current screen and takes its keys. An [`Overlay`] can cover it in turn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Modal {
     Menu {
@@ -59,14 +56,14 @@ impl App {
     }
 
     pub(super) fn layer_below_overlay(&self) -> Layer {
-        self.modal.map_or_else(|| Layer::Place(self.view()), Layer::Modal)
+        self.modal.map_or_else(|| Layer::Screen(self.view()), Layer::Modal)
     }
 
     pub(crate) const fn has_popup(&self) -> bool {
         self.overlay.is_some() || self.modal.is_some()
     }
 
-    /// The context of the top layer.
+    /// The context of the highest layer, not counting the help, the blank screen and the join screen.
     pub(crate) fn context(&self) -> Context {
         self.context_of(self.layer())
     }
@@ -74,12 +71,12 @@ impl App {
     /// The context in which the key table looks up a layer's keys.
     pub(super) fn context_of(&self, layer: Layer) -> Context {
         match layer {
-            // The help is about the layer below it. The other two have no context of their own.
+            // The help is about the layer below it. `Blank` and `Join` have no context of their own.
             Layer::Help { .. } | Layer::Blank | Layer::Join => self.context_of(self.layer_below_overlay()),
             Layer::Details { .. } => Context::Details,
             Layer::Modal(Modal::Menu { .. }) => Context::Menu,
             Layer::Modal(Modal::PreparedAnswers { .. }) => Context::PreparedAnswers,
-            Layer::Place(view) => self.context_of_view(view),
+            Layer::Screen(view) => self.context_of_view(view),
         }
     }
 
@@ -109,15 +106,17 @@ impl App {
     }
 
     pub(super) fn open_modal(&mut self, modal: Modal) {
-        // A modal is the menu or the prepared answers. Both list the lesson's chapters, which depend on its task.
+        // Both modals list the lesson's chapters. If the user's scenario is about e-mails instead of charges, the
+        // lesson must be reworded before its chapters are listed.
         self.adapt_lesson_to_task();
         self.pause_for_popup();
         self.modal = Some(modal);
     }
 
     fn pause_for_popup(&mut self) {
-        // A page plays on once it is uncovered.
-        if !self.is_on_page() {
+        // No clock moves while a popup is open, so this only decides what happens after the popup closes. A lesson
+        // page plays on by itself. Any other screen stays paused.
+        if !self.is_on_lesson_page() {
             self.player.pause();
         }
     }

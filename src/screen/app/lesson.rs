@@ -1,7 +1,13 @@
 //! The actions on a page of the lesson or of a quiz, such as turning it, answering its question, and restarting.
 //!
-//! A key's meaning depends on how far the page has played its run. On a question, for example, an *interim sentence*
-//! about the run may hide the options at first. `2` then skips to the end of the page, and a second `2` picks option 2.
+//! A quiz has the same type as the lesson, and can open over the lesson. The field `lesson_or_quiz` then holds the
+//! quiz. `lesson_ignoring_quiz()` always returns the lesson.
+//!
+//! A lesson has main chapters, which the talk goes through, and then *advanced chapters*. Those are the speaker's
+//! prepared answers to likely questions from the audience, and open only on request.
+//!
+//! A key's meaning depends on how far the page has played its run. For example, a question may withhold its options
+//! until its run has ended. `2` then skips to the end of the run, and a second `2` picks option 2.
 //!
 //! | Modules | Job |
 //! |---|---|
@@ -39,28 +45,28 @@ use crate::runs::grid::Cell;
 
 impl App {
     /// Whether the screen that was opened last is a page of the lesson or of a quiz. The help or the menu may cover it.
-    pub(super) fn is_on_page(&self) -> bool {
+    pub(super) fn is_on_lesson_page(&self) -> bool {
         self.place.view() == View::Page
     }
 
     /// The lesson or the quiz whose page is the open screen.
     pub(super) fn lesson_if_on_page(&self) -> Option<&LessonState> {
-        self.is_on_page().then_some(&self.lesson_or_quiz)
+        self.is_on_lesson_page().then_some(&self.lesson_or_quiz)
     }
 
-    /// The lesson, if it currently controls the screen. This is the released name of `lesson_if_on_page`.
+    /// The released name of `lesson_if_on_page`.
     pub fn lesson(&self) -> Option<&LessonState> {
         self.lesson_if_on_page()
     }
 
-    /// The lesson or the open quiz, even if the user is on another screen. `main_lesson` looks past such a quiz.
+    /// The released getter of `lesson_or_quiz`.
     pub const fn lesson_state(&self) -> &LessonState {
         &self.lesson_or_quiz
     }
 
     /// Whether an audience answers the questions, by hand or by phone, instead of a single user.
     pub(super) const fn has_voting_audience(&self) -> bool {
-        self.lesson_or_quiz.room
+        self.lesson_or_quiz.has_voting_audience()
     }
 
     /// The slide that covers the run screen, if the lesson is on one.
@@ -77,19 +83,20 @@ impl App {
         self.lesson_if_on_page().is_some_and(LessonState::is_on_recipe)
     }
 
-    /// Whether the page keys resume the lesson, so that a presenter's clicker can undo an accidental Esc.
+    /// Whether `PgDn` and `PgUp` return to the lesson. This lets a speaker undo an accidental Esc with a *clicker*, a
+    /// remote control for presentations.
     pub fn page_keys_resume(&self) -> bool {
         self.place.origin.is_escape_from_page()
     }
 
     /// Whether the talk timer runs. It starts when the first page is left.
     pub fn is_talk_timer_running(&self) -> bool {
-        !self.main_lesson().is_first_page() || !self.talk.elapsed.is_zero()
+        !self.lesson_ignoring_quiz().is_first_page() || !self.talk.elapsed.is_zero()
     }
 
     /// Returns whether the page had a use for the action.
     pub(super) fn act_in_lesson(&mut self, action: Action) -> bool {
-        let is_text_hidden = self.interim_sentence().is_some();
+        let is_text_withheld = self.is_page_text_withheld();
         let lesson = &mut self.lesson_or_quiz;
         match action {
             // The title page has no options, so a digit plays its run with that strategy, outside the lesson.
@@ -99,21 +106,20 @@ impl App {
                 self.start_or_resume_playback();
             }
             // The options are not on screen yet, so a digit only skips to the end of the page, where they appear.
-            Action::Nth(_) if is_text_hidden => self.seek_in_lesson(self.page_end_time()),
+            Action::Nth(_) if is_text_withheld => self.seek_in_lesson(self.page_end_time()),
             Action::Nth(n) if lesson.page().kind == PageKind::Question => lesson.pick(n),
             Action::Move(direction) => lesson.move_selection(direction.way()),
-            Action::CountHand(way) => lesson.count_hand(way),
+            Action::CountHand(step) => lesson.count_hand(step),
             Action::TypeCounts => lesson.start_typing_counts(),
             Action::SwitchVotingRound => lesson.switch_round(),
-            // With phones, this key shows their votes. Without, it starts or stops counting hands (`room`).
+            // If the audience votes by phone, this key shows or hides the votes.
             Action::HandsOrVotes if lesson.phones => lesson.toggle_votes(),
-            Action::HandsOrVotes => lesson.room = !lesson.room,
+            Action::HandsOrVotes => lesson.toggle_hand_counting(),
             Action::LockKeyboard => lesson.locked = !lesson.locked,
 
             Action::PageForward => self.press_forward(),
             Action::PageBack => self.press_back(),
-            // The advanced chapters, after the main lesson, are prepared answers to an audience's questions. A speaker
-            // picks one from a list, whereas an export takes them in order.
+            // In a terminal, the speaker picks an advanced chapter from a list. An export goes through them in order.
             Action::Chapter(StepDirection::Forward)
                 if lesson.leads_to_advanced_chapters() && self.medium == Medium::Terminal =>
             {
@@ -125,7 +131,7 @@ impl App {
             Action::Chapter(StepDirection::Forward) => lesson.chapter_forward(),
             Action::Chapter(StepDirection::Back) => lesson.chapter_back(),
             Action::FirstPage => self.go_to_first_page(),
-            Action::Autoplay => self.talk.autoplay_timer = Some(Duration::ZERO),
+            Action::Autoplay => self.talk.autoplay_elapsed = Some(Duration::ZERO),
             _ => return false,
         }
 
@@ -140,12 +146,12 @@ impl App {
     /// What an action means on a page. Some clickers send arrows, so those turn the page unless there is something to
     /// select.
     pub(super) fn action_on_page(&self, action: Action) -> Action {
-        let is_page_on_top = self.layer() == Layer::Place(View::Page);
+        let is_page_on_top = self.layer() == Layer::Screen(View::Page);
         if !is_page_on_top {
             return action;
         }
         let lesson = &self.lesson_or_quiz;
-        let selects_answer = lesson.has_open_question() && self.interim_sentence().is_none();
+        let selects_answer = lesson.has_open_question() && !self.is_page_text_withheld();
         let selects_run = self.is_on_selectable_summary() && !self.is_page_unfinished();
         let arrows_turn_page = !selects_answer && !selects_run;
         let is_summary_on_last_page = self.is_on_selectable_summary() && lesson.next_index().is_none();
@@ -155,7 +161,7 @@ impl App {
             // Space turns a page that has finished playing. A summary with no page after it plays again instead.
             Action::Play if !self.has_more_to_play() && !is_summary_on_last_page => Action::PageForward,
             // Without an audience there are no hands to count, so the same keys change the speed.
-            Action::CountHand(way) if !self.has_voting_audience() => Action::Speed(way),
+            Action::CountHand(step) if !self.has_voting_audience() => Action::Speed(step),
             _ => action,
         }
     }
@@ -191,21 +197,24 @@ impl App {
 
     /// Whether quitting would lose the speaker's place: the lesson is past its first page, and not on its last.
     pub(super) fn is_mid_talk(&self) -> bool {
-        let lesson = self.main_lesson();
+        let lesson = self.lesson_ignoring_quiz();
+        // The talk ends on the last page of the main chapters. `is_at_end` alone would also accept the last page of the
+        // advanced chapters.
         let is_on_last_page = lesson.is_at_end() && !lesson.is_advanced();
         self.was_lesson_ever_shown() && !lesson.is_first_page() && !is_on_last_page
     }
 
-    /// Whether an audience may be watching: a talk has left its first page, or shows the summary. Unlike `is_mid_talk`,
-    /// this includes the last page, which stays up while the audience asks questions.
+    /// Whether an audience may be watching. That is so once the lesson has left its first page, and even on its last
+    /// page, which stays up for questions. If the program was started with the lesson, the summary screen counts too.
     pub(super) fn is_presenting(&self) -> bool {
-        let shows_summary = self.started_with_lesson() && self.shows_summary();
-        self.was_lesson_ever_shown() && (shows_summary || !self.main_lesson().is_first_page())
+        let shows_summary_of_talk = self.started_with_lesson() && self.shows_summary();
+        self.was_lesson_ever_shown() && (shows_summary_of_talk || !self.lesson_ignoring_quiz().is_first_page())
     }
 
-    /// False if the program was started with a quiz instead of a lesson.
+    /// Whether the user has opened the lesson, at startup or later. A program that was started with a quiz has that
+    /// quiz in place of a lesson, which does not count.
     fn was_lesson_ever_shown(&self) -> bool {
-        let lesson = self.main_lesson();
+        let lesson = self.lesson_ignoring_quiz();
         lesson.begun && !lesson.is_quiz_in_any_phase()
     }
 }

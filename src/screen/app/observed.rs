@@ -33,7 +33,7 @@ const NO_RUN_YET: u32 = u32::MAX;
 const FAULT_MESSAGE_DURATION: SimDuration = SimDuration::secs(2);
 
 impl App {
-    /// Follows a live run, which continues the open one.
+    /// Starts adding the lab's events to the open run.
     pub fn go_live(&mut self, feed: Box<dyn Feed>) {
         self.live = Some(Live { feed, run_number: NO_RUN_YET, now: Time::ZERO, follows: true, armed: None });
         self.catch_up_with_lab();
@@ -41,7 +41,9 @@ impl App {
 
     /// Whether Esc leaves the run for the findings of an import.
     pub(crate) fn returns_to_findings(&self) -> bool {
-        self.overlay.is_none() && !self.has_notice() && self.next_escape() == Some(Escape::BackToFindings)
+        self.overlay.is_none()
+            && !self.escape_only_dismisses_notice()
+            && self.next_escape() == Some(Escape::BackToFindings)
     }
 
     /// Whether the open run was observed rather than simulated.
@@ -110,12 +112,12 @@ impl App {
 
     /// Applies an action to an observed run. Returns whether it was handled.
     pub(super) fn act_on_observed(&mut self, action: Action) -> bool {
-        // The key that resets the contract also leads from a simulated run back to the observed one.
+        // The shortcut that resets the contract also leads from a simulated run back to the observed one.
         if self.drawn_view() == View::Run && action == Action::ResetContract && self.has_observed_run() {
             self.back_to_observed();
             return true;
         }
-        !self.is_on_page() && self.is_observed() && self.act_on_live_run(action)
+        !self.is_on_lesson_page() && self.is_observed() && self.act_on_live_run(action)
     }
 
     /// Returns whether the action was handled.

@@ -32,14 +32,19 @@ impl App {
         self.prepare_screen_state();
     }
 
-    /// The depth of an open place with this view of the grid's current run, unless returning there discards edits.
+    /// Finds an open place that already shows the current run of `grid` in this view, and returns its index in the
+    /// stack.
+    ///
+    /// Returning to a place closes every place above it. If the user has edited the scenario in one of those places,
+    /// the edits would be lost, so the place is usually not reused.
     fn depth_of_reusable_place(&self, view: View, grid: &Grid) -> Option<usize> {
         // These screens have one state for the whole app. Others, such as "Why", can be open twice, about two runs.
         let is_same_for_any_run = matches!(view, View::Incidents | View::Levels | View::Search | View::Advice);
         let depth = self.places().rposition(|open| {
             open.view() == view && (is_same_for_any_run || open.grid.current_spec() == grid.current_spec())
         })?;
-        // The list of levels is never opened twice, so going there does discard edits, after a confirmation.
+        // The list of levels must never be open twice, so it is reused even if edits are lost. The user has already
+        // confirmed that loss.
         let may_discard_edits = view == View::Levels;
         (may_discard_edits || !self.has_edits_above(depth)).then_some(depth)
     }
@@ -49,15 +54,15 @@ impl App {
         if self.view() == view { self.pop() } else { self.open_view(view) }
     }
 
-    /// Opens a run from a list, at its start. The current grid is kept if it has that run, and the user has not
-    /// switched the service's contract.
+    /// Opens a run from a list, paused at its start.
     pub(super) fn open_run(&mut self, view: View, run: &RunSpec) {
+        // The new place starts with a copy of the current grid.
         self.push(Place::new(view, self.grid().clone(), Time::ZERO));
-        let is_contract_unchanged = self.grid().has_own_contract();
         match self.grid().cell_of(run) {
-            Some(cell) if is_contract_unchanged => self.switch_run_keeping_clock(cell),
-            // In the new grid, the other strategies take this run's timeout, crash and rewording.
-            _ => self.open_grid(Grid::around_spec_sharing_settings(run)),
+            Some(cell) if !self.grid().is_contract_switched() => self.switch_run_keeping_clock(cell),
+            // The copy lacks the run, or the user has switched it to another contract. Build a new grid, in which
+            // every strategy gets this run's timeout, crash and rewording.
+            _ => self.replace_grid_and_rewind(Grid::around_spec_sharing_settings(run)),
         }
         self.pause_at(Time::ZERO);
     }
@@ -65,8 +70,8 @@ impl App {
     /// Opens the run under the cursor of the "Compare" screen or the summary.
     pub(super) fn open_selected_run(&mut self) {
         // A run from the summary starts at zero, unless the user returns to the run that they left midway.
-        let Grid { choice: cursor, chosen: last_opened, .. } = self.grid();
-        let was_left_midway = cursor == last_opened && self.clock_time() < self.end_of_run();
+        let is_cursor_on_current_run = self.grid().cursor() == self.grid().chosen;
+        let was_left_midway = is_cursor_on_current_run && self.clock_time() < self.end_of_run();
         let restarts = self.shows_summary() && !was_left_midway;
 
         // A cell has no run if its simulation has exceeded the event limit.

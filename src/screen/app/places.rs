@@ -120,7 +120,7 @@ impl Place {
             at,
             playhead: None,
             // A page opens at its end, until it is told to play.
-            progress: Progress::Skipped,
+            progress: Progress::OpenedAtEnd,
             run: RunState::default(),
             what_if_questions: None,
             has_moved_summary_cursor: false,
@@ -175,6 +175,7 @@ impl App {
     /// Opens a place over the top one.
     pub(super) fn push(&mut self, mut place: Place) {
         let public_state = self.save_public_state();
+        // While the lab records a real client, only the top place gets the new events, so hand that run on.
         place.grid.inherit_recorded_run(&self.place.grid);
         let covered = mem::replace(&mut self.place, place);
         self.stack.0.push(CoveredPlace { place: covered, public_state });
@@ -203,7 +204,6 @@ impl App {
     /// Closes the top place, and makes `place` the top one. The places below do not change.
     pub(super) fn replace_top(&mut self, place: Place) {
         let closed = mem::replace(&mut self.place, place);
-        // While the lab records a real client, only the top place gets the new events, so hand that run on.
         self.place.grid.inherit_recorded_run(&closed.grid);
         match closed.origin {
             Origin::PreparedAnswer { return_page } => self.lesson_or_quiz.open_page(return_page),
@@ -248,6 +248,7 @@ struct PublicState {
     /// The setting that lets a preview show the events after the time on the clock.
     future: bool,
     why: Option<Why>,
+    /// The faults of a single message, if the "What if" screen lists those instead of its questions.
     message_faults: Option<MessageFaults>,
     compare: Option<Compare>,
     /// The player's unfinished edit. It is saved only if the covered place is a challenge.
@@ -255,7 +256,8 @@ struct PublicState {
 }
 
 impl App {
-    /// Called before the top place is covered. The next place inherits the copied fields, but not the taken ones.
+    /// Called before the top place is covered. The next place starts without the state of the "Why" screen, and
+    /// without a challenge's edit. It inherits the other fields.
     fn save_public_state(&mut self) -> PublicState {
         let future = self.future;
         if self.place.view == View::Page {

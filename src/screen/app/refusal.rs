@@ -3,12 +3,12 @@
 //! A speaker presses `→` on the last page. The key is bound to `PageForward`, but the app *refuses* that action, and
 //! shows "This is the last page." The key bar and the help use the same rules, to leave out keys that would be refused.
 //!
-//! The rules ask where the user is in three ways. On a lesson page that asks a question about a run:
+//! Three methods say where the user is:
 //!
-//! | Method | Says | There |
+//! | Method | Says | On a question page that shows a run |
 //! |---|---|---|
 //! | `view()` | Which screen is open | `View::Page` |
-//! | `drawn_view()` | As which screen it is drawn | `View::Run` |
+//! | `drawn_view()` | What the screen looks like | `View::Run` |
 //! | `context()` | Which key bindings apply | `Context::Question`, or `Context::Menu` while the menu is open |
 
 mod spoilers;
@@ -37,8 +37,9 @@ impl App {
         let action = match command {
             // The action stays inside a popup, such as the help, so the rules of the covered screen do not apply.
             Command::InPopup(action) => return self.refusal_of_seat(action).map(hint),
-            Command::RestartLesson | Command::Act(FirstPage) if self.is_on_unsaved_quiz() => {
-                // The first quiz of a workshop cannot be repeated after the lesson, so a double press must not lose it.
+            Command::RestartLesson | Command::Act(FirstPage) if self.is_on_unsaved_workshop_quiz() => {
+                // Pressing Home twice restarts a quiz, which erases its answers. They must be saved first, because the
+                // audience cannot retake the first quiz once it has seen the lesson.
                 return Some(hint("To start this quiz again, first save it with Ctrl-S."));
             }
             Command::OpenRun(_) if self.is_watching_replay() => return Some(hint("This run can only be played.")),
@@ -46,9 +47,10 @@ impl App {
         };
 
         if let Some(reason) = self.refusal(action) {
-            // `News` replaces the caption of a run. A page or a popup must keep its text, so there the reason is a
-            // hint, which replaces the key bar. A seat's restrictions are hints on every screen.
-            let is_hint = self.is_on_page() || self.has_popup() || self.refusal_of_seat(action).is_some();
+            // A message can appear in two places: `News` replaces the caption of a run, and a hint replaces the key
+            // bar. A page or a popup must keep its text, so it gets a hint. An action that is forbidden in a seat
+            // always gets a hint.
+            let is_hint = self.is_on_lesson_page() || self.has_popup() || self.refusal_of_seat(action).is_some();
             return Some(if is_hint { hint(reason) } else { StatusMessage::News(reason.to_owned()) });
         }
 
@@ -79,7 +81,7 @@ impl App {
             Why | WhatIf | Compare | Edit | SearchAndMap | SearchAndMapTab(_) | Details if self.has_no_run() => {
                 Some("No run is open. Play a challenge, or choose Explore in the menu.")
             }
-            // This key lists the advanced chapters, with which a speaker answers the audience's questions.
+            // A lesson's advanced chapters are the speaker's *prepared answers* to likely questions from the audience.
             PreparedAnswers if self.lesson_or_quiz.advanced_chapters().is_empty() => {
                 Some("This lesson has no prepared questions.")
             }
@@ -88,7 +90,8 @@ impl App {
             // The arrows scroll the details.
             Move(_) if self.context() == Context::Details => None,
             Code if !self.has_code() => Some("This screen has no code to show."),
-            // A room votes only on what it was opened with, so the menu's quiz is unavailable.
+            // Phones can vote only on the lesson or the quizzes that the room started with. The menu cannot add a
+            // quiz.
             Quiz if self.has_phone_voting() => Some("This room has no other quiz. retryscope --room has both quizzes."),
             // In the menu, this key saves the results of a workshop's quizzes.
             Save if self.context() == Context::Menu => self.reason_not_to_save(),
@@ -175,7 +178,7 @@ impl App {
             Context::Why => why::selectable_count(why.as_ref()?, action),
             Context::WhatIf => what_if.as_ref()?.alternative_count(),
             Context::Search | Context::Map if action == Open => {
-                let selected_run = self.evidence_scenario();
+                let selected_run = self.search_screen().selected_run(self.spec());
                 return selected_run.is_none().then_some(NOTHING_TO_SELECT);
             }
             _ => return None,
@@ -208,7 +211,6 @@ impl App {
     }
 
     fn is_on_uniform_map(&self) -> bool {
-        let search_screen = &self.evidence;
-        self.context() == Context::Map && search_screen.heat.uniform_outcomes().is_some()
+        self.context() == Context::Map && self.search_screen().heat.uniform_outcomes().is_some()
     }
 }

@@ -125,8 +125,8 @@ impl App {
             Risk::RevealsRightAnswer | Risk::LeavesQuiz | Risk::ReopensVote if self.has_voting_audience() => {
                 Confirmation::AfterPause
             }
-            Risk::DiscardsQuiz | Risk::DiscardsEdits => Confirmation::NotHeld,
-            _ if self.has_voting_audience() || self.has_edits() => Confirmation::NotHeld,
+            Risk::DiscardsQuiz | Risk::DiscardsEdits => Confirmation::DoublePressOrPause,
+            _ if self.has_voting_audience() || self.has_edits() => Confirmation::DoublePressOrPause,
             _ => Confirmation::AnyPress,
         }
     }

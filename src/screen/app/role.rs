@@ -40,7 +40,7 @@ impl App {
     }
 
     pub(super) fn refresh_audience(&mut self) {
-        let is_on_levels = self.layer() == Layer::Place(View::Levels);
+        let is_on_levels = self.layer() == Layer::Screen(View::Levels);
         let Role::Host(audience) = &mut self.role else { return };
         audience.refresh();
         // An error waits until the host is on the list of levels, so that it does not interrupt the talk.
@@ -64,7 +64,7 @@ impl App {
             return None;
         }
         // A level and the help use the page keys themselves. Elsewhere, those lead to the lesson, which a seat lacks.
-        let uses_page_keys = matches!(self.layer(), Layer::Place(View::Game | View::Fix) | Layer::Help { .. });
+        let uses_page_keys = matches!(self.layer(), Layer::Screen(View::Game | View::Fix) | Layer::Help { .. });
         let leads_to_lesson = matches!(action, Action::PageForward | Action::PageBack) && !uses_page_keys;
         if action.works_in_seat() && !leads_to_lesson {
             None
@@ -77,9 +77,9 @@ impl App {
         if self.is_seat() {
             Contents::of_seat()
         } else if self.workshop.is_some() {
-            Contents::of_workshop(self.main_lesson())
+            Contents::of_workshop(self.lesson_ignoring_quiz())
         } else {
-            Contents::with_lesson(self.main_lesson())
+            Contents::with_lesson(self.lesson_ignoring_quiz())
         }
     }
 }

@@ -21,6 +21,7 @@ use crate::screens::compare::state::Compare;
 use crate::screens::editor::state::Edit;
 use crate::screens::game::state::GameState;
 use crate::screens::incidents::state::Cases;
+use crate::screens::search_map::state::Evidence;
 use crate::screens::what_if::state::QuestionList;
 use crate::screens::why::state::Why;
 
@@ -52,6 +53,24 @@ pub(super) struct AdviceAndMapRuns {
 }
 
 impl App {
+    /// The connection to the audience's phones, if a room is open.
+    pub(super) const fn phones(&self) -> Option<&Phones> {
+        self.analysis.phones.as_ref()
+    }
+
+    /// Whether the user has named a file for the quiz results, with `--out`.
+    pub(super) const fn has_results_path(&self) -> bool {
+        self.analysis.quiz_out.is_some()
+    }
+
+    pub(super) const fn search_screen(&self) -> &Evidence {
+        &self.evidence
+    }
+
+    pub(super) const fn search_screen_mut(&mut self) -> &mut Evidence {
+        &mut self.evidence
+    }
+
     pub(crate) fn editor_state(&self) -> Option<&Edit> {
         self.analysis.edit.as_ref()
     }
@@ -125,6 +144,6 @@ impl App {
 
     /// The game of a challenge, if it is on screen and uncovered. Only then does a seat offer the game's buttons.
     pub(crate) fn visible_game_state(&self) -> Option<&GameState> {
-        if self.layer() == Layer::Place(View::Game) { self.challenges().game() } else { None }
+        if self.layer() == Layer::Screen(View::Game) { self.challenges().game() } else { None }
     }
 }

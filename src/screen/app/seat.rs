@@ -156,8 +156,8 @@ impl Seat {
     /// Whether `↑` and `↓` move through a list or a text, and change nothing else.
     pub fn shows_list(&self) -> bool {
         match self.app.layer() {
-            Layer::Place(View::Advice) => !self.app.shows_advice_result(),
-            Layer::Place(view) => matches!(view, View::Levels | View::WhatIf | View::Fix),
+            Layer::Screen(View::Advice) => !self.app.shows_advice_result(),
+            Layer::Screen(view) => matches!(view, View::Levels | View::WhatIf | View::Fix),
             layer => matches!(layer, Layer::Modal(_) | Layer::Details { .. }),
         }
     }
@@ -201,8 +201,8 @@ impl Seat {
         let (_, fewest_rows) = SIZE_MIN;
         rows.min(match self.app.layer() {
             Layer::Modal(_) => fewest_rows,
-            Layer::Place(View::Levels) => LIST_ROWS,
-            Layer::Place(View::Advice) if !self.app.shows_advice_result() => LIST_ROWS,
+            Layer::Screen(View::Levels) => LIST_ROWS,
+            Layer::Screen(View::Advice) if !self.app.shows_advice_result() => LIST_ROWS,
             _ => rows,
         })
     }
@@ -229,7 +229,7 @@ impl Seat {
 
     /// The advice as plain text, if it is on screen and its search has ended.
     pub fn advice_text(&self) -> Option<String> {
-        if self.app.layer() != Layer::Place(View::Advice) || !self.app.shows_advice_result() {
+        if self.app.layer() != Layer::Screen(View::Advice) || !self.app.shows_advice_result() {
             return None;
         }
         advice::text::clipboard_text(self.app.advice_state()?)

@@ -46,7 +46,7 @@ impl App {
     }
 
     /// Replaces the grid, and resets the clock and the state of the run screen.
-    pub(super) fn open_grid(&mut self, grid: Grid) {
+    pub(super) fn replace_grid_and_rewind(&mut self, grid: Grid) {
         self.place.run = RunState::default();
         match self.replace_grid(grid) {
             Ok(()) => self.place.at = Time::ZERO,

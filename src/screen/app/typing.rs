@@ -40,7 +40,7 @@ impl App {
     }
 
     fn is_advice_on_top(&self) -> bool {
-        self.layer() == Layer::Place(View::Advice)
+        self.layer() == Layer::Screen(View::Advice)
     }
 
     /// The editor, if it has the keyboard focus.

@@ -165,7 +165,7 @@ impl App {
         if self.lesson_or_quiz.workshop_quiz.is_some() {
             return None;
         }
-        let is_page_visible = self.is_on_page() && !self.has_popup();
+        let is_page_visible = self.is_on_lesson_page() && !self.has_popup();
         if is_page_visible { Some(self.still()) } else { previous }
     }
 

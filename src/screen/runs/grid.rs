@@ -223,6 +223,16 @@ impl Grid {
         cell.fault * self.strategies.len() + cell.strategy
     }
 
+    pub(crate) const fn scenario_as_opened(&self) -> &Scenario {
+        let [opened, _edited] = &self.own;
+        opened
+    }
+
+    /// Whether the user has switched to a contract that the scenario does not state, either as opened or as edited.
+    pub(crate) fn is_contract_switched(&self) -> bool {
+        !self.has_own_contract()
+    }
+
     pub fn has_own_contract(&self) -> bool {
         self.own.iter().any(|own| own.contract == self.base.contract)
     }

@@ -25,7 +25,7 @@ impl App {
     pub fn new(scenario: &Scenario, lesson: LessonState, appearance: Appearance) -> Result<Self, TooManyEvents> {
         let mut app = Self::showing(RunSpec::from_scenario(scenario.clone()).simulate()?, lesson, appearance);
         // If the scenario's strategy crashes or rewords its retry, the preset strategies do too.
-        app.share_circumstances();
+        app.share_crash_and_rewording();
         Ok(app)
     }
 

@@ -17,7 +17,7 @@ pub(super) fn label(app: &App, context: Context, binding: &Binding) -> Option<&'
         Action::PageForward if matches!(context, Context::Lesson | Context::Question | Context::Summary) => {
             forward_label(app, context, default)
         }
-        Action::Play if app.player.playing => reword(default, "pause"),
+        Action::Play if app.player.playing => relabel_if_shown(default, "pause"),
         // The space makes the label as wide as "pause", so that the other keys stay in place.
         Action::Play if matches!(context, Context::Run | Context::Recorded | Context::Compare) => Some("play "),
         Action::Code if app.shows_code() => Some("hide"),
@@ -30,7 +30,7 @@ pub(super) fn label(app: &App, context: Context, binding: &Binding) -> Option<&'
 }
 
 /// Replaces a default label. A key without one stays out of the bar, whereas returning `Some(label)` would add it.
-fn reword(default: Option<&'static str>, label: &'static str) -> Option<&'static str> {
+fn relabel_if_shown(default: Option<&'static str>, label: &'static str) -> Option<&'static str> {
     default.and(Some(label))
 }
 
@@ -57,7 +57,7 @@ fn chapter_label(app: &App, default: Option<&'static str>) -> Option<&'static st
         return None;
     }
     let chapters_are_questions = app.lesson_state().has_audience_questions();
-    reword(default, if chapters_are_questions { "questions" } else { "advanced" })
+    relabel_if_shown(default, if chapters_are_questions { "questions" } else { "advanced" })
 }
 
 /// The default label of Esc is "back".
@@ -102,15 +102,15 @@ fn screen_specific_label(
         (Context::Menu, Action::Move(Direction::Left)) => app.is_menu_on_chapters().then_some("screens"),
         (Context::Menu, Action::Move(Direction::Right)) if app.is_menu_on_chapters() => None,
 
-        (Context::Summary, Action::Move(_)) => reword(default, "select"),
+        (Context::Summary, Action::Move(_)) => relabel_if_shown(default, "select"),
         // This hint reads `← back`, which would be wrong while `←` moves the summary's cursor.
         (Context::Summary, Action::PageBack) => {
-            let left_arrow_turns_page = app.is_on_page() && app.left_arrow_leaves_summary();
+            let left_arrow_turns_page = app.is_on_lesson_page() && app.left_arrow_leaves_summary();
             if left_arrow_turns_page { default } else { None }
         }
 
-        // Advice is a questionnaire. Its result drops the keys that change an answer or the service, and `=` applies
-        // the advice.
+        // Advice is a questionnaire. Its result page hides the keys that change an answer or the service. On that
+        // page, `=` applies the advice.
         (Context::Advice, Action::Move(_) | Action::Contract(_)) if app.shows_advice_result() => None,
         (Context::Advice, Action::Check) if app.shows_advice_result() => Some("apply"),
 

@@ -1,7 +1,7 @@
 //! The key bar at the bottom of the screen has hints such as `space play`. If they do not all fit, ranks decide.
 //!
-//! From the first to be kept to the first to be dropped, the ranks are `Exit`, `Core`, `Important`, `Menu`, `Screen`
-//! and `Extra`. A key's rank is a judgement of how much its screen needs it.
+//! From highest to lowest, the ranks are `Exit`, `Core`, `Important`, `Menu`, `Screen` and `Extra`. The lowest hints
+//! are dropped first. A key's rank is a judgement of how much its screen needs it.
 
 use crate::app::App;
 use crate::frame::key_bar::Rank;

@@ -45,7 +45,8 @@ fn works_now(app: &App, action: Action) -> bool {
 /// These rules are design choices that keep the bar short.
 fn is_worth_showing(app: &App, context: Context, action: Action) -> bool {
     match (context, action) {
-        // In the menu or the list of prepared answers, the user is already choosing where to go.
+        // In the menu, the user is already choosing where to go. The same holds in the list of answers that the
+        // speaker has prepared for the audience's questions.
         (Context::Menu | Context::PreparedAnswers, Action::Summary | Action::Lesson | Action::Menu) => false,
         // The Why screen would give away the answer to a question.
         (_, Action::Why) => context != Context::Question,
@@ -56,9 +57,9 @@ fn is_worth_showing(app: &App, context: Context, action: Action) -> bool {
             let is_last_page = app.lesson_if_on_page().is_some_and(LessonState::is_at_end);
             is_title_page || is_last_page
         }
-        // A question page may first play a run, with an interim sentence that only introduces that run. The keys for
-        // answering wait for the question. `q` is hidden too, or it would briefly take one of their slots.
-        (Context::Question, Action::Nth(_) | Action::HandsOrVotes | Action::Quit) => app.interim_sentence().is_none(),
+        // A question page may play a run before it shows its question. Until then, hide the keys for answering. Hide
+        // `q` too, so that it does not briefly appear in the free space.
+        (Context::Question, Action::Nth(_) | Action::HandsOrVotes | Action::Quit) => !app.is_page_text_withheld(),
 
         // Stepping is for a run that is paused.
         (Context::Lesson | Context::Question, Action::StepClock(_)) => !app.player.playing && app.can_page_play(),
@@ -75,31 +76,30 @@ fn offers_play(app: &App) -> bool {
     app.has_more_to_play() && !app.is_at_planned_stop()
 }
 
-/// On a screen that an audience sees, keeps only the first few entries of its shortlist.
+/// A screen that an audience sees has a *shortlist* of keys, the most important first. This keeps only the first few
+/// of those keys that are in `entries`.
 pub(super) fn shorten_for_audience(entries: &mut Vec<Entry>, app: &App) {
     let Some(shortlist) = shortlist(app) else { return };
-    let limit = if app.is_on_page() { KEYS_ON_PAGE_MAX } else { KEYS_ON_RUN_MAX };
+    let limit = if app.is_on_lesson_page() { KEYS_ON_PAGE_MAX } else { KEYS_ON_RUN_MAX };
     let offered = shortlist.iter().copied().filter(|action| has_entry(entries, *action));
     let kept: Vec<Action> = offered.take(limit).collect();
-    // Pausing a page adds the key that steps the clock. That would push another key out, so the shortlists of pages
-    // omit it, and it is kept in addition.
+    // The key that steps the clock is kept even if it is not on the shortlist. On a page, that key appears when the
+    // speaker pauses, and it should not push another key out of the bar.
     entries.retain(|(action, _)| kept.contains(action) || *action == Action::StepClock(Forward));
 }
 
-/// The keys of a screen that an audience sees, the most important first. `None` for any other screen, which shows every
-/// key that fits.
+/// Returns `None` if the screen has no shortlist, and so shows every key that fits.
 fn shortlist(app: &App) -> Option<&'static [Action]> {
     use Action::{
         Chapter, Close, Code, Compare, HandsOrVotes, Help, Lesson, LockKeyboard, Menu, Move, Open, PageBack,
         PageForward, Play, Quit, Replay, StepClock, Summary, WhatIf, Why,
     };
 
-    // This is the usual context, except that the lesson's title page counts as `FirstPage`. The lesson's last summary
-    // page has the context `Summary`, like the summary screen.
     let wanted: &[Action] = match app.context_for_hints() {
         Context::FirstPage => &[PageForward, ANY_DIGIT, Summary, Menu, Help, Quit],
+        // These two arms are for a lesson page that shows the summary: while its runs play, and afterwards.
         Context::Summary if app.is_page_unfinished() => &[LockKeyboard, PageForward, Play, Help],
-        Context::Summary if app.is_on_page() => {
+        Context::Summary if app.is_on_lesson_page() => {
             &[LockKeyboard, Move(Direction::Right), Open, Chapter(Forward), WhatIf, Help, Close, PageBack, Replay]
         }
         Context::Question => {

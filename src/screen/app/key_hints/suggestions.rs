@@ -16,6 +16,7 @@ pub(super) fn is_suggested(app: &App, input: &ViewInput<'_>, action: Action) -> 
     match action {
         Action::JumpToEvent(Forward) => {
             let is_next_event_far_off = input.clock.long_wait.is_some();
+            // If an event is happening right now, the user still has something to look at.
             is_next_event_far_off && app.trace().events_at(app.clock_time()).is_empty()
         }
         Action::Play => app.context() == Context::Run && input.clock.at == Time::ZERO && !app.player.playing,

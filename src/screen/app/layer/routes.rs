@@ -5,7 +5,7 @@
 //! ```text
 //! top      the help          stored in `App::overlay`    Layer::Help { page: 0 }
 //!          the menu          stored in `App::modal`      Layer::Modal(Modal::Menu { .. })
-//! bottom   the lesson page   stored in `App::place`      Layer::Place(View::Page)
+//! bottom   the lesson page   stored in `App::place`      Layer::Screen(View::Page)
 //! ```
 //!
 //! A [`Layer`] is only a copy of what is stored. So when `→` turns the help to page 1, that page is written back.
@@ -48,10 +48,10 @@ impl App {
                 self.modal = Some(modal);
                 reply
             }
-            Layer::Place(View::Page) if self.is_on_selectable_summary() => {
+            Layer::Screen(View::Page) if self.is_on_selectable_summary() => {
                 Reply::handled_if(self.act_on_summary_page(action))
             }
-            Layer::Place(view) => self.reply_of_view(view, action).unwrap_or(Reply::Ignored),
+            Layer::Screen(view) => self.reply_of_view(view, action).unwrap_or(Reply::Ignored),
         }
     }
 
@@ -90,7 +90,7 @@ impl App {
             Layer::Modal(Modal::PreparedAnswers { selected }) => {
                 audience_questions::view::draw(frame, area, &self.lesson_or_quiz, selected, input);
             }
-            Layer::Place(view) => self.draw_view(frame, area, view, input)?,
+            Layer::Screen(view) => self.draw_view(frame, area, view, input)?,
         }
         Some(())
     }

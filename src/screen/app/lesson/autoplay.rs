@@ -14,7 +14,7 @@ const WORDS_PER_OPTION: usize = 6;
 
 impl App {
     pub(in crate::app) const fn is_autoplaying(&self) -> bool {
-        self.talk.autoplay_timer.is_some()
+        self.talk.autoplay_elapsed.is_some()
     }
 
     /// Whether autoplay is on. This is the released name of `is_autoplaying`.
@@ -27,21 +27,21 @@ impl App {
         if self.player.playing {
             return None;
         }
-        self.talk.autoplay_timer.map(|shown_for| self.reading_time().saturating_sub(shown_for))
+        self.talk.autoplay_elapsed.map(|shown_for| self.reading_time().saturating_sub(shown_for))
     }
 
     /// Lets wall time pass, and moves on once the reading time is over.
     pub(in crate::app) fn advance_autoplay(&mut self, elapsed: Duration) {
-        let Some(shown_for) = self.talk.autoplay_timer else { return };
+        let Some(shown_for) = self.talk.autoplay_elapsed else { return };
         if self.player.playing {
             return;
         }
         if shown_for + elapsed < self.reading_time() {
-            self.talk.autoplay_timer = Some(shown_for + elapsed);
+            self.talk.autoplay_elapsed = Some(shown_for + elapsed);
             return;
         }
 
-        self.talk.autoplay_timer = Some(Duration::ZERO);
+        self.talk.autoplay_elapsed = Some(Duration::ZERO);
         if self.is_page_unfinished() {
             self.start_or_resume_playback();
         } else if self.lesson_or_quiz.is_at_end() {

@@ -9,14 +9,15 @@ impl App {
     pub fn presenter_notes(&self) -> PresenterNotes {
         let lesson = &self.lesson_or_quiz;
 
-        // The audience can vote twice on a question, before and after discussing it. `count` is 0 or 1.
+        // The audience can vote twice on a question, before and after discussing it. The round is 0 or 1.
         let voting_round = lesson.poll().count;
         let options = lesson.beat().question.iter().flat_map(|question| &question.options);
         let answers = options
             .zip(lesson.poll().totals_by_option())
             .map(|(option, votes_by_round)| (option.right, option.text.clone(), votes_by_round[voting_round]));
 
-        // While a page's run plays, its own text may still be to come, and an interim sentence stands in for it.
+        // A page may withhold its text until its run has ended. Meanwhile it shows an *interim sentence*, which
+        // introduces the run. If an answer or a summary has no such sentence, it plays without any text.
         let page_text = lesson.text_with_question(lesson.page());
         let is_playing_summary = self.is_page_unfinished() && self.shows_summary();
         let (text_on_screen, next_text) = if let Some(sentence) = self.interim_sentence() {
@@ -42,7 +43,7 @@ impl App {
         match self.overlay {
             Some(Overlay::Blank) => Some("The screen is blank. Press any key to restore it."),
             Some(_) => Some("An overlay covers the page. Esc closes it."),
-            None if !self.is_on_page() => Some("You have left the lesson. F5 goes back to this page."),
+            None if !self.is_on_lesson_page() => Some("You have left the lesson. F5 goes back to this page."),
             None if self.is_at_planned_stop() => Some("The run waits at its stop. The forward key plays on."),
             None if self.is_playing_answer() => Some("The answer is playing. Its explanation follows."),
             None if self.is_locked() => Some("Locked to the presentation keys. Ctrl-L unlocks."),

@@ -1,6 +1,7 @@
 //! Opens the lesson, or returns to it.
 //!
 //! A *place* is an open screen. Places form a stack, and `place_at(0)` is the screen on which the program started.
+//! The lesson's screen is `View::Page`, whichever page it shows.
 
 use crate::app::{App, Origin, Place, View};
 
@@ -34,11 +35,11 @@ impl App {
         }
         self.close_quiz();
         // A page that is on screen skips to its end. A covered page reappears as the user left it.
-        if self.is_on_page() { self.show_page_without_animation() } else { self.uncover_or_open_page() }
+        if self.is_on_lesson_page() { self.show_page_without_animation() } else { self.uncover_or_open_page() }
     }
 
-    /// In a workshop, the audience takes a quiz before the lesson. So the title page plays its run when that quiz
-    /// closes. Any other page stays as the host left it.
+    /// In a workshop, the audience takes a quiz before the lesson. That quiz has covered the title page until now, so
+    /// the title page plays its run when the quiz closes. Any other page stays as the host left it.
     fn continue_after_workshop_quiz(&mut self) {
         self.close_quiz();
         self.uncover_or_open_page();

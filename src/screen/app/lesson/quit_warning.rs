@@ -1,7 +1,21 @@
 //! The warning after a first `q`, if quitting would lose answers or disconnect the audience's phones.
 //!
-//! A *results file* is the report of a quiz's scores. It is separate from the state that a workshop stores
-//! automatically in order to resume. So a workshop never loses its votes, but its host may still lack that report.
+//! A *results file* is the report of a quiz's scores. A workshop also stores its votes automatically, in order to
+//! resume. So a workshop never loses its votes, but its host may still lack the results file.
+//!
+//! The first row that applies decides:
+//!
+//! | Situation | The warning says |
+//! |---|---|
+//! | A workshop's quiz has unsaved results. | The quiz is not saved. |
+//! | A workshop's quiz has been saved. | The results are saved. |
+//! | A results file lacks the latest answers. | The latest answers are not saved. |
+//! | A results file is current. | The results are saved. (Only if someone has joined.) |
+//! | A workshop has answers, or is in the middle of its talk. | Quitting closes the room. |
+//! | There are answers worth keeping. | Quitting discards them. |
+//! | Someone has joined. | Quitting closes the room. |
+//!
+//! A quiz can open over the lesson. `lesson_or_quiz` is then the quiz, and `lesson_ignoring_quiz()` is the lesson.
 
 use crate::app::App;
 use crate::lesson::state::{LessonState, PageKind};
@@ -13,34 +27,25 @@ const QUIT_CLOSES_ROOM: &str = "Press q again to quit and close the room.";
 impl App {
     /// `None` if neither answers nor connected phones call for a warning.
     pub(in crate::app) fn quit_warning_about_answers(&self) -> Option<&'static str> {
-        if let Some(warning) = self.warning_about_workshop_results() {
-            return Some(warning);
-        }
-        let has_results_file = self.lesson_or_quiz.was_ever_saved();
-        if has_results_file { self.warning_with_results_file() } else { self.warning_without_results_file() }
-    }
-
-    /// `None` outside a workshop, and until one of its two quizzes has results.
-    fn warning_about_workshop_results(&self) -> Option<&'static str> {
         if self.has_unsaved_workshop_quiz() {
             return Some("The quiz is not saved. Ctrl-S saves it, and q quits.");
         }
-        // Even with everything saved, quitting disconnects the phones, so it still takes a second press.
-        let mut quizzes = WorkshopQuiz::BOTH.into_iter().filter_map(|which| self.workshop_quiz(which));
-        quizzes.any(LessonState::was_ever_saved).then_some(QUIT_AFTER_SAVE)
-    }
-
-    fn warning_with_results_file(&self) -> Option<&'static str> {
-        if self.lesson_or_quiz.has_unsaved_results() {
-            return Some("The latest answers are not saved. Press q again to quit.");
+        // Quitting ends the workshop, so it takes a second press whether or not anyone has joined.
+        let mut workshop_quizzes = WorkshopQuiz::BOTH.into_iter().filter_map(|which| self.workshop_quiz(which));
+        if workshop_quizzes.any(LessonState::was_ever_saved) {
+            return Some(QUIT_AFTER_SAVE);
         }
-        self.has_anyone_joined().then_some(QUIT_AFTER_SAVE)
-    }
 
-    fn warning_without_results_file(&self) -> Option<&'static str> {
+        if self.lesson_or_quiz.was_ever_saved() {
+            if self.lesson_or_quiz.has_unsaved_results() {
+                return Some("The latest answers are not saved. Press q again to quit.");
+            }
+            return self.has_anyone_joined().then_some(QUIT_AFTER_SAVE);
+        }
+
         let has_answers = self.has_answers_worth_keeping();
-        let can_resume = self.workshop.is_some();
-        if can_resume && (has_answers || self.is_mid_talk()) {
+        // A workshop stores its answers automatically, so warn only about the room.
+        if self.workshop.is_some() && (has_answers || self.is_mid_talk()) {
             return Some(QUIT_CLOSES_ROOM);
         }
         if has_answers {
@@ -54,17 +59,16 @@ impl App {
     fn has_answers_worth_keeping(&self) -> bool {
         let current = &self.lesson_or_quiz;
         let is_mid_quiz = current.is_taking_quiz() && current.page().kind == PageKind::Question;
-        let has_out_option = self.analysis.quiz_out.is_some();
-        let answers_matter = self.has_voting_audience() || is_mid_quiz || has_out_option;
+        let answers_matter = current.has_voting_audience() || is_mid_quiz || self.has_results_path();
 
-        // If `current` is a quiz, `main_lesson()` is the lesson that it has interrupted, which may have votes too.
-        let lesson_has_audience = self.main_lesson().room;
-        let lesson_has_votes = lesson_has_audience && self.main_lesson().has_answers();
+        // The lesson below an open quiz may have votes too.
+        let lesson = self.lesson_ignoring_quiz();
+        let lesson_has_votes = lesson.has_voting_audience() && lesson.has_answers();
         (answers_matter && current.has_answers()) || lesson_has_votes
     }
 
     fn has_anyone_joined(&self) -> bool {
-        let has_voters = self.analysis.phones.as_ref().is_some_and(|phones| phones.ballot.joined() > 0);
+        let has_voters = self.phones().is_some_and(|phones| phones.ballot.joined() > 0);
         has_voters || self.seated_audience().is_some_and(|audience| audience.seat_count() > 0)
     }
 }

@@ -33,7 +33,7 @@ impl App {
     }
 
     /// The lesson itself, even while a quiz is open.
-    pub(crate) fn main_lesson(&self) -> &LessonState {
+    pub(crate) fn lesson_ignoring_quiz(&self) -> &LessonState {
         self.suspended_lesson().unwrap_or(&self.lesson_or_quiz)
     }
 

@@ -10,7 +10,7 @@ use crate::lesson::workshop::round_numbers_of;
 impl App {
     /// Whether the audience votes by phone, and not only by hand.
     pub(crate) const fn has_phone_voting(&self) -> bool {
-        self.analysis.phones.is_some()
+        self.phones().is_some()
     }
 
     /// Lets a room vote on the lesson's questions, and shows how to join.
@@ -43,7 +43,7 @@ impl App {
     }
 
     pub(in crate::app) fn has_address_choice(&self) -> bool {
-        self.analysis.phones.as_ref().is_some_and(|phones| phones.address_choice.is_some())
+        self.phones().is_some_and(|phones| phones.address_choice.is_some())
     }
 
     pub(in crate::app) fn sync_phones(&mut self) {
@@ -62,11 +62,11 @@ impl App {
 
     /// Phones get a page, and can vote on its question, once the audience has seen it on the projector.
     fn may_phones_show_page(&self) -> bool {
-        // While a page's run plays, an interim sentence may replace its question. In a replay, the audience has already
-        // seen the question.
+        // A page may withhold its question until its run has ended. In a replay, the audience has already seen the
+        // question.
         let is_first_play = !self.has_page_shown_its_end();
-        let is_question_unseen = is_first_play && self.interim_sentence().is_some();
-        if !self.is_on_page() || is_question_unseen {
+        let is_question_unseen = is_first_play && self.is_page_text_withheld();
+        if !self.is_on_lesson_page() || is_question_unseen {
             return false;
         }
         if self.overlay != Some(Overlay::Join) {
@@ -75,7 +75,7 @@ impl App {
 
         // The join screen hides the question, so it delays a new vote, but does not close an open one. A vote that a
         // restart of the program has interrupted also goes on, because phones are still sending their answers.
-        let is_vote_open = self.analysis.phones.as_ref().is_some_and(|phones| phones.open_question.is_some());
+        let is_vote_open = self.phones().is_some_and(|phones| phones.open_question.is_some());
         is_vote_open || self.has_workshop_just_resumed()
     }
 

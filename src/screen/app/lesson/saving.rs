@@ -1,7 +1,7 @@
 //! Saves the results of a quiz.
 //!
 //! The app does no I/O. It sets `save_request`, and the runtime writes the file and reports back to `record_quiz_save`.
-//! A standalone quiz is saved to the file `quiz_out`, if the user has named one. A workshop has two quizzes, which the
+//! A standalone quiz is saved only if the user has named a file with `--out`. A workshop has two quizzes, which the
 //! host saves with Ctrl-S.
 //!
 //! For example, `q` in the middle of a quiz warns that a second `q` discards the answers, and calls
@@ -21,9 +21,11 @@ impl App {
         }
         if outcome.is_ok() {
             self.lesson_or_quiz.mark_saved();
+            // In a workshop, one save covers both quizzes, including a quiz that the host has already closed.
             if let Some(workshop) = &mut self.workshop {
                 workshop.mark_closed_quizzes_saved();
             }
+            // A workshop stores its state in order to resume. Update that state, now that the quizzes count as saved.
             self.sync_workshop();
         }
 
@@ -40,10 +42,13 @@ impl App {
         self.last_quiz_save = Some(outcome);
     }
 
-    /// Saves a quiz that is abandoned before its results. It never replaces the saved results of a finished quiz.
+    /// Saves the answers so far, because the user is quitting.
+    ///
+    /// A user can finish a quiz, which saves its results, and then restart the quiz and quit midway. Nothing is saved
+    /// in that case, so that the partial answers do not replace the complete results.
     pub(in crate::app) fn save_abandoned_quiz(&mut self) {
         let quiz = &self.lesson_or_quiz;
-        if self.analysis.quiz_out.is_some() && quiz.has_answers() && !quiz.is_saved_in_full() {
+        if self.has_results_path() && quiz.has_answers() && !quiz.has_saved_finished_results() {
             self.save_request = Some(SaveRequest::Quiz);
         }
     }
@@ -56,7 +61,8 @@ impl App {
         }
     }
 
-    /// The outcome of the latest attempt to save. A confirmation is withheld while a workshop has unsaved votes.
+    /// The outcome of the latest attempt to save. If a workshop has received more votes since a successful save, the
+    /// confirmation is out of date, and this returns `None`.
     pub(crate) fn current_quiz_save(&self) -> Option<&Result<String, String>> {
         self.last_quiz_save.as_ref().filter(|outcome| outcome.is_err() || !self.has_unsaved_workshop_quiz())
     }
@@ -65,7 +71,7 @@ impl App {
         !self.unsaved_workshop_quizzes().is_empty()
     }
 
-    pub(in crate::app) fn is_on_unsaved_quiz(&self) -> bool {
+    pub(in crate::app) fn is_on_unsaved_workshop_quiz(&self) -> bool {
         self.is_on_workshop_quiz() && self.lesson_or_quiz.has_unsaved_results()
     }
 }

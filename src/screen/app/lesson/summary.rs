@@ -1,17 +1,22 @@
 //! Keyboard handling in the summary, the table of runs with a column for each strategy and a row for each fault.
 //!
-//! The summary is a screen of its own, and also appears on lesson pages. The last such page of the main lesson is
-//! *selectable*, and so is the last one of the advanced chapters. On those, the arrows move a cursor, as
-//! on the summary screen. But some presenters' clickers send only arrows, so those must turn the page too:
+//! The summary is a screen of its own, on which the arrows move a cursor. A lesson page can show the summary too. Such
+//! a page is *selectable* if it also has the cursor. Only two pages can be selectable: the last summary in the
+//! lesson's main chapters, and the last summary in its optional advanced chapters.
+//!
+//! Some speakers have a remote control that sends only arrows. So on a selectable page, the arrows must also be able
+//! to turn the page:
 //!
 //! | Key | Turns | If the cursor |
 //! |---|---|---|
 //! | `←` | back | has not moved yet, or is in the first column |
 //! | `→` | forward | has not moved yet, or is in the last column |
-//! | `↑` | back | is in a top corner |
+//! | `↑` | back | is in the first or the last cell of the top row |
 //! | `↓` | forward | is in the last row |
 //!
 //! Elsewhere, or if there is no next page to turn to, an arrow moves the cursor.
+//!
+//! Open screens form a stack. `self.place` is the top screen, and `place_below()` is the screen that it covers.
 
 use super::Progress;
 use crate::app::{App, Layer, Origin, Place, View};
@@ -22,7 +27,6 @@ use crate::screens::reply::Reply;
 use crate::screens::summary;
 
 impl App {
-    /// Whether the lesson is on its last summary, in which a run can be selected.
     pub(crate) fn is_on_selectable_summary(&self) -> bool {
         self.lesson_if_on_page().is_some_and(LessonState::is_on_selectable_summary)
     }
@@ -36,22 +40,26 @@ impl App {
 
     /// Whether the summary follows a page or a run, to which `←` can go back.
     fn summary_has_previous_step(&self) -> bool {
-        if self.is_on_page() {
+        if self.is_on_lesson_page() {
             return true;
         }
         // `→` at the end of a run has opened the summary screen, so `←` returns to that run.
         if matches!(self.place.origin, Origin::EndOfRun) {
             return true;
         }
-        // `←` also returns to a lesson page, except to the selectable one. Adding strategies on that page opens the
-        // larger table as a screen over it. To the user, that is still the same table, so `←` must not close it.
         let was_opened_from_page = self.place_below().is_some_and(|below| below.view() == View::Page);
-        was_opened_from_page && !self.lesson_or_quiz.is_on_selectable_summary()
+        if !was_opened_from_page {
+            return false;
+        }
+        // `←` usually returns to the page. But if the user adds strategies on a selectable page, a larger copy of the
+        // table opens as a screen over that page. To the user, this is still the same table, so `←` must not close it.
+        let is_copy_of_page = self.lesson_or_quiz.is_on_selectable_summary();
+        !is_copy_of_page
     }
 
     /// Handles an action on the summary screen, or one that the selectable page has passed on to its table.
     pub(in crate::app) fn act_on_summary_table(&mut self, action: Action) -> Reply {
-        if action == Action::Move(Direction::Left) && !self.is_on_page() && self.left_arrow_leaves_summary() {
+        if action == Action::Move(Direction::Left) && !self.is_on_lesson_page() && self.left_arrow_leaves_summary() {
             return Reply::Close;
         }
         let before = self.grid().cursor();
@@ -71,9 +79,9 @@ impl App {
 
         match action {
             Action::Move(Direction::Left) if self.left_arrow_leaves_summary() => {
-                // A page can pause midway, so that the speaker can comment. Once it has played, "back" rewinds to that
-                // pause. Mark the page as never played, so that "back" turns it at once.
-                self.place.progress = Progress::Skipped;
+                // On a page that has played, `PageBack` may first rewind to a pause in the middle of the runs. Treat
+                // the page as opened at its end, so that `PageBack` turns the page at once.
+                self.place.progress = Progress::OpenedAtEnd;
                 self.act(Action::PageBack);
             }
             Action::Move(Direction::Right) if has_next_page && (is_unmoved || is_rightmost) => {
@@ -82,7 +90,7 @@ impl App {
             Action::Move(Direction::Up) if is_in_top_corner => self.act(Action::PageBack),
             Action::Move(Direction::Down) if is_lowest && has_next_page => self.act(Action::PageForward),
 
-            Action::Move(_) | Action::Nth(_) => return self.offer_to_layer(Layer::Place(View::Summary), action),
+            Action::Move(_) | Action::Nth(_) => return self.offer_to_layer(Layer::Screen(View::Summary), action),
             Action::Open => self.open_selected_run(),
             // The user is already on the page that `s` opens.
             Action::Summary if self.lesson_or_quiz.is_on_main_summary() => {
@@ -91,7 +99,7 @@ impl App {
             // These change the runs, so the page's text would be wrong. They open a separate summary over the page.
             Action::EveryStrategy | Action::EveryFault | Action::Contract(_) => {
                 self.push(Place::new(View::Summary, self.grid().clone(), self.clock_time()));
-                return self.offer_to_layer(Layer::Place(View::Summary), action);
+                return self.offer_to_layer(Layer::Screen(View::Summary), action);
             }
             // The page's own contract never changes, so there is nothing to reset.
             Action::ResetContract => {}

@@ -10,6 +10,7 @@ use crate::app::App;
 use crate::lesson::state::LessonState;
 
 impl App {
+    /// Adapts whichever is open, the lesson or a quiz.
     pub(in crate::app) fn adapt_lesson_to_task(&mut self) {
         if !self.lesson_or_quiz.begun
             && let Some(task) = self.startup_task().cloned()
@@ -20,8 +21,7 @@ impl App {
 
     /// The task for the quiz and the challenges: the startup task until the lesson begins, and otherwise the lesson's.
     pub(in crate::app) fn task_for_exercises(&self) -> Task {
-        // An open quiz takes the lesson's place in `lesson_or_quiz`, whereas `main_lesson()` still gives the lesson.
-        let LessonState { lesson, begun, .. } = self.main_lesson();
+        let LessonState { lesson, begun, .. } = self.lesson_ignoring_quiz();
         let task = match self.startup_task() {
             Some(startup_task) if !begun => startup_task,
             _ => task_of_first_page(lesson),

@@ -13,7 +13,7 @@ use crate::runs::grid::{Cell, Grid};
 
 impl App {
     pub(in crate::app) fn focused_run(&self) -> &Trace {
-        // `drawn_view()` is the open screen, `view()`, or for a lesson page the screen that the page looks like.
+        // `drawn_view()` equals `view()`, except on a lesson page, where it names the screen that the page looks like.
         let selected = match self.drawn_view() {
             View::Game => self.current_game().map(Game::trace),
             View::Incidents => self.analysis.cases.selected_run(),

@@ -42,7 +42,8 @@ impl App {
         }
     }
 
-    /// Compares the current run with the other strategies or faults. A clock at its end moves to the end of them all.
+    /// Compares the current run with the other strategies or faults. If the clock is at the end of the current run, it
+    /// moves to the end of the longest run.
     pub(in crate::app) fn prepare_comparison(&mut self, by: CompareBy) {
         let was_at_end = self.clock_time() >= self.end_of_run();
         self.analysis.compare = Some(Compare::new(self.grid(), self.grid().chosen, by));
@@ -55,9 +56,8 @@ impl App {
         let is_lessons_task = self.lesson_or_quiz.begun && task.tool == self.lesson_or_quiz.beat().scenario.task.tool;
         let rewording = self.lesson_or_quiz.rewording().filter(|words| is_lessons_task && words.applies_to(task));
         self.place.what_if_questions = Some(QuestionList::new(self.grid(), rewording.as_ref()));
-        // The screen can also list the faults of one message, but it starts on the questions.
-        let message_faults = &mut self.analysis.what_if;
-        *message_faults = None;
+        // While `analysis.what_if` is set, the screen lists the faults of one message. Start on the questions instead.
+        self.analysis.what_if = None;
         self.pause_at(self.end_on_screen());
     }
 

@@ -29,8 +29,7 @@ impl App {
             Action::QuizAfter => self.open_workshop_quiz(WorkshopQuiz::After),
             Action::SearchAndMapTab(tab) => {
                 self.open_view(View::Search);
-                let search_screen = &mut self.evidence;
-                search_screen.turn_to(tab);
+                self.search_screen_mut().turn_to(tab);
             }
 
             _ => match view_opened_by(action) {
@@ -39,7 +38,7 @@ impl App {
                 Some(View::Summary) if self.view() != View::Summary => self.open_summary(Origin::Ordinary),
                 // From a lesson page, the user explores whatever that page shows.
                 Some(View::Run) if self.view() == View::Page => self.explore_page(),
-                // The levels are another part of the workshop, so they replace its quiz, which keeps its votes.
+                // The levels are another part of the workshop, so they replace its quiz. The quiz's votes are kept.
                 Some(View::Levels) if self.lesson_or_quiz.workshop_quiz.is_some() => {
                     self.close_quiz();
                     self.open_view(View::Levels);

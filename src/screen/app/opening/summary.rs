@@ -49,8 +49,8 @@ impl App {
     /// `None` outside a talk, or if the lesson has no such page.
     fn spec_of_talk_summary(&self) -> Option<RunSpec> {
         // The lesson was the program's first screen, or the user has opened it since and is on one of its pages.
-        let is_talk = self.started_with_lesson() || self.is_on_page();
-        if is_talk { self.main_lesson().summary_run() } else { None }
+        let is_talk = self.started_with_lesson() || self.is_on_lesson_page();
+        if is_talk { self.lesson_ignoring_quiz().summary_run() } else { None }
     }
 
     /// Finds the topmost summary that has the talk's runs or, without a `talk_spec`, the user's current run.

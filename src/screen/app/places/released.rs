@@ -3,8 +3,9 @@
 //! The app names its screens with [`View`]. The released API has the coarser enum [`Screen`]: for example, the editor
 //! and an open challenge are both `Screen::Edit`. The field `screen` mirrors the view of the top place, `self.place`.
 //!
-//! A program that uses the library may also write `screen`. If it sets `app.screen = Screen::Why` on a run, Why is
-//! drawn at once. At the next input, [`App::follow_public_screen_field`] changes the stack from `Run` to `Run, Why`.
+//! A program that uses the library may also write `screen`. Suppose that it sets `app.screen = Screen::Summary` while
+//! a run is open. The summary is drawn at once, although the top place is still the run. At the next input,
+//! [`App::follow_public_screen_field`] pushes a place for the summary.
 
 use retryscope_core::challenge::Kind;
 use retryscope_core::lesson::View as PageScreen;
@@ -38,22 +39,25 @@ impl App {
         }
     }
 
-    /// The view that gets the keys. It differs from `place.view` or from [`Self::drawn_view`] in two cases:
-    ///
-    /// | Case | `place.view` | `view()` | `drawn_view()` |
-    /// |---|---|---|---|
-    /// | A lesson page shows a run | `Page` | `Page` | `Run` |
-    /// | On a run, a program has just set `screen` to `Why` | `Run` | `Why` | `Why` |
+    /// The view that gets the keys. On a lesson page, this is always `View::Page`.
     pub(in crate::app) fn view(&self) -> View {
-        if self.place.view == View::Page { View::Page } else { self.drawn_view() }
+        if self.place.view == View::Page {
+            return View::Page;
+        }
+        let was_screen_overwritten = self.screen != self.screen_of_place();
+        if was_screen_overwritten { self.view_of_screen_field() } else { self.place.view }
     }
 
-    /// The view that is drawn. A page is drawn as a run, a summary or a comparison. If a program has written another
-    /// value to `screen`, this follows it.
+    /// The view that is drawn. This differs from [`Self::view`] only on a lesson page, which is drawn as a run, a
+    /// summary or a comparison.
     pub(in crate::app) fn drawn_view(&self) -> View {
-        if self.place.view != View::Page && self.screen == self.screen_of_place() {
-            return self.place.view;
+        match self.view() {
+            View::Page => self.view_of_screen_field(),
+            view => view,
         }
+    }
+
+    fn view_of_screen_field(&self) -> View {
         match self.screen {
             Screen::Run => View::Run,
             Screen::Summary => View::Summary,
@@ -70,20 +74,25 @@ impl App {
     }
 
     pub(in crate::app) fn view_of_challenge(&self) -> View {
-        if self.challenges().selected_challenge().kind == Kind::Mend { View::Fix } else { View::Game }
+        let asks_for_fix = self.challenges().selected_challenge().kind == Kind::Mend;
+        if asks_for_fix { View::Fix } else { View::Game }
     }
 
-    /// If a program has written another value to `screen`, makes that screen the top place, keeping runs and clock.
-    /// On a lesson page, that value is only drawn, and the stack stays as it is.
+    /// If a program has overwritten `screen`, opens that screen as the top place. The new place gets the current grid
+    /// of runs and the current time.
+    ///
+    /// On a lesson page this does nothing, because `view()` ignores `screen` there.
     pub(in crate::app) fn follow_public_screen_field(&mut self) {
         let view = self.view();
         if view == self.place.view {
             return;
         }
-        let place = Place::new(view, self.place.grid.clone(), self.place.at);
-        // Changing the stack replaces `why` and pauses the player, but the program may have set both for this screen.
+        let place = Place::new(view, self.grid().clone(), self.clock_time());
+
+        // The program may also have started playback, or set the state of the "Why" screen. Changing the stack would
+        // pause the playback and replace that state, so save them here and restore them below.
         let why_from_program = self.analysis.why.take();
-        let player_from_program = self.player;
+        let playback_from_program = self.player;
         match self.depth_of(view) {
             // The places of the game stay as they are. Replacing a challenge's place would close the challenge.
             Some(depth) if matches!(view, View::Levels | View::Game | View::Fix) => self.unwind_to(depth),
@@ -94,6 +103,6 @@ impl App {
             None => self.push(place),
         }
         self.analysis.why = why_from_program.or(self.analysis.why.take());
-        self.player = player_from_program;
+        self.player = playback_from_program;
     }
 }

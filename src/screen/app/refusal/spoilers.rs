@@ -56,7 +56,7 @@ impl App {
     /// A quiz asks all its questions before it shows any answer, so a question blocks most ways to other screens.
     fn refusal_during_quiz(&self, action: Action) -> Option<&'static str> {
         let quiz = &self.lesson_or_quiz;
-        let is_on_question = self.is_on_page() && quiz.page().kind == PageKind::Question;
+        let is_on_question = self.is_on_lesson_page() && quiz.page().kind == PageKind::Question;
         if !is_on_question {
             return None;
         }
@@ -84,7 +84,7 @@ impl App {
     /// Whether the run on screen belongs to a question whose answer has not been shown yet.
     fn is_outcome_secret(&self) -> bool {
         let lesson = &self.lesson_or_quiz;
-        if self.is_on_page() {
+        if self.is_on_lesson_page() {
             return lesson.has_open_question() || lesson.is_taking_quiz();
         }
 

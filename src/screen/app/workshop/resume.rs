@@ -17,7 +17,7 @@ const TIMER_STEP_S: u64 = 10;
 impl App {
     pub(super) fn checkpoint(&self) -> Checkpoint {
         // If the speaker has opened a prepared answer to an audience's question, resume on the page that they left.
-        let mut lesson = self.main_lesson().checkpoint();
+        let mut lesson = self.lesson_ignoring_quiz().checkpoint();
         for place in self.places() {
             if let Origin::PreparedAnswer { return_page } = place.origin {
                 lesson.page = return_page;

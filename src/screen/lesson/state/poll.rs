@@ -73,6 +73,16 @@ impl Score {
 }
 
 impl LessonState {
+    /// Whether an audience answers the questions, by hand or by phone, instead of a single user.
+    pub(crate) const fn has_voting_audience(&self) -> bool {
+        self.room
+    }
+
+    /// Without phones, switches between counting an audience's hands and taking a single user's answer.
+    pub(crate) const fn toggle_hand_counting(&mut self) {
+        self.room = !self.room;
+    }
+
     /// The number of participants: 1, or in a room the highest turnout of any question.
     pub fn participants(&self) -> u32 {
         if self.room { self.polls.iter().map(|poll| poll.turnout(FIRST_ROUND)).max().unwrap_or(0) } else { 1 }

@@ -31,7 +31,7 @@ impl LessonState {
     }
 
     /// Whether results have been saved after the last question.
-    pub(crate) fn is_saved_in_full(&self) -> bool {
+    pub(crate) fn has_saved_finished_results(&self) -> bool {
         self.saved_results.as_ref().is_some_and(|saved| !saved.is_partial)
     }
 

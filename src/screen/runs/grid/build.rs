@@ -9,7 +9,7 @@
 //! | Constructor | Used for | Shares the timeout | Shares a crash or rewording |
 //! |---|---|---|---|
 //! | `around_spec` | A lesson's summary or comparison | no | no |
-//! | `around` | An export, or the run on which the app starts | yes | no, until `rebuilt_sharing_settings` |
+//! | `around` | An export, or the run on which the app starts | yes | no, until `with_shared_crash_and_rewording` |
 //! | `around_spec_sharing_settings` | A run that is opened later | yes | yes |
 //! | `around_edited_spec` | The run after an edit | yes | yes |
 
@@ -176,7 +176,7 @@ impl Grid {
     }
 
     /// Rebuilds this grid to share the selected strategy's crash and rewording. `None` if the grid stays as it is.
-    pub(crate) fn rebuilt_sharing_settings(&self) -> Option<Self> {
+    pub(crate) fn with_shared_crash_and_rewording(&self) -> Option<Self> {
         let selected = self.spec_without_circumstances(self.chosen);
         let is_already_shared = !self.circumstances.from_strategy.is_empty();
         let has_nothing_to_share = circumstances_stated_in(selected.base_scenario()).is_empty();
