@@ -61,7 +61,8 @@ pub fn explore_text(file: Option<&str>, search: &retryscope_core::search::Explor
     crate::report::explore::text_of_length(file, search, length)
 }
 
-/// The output of `retryscope odds`. `setup` is that of the file, if one was given.
+/// The output of `retryscope odds`. If the user gave a scenario file, `setup` describes its key, service and
+/// circumstances.
 pub fn odds_text(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String {
     odds::text_with_setup(odds, setup)
 }

@@ -1,8 +1,8 @@
 //! The lab: a mock payment API or a reverse proxy that injects the simulator's faults into real clients' requests.
 //!
 //! [`sim::live`](retryscope_core::sim::live) schedules the faults and [`evidence`](crate::evidence) decides the
-//! verdict. This module adds the clock, the connections, the client process and the record. Each layer uses only those
-//! before it:
+//! verdict. This module adds the clock, the connections, the client process and the saved run. Each layer uses only
+//! those before it:
 //!
 //! - `config`: options, faults and the upstream (the real service behind the proxy), as data.
 //! - [`engine`]: the live run, its clock and its verdict.

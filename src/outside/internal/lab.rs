@@ -12,7 +12,8 @@ use crate::lab::options::Options;
 /// The settings of the command line that [`Options`] keeps private. The default is what a user of the library gets.
 #[derive(Clone, Debug, Default)]
 pub struct CommandOptions {
-    /// Whether a task may stay undone, if the client's report is true (`--at-most-once`).
+    /// Whether a run can pass although a task had no effect (`--at-most-once`). The client must still report the result
+    /// truthfully.
     pub at_most_once: bool,
     /// The body of injected errors (`--error-body`).
     pub error_body: Option<String>,
@@ -41,7 +42,7 @@ impl CommandOptions {
         options.has_default_match = self.has_match == Some(false);
         options.has_explicit_match = self.has_match == Some(true);
         options.has_default_contract = self.contract == ContractChoice::Omitted;
-        options.states_keyed_contract = self.contract == ContractChoice::Keyed;
+        options.has_explicit_keyed_contract = self.contract == ContractChoice::Keyed;
     }
 }
 
@@ -81,7 +82,7 @@ pub mod early_reset {
         engine.stop_streaming();
     }
 
-    /// A fault under its name in an extra run, such as `lost-ack (early reset)`. `None` if it resets no connection.
+    /// The same fault, renamed for the extra run, as in `lost-ack (early reset)`. `None` if it resets no connection.
     pub fn for_early_reset(fault: &Fault) -> Option<Fault> {
         crate::lab::faults::for_early_reset(fault)
     }

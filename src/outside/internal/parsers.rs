@@ -1,4 +1,4 @@
-//! Entry points to the private parsers, for the fuzz targets and the test of their work per byte.
+//! Entry points to the private parsers, for the fuzz targets and the test that their work grows linearly.
 
 use serde_json::{Value, json};
 

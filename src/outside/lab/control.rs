@@ -64,8 +64,8 @@ enum Command {
     Result,
 }
 
-/// `F` is a [`Fault`], or a `String` for a name that only the lab knows, such as `gateway-502`. Either field may be
-/// omitted, but `present` refuses a null.
+/// `F` is normally [`Fault`]. That type cannot deserialise a name that only the lab knows, such as `gateway-502`, so
+/// `F` is `String` for those names. Either field may be omitted, but `present` refuses a null.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, bound = "F: Deserialize<'de>")]
 struct ResetBody<F> {

@@ -7,6 +7,9 @@
 //! Depending on the fault, a call is *delivered* to the service once, several times or never. That service is a mock,
 //! or a real *upstream* behind the proxy. A *run* is one test with its own ledger and its own *trace* of events, and a
 //! reset starts the next.
+//!
+//! An MCP client may receive its response over a stream of events. If that stream breaks, the client can *resume* the
+//! call: it reconnects and gets the response, without sending the request again.
 
 // The state of a run, and its calls from start to end.
 pub(super) mod call;
@@ -82,11 +85,13 @@ const _: () = assert!(EVENTS_KEPT + KEYS_MAX + CALLS_MAX < LINES_MAX, "a saved r
 /// call the engine.
 #[derive(Default)]
 pub struct CallHooks {
-    /// Set before any callback runs. With it, the endpoint can cancel or resume the call while it waits.
+    /// The engine stores the call's ID here, before any callback runs. The endpoint needs the ID to cancel or resume
+    /// the call.
     pub ticket: Arc<OnceLock<Ticket>>,
     /// Runs when the request reaches the service.
     pub in_hand: Option<Box<dyn FnOnce() + Send>>,
-    /// Runs when the response is lost, and keeps the call open so that the client can resume it.
+    /// Ends the event stream of a call that can be resumed. If a lost response would reset the connection, the engine
+    /// runs this callback instead, and leaves the call open.
     pub cut: Option<Box<dyn FnOnce() + Send>>,
     /// Forwards the request upstream, once per delivery.
     pub work: Option<Box<dyn Fn(Dispatch) + Send>>,
@@ -228,7 +233,11 @@ impl Engine {
 
     /// Queries the ledger and waits for the result. Dropping the future records a client disconnect.
     ///
-    /// `Ok(None)` means that the connection must be reset, and `Ok(Some(None))` that the service failed the lookup.
+    /// | Result | Meaning |
+    /// |---|---|
+    /// | `Ok(Some(Some((count, first_page))))` | The lookup succeeded. |
+    /// | `Ok(Some(None))` | The service answered with an error. |
+    /// | `Ok(None)` | There is no response, and the connection must be reset. |
     pub async fn lookup(&self, query: Query) -> CallResult<LookupResponse> {
         let (respond, response) = oneshot::channel();
         let (run, lookup) = self.update(|state| {
@@ -253,7 +262,7 @@ impl Engine {
     /// Records that the client gave up on a call. The call may still take effect.
     pub fn cancel(&self, Ticket { run, call }: Ticket) {
         self.update_run(run, |state| {
-            // The report points out a timeout that is shorter than the scenario's round trip.
+            // If the client gave up before any response could have arrived, the lab warns about its short timeout.
             state.record_if_abandoned_within_latency(call);
             state.end_call_without_success(call);
             state.live.cancel(call);
@@ -279,19 +288,19 @@ impl Engine {
     /// Records the client's reported status.
     pub fn report(&self, report: Report) {
         self.update(|state| {
-            // Suppose that a request is delayed by 2 s, and the client reports "completed" after 3 s without a retry.
-            // It may just have waited out the delay. Note that order, so that the lab can advise a longer delay.
+            // Record whether every request had reached the service before the client reported. If so, the client may
+            // simply have waited until a delay was over, and its retries were not tested.
             let is_request_in_flight = state.live.last_request_due().is_some();
-            state.current.has_reported_after_arrivals = !is_request_in_flight;
+            state.current.had_all_requests_arrived_at_report = !is_request_in_flight;
             state.live.report(AgentId::default(), report);
         });
     }
 
-    /// Injects a fault into the next call. Of a plan for several calls, only the first entry is used.
+    /// Injects a fault into the next call. If the fault's plan covers several calls, only its first entry is used.
     pub fn arm(&self, fault: &Fault) {
         let mut state = self.lock();
         let fault = scale::fault(fault.clone(), state.setup.time_scale);
-        // The user has chosen the call, so the lab stops choosing which call gets the fault.
+        // Normally the lab aims the fault at the client's first real write. Here the user has chosen the call.
         state.current.aim.is_manual = true;
         // A fault such as `gateway-502` loses the response, and sends the client a substitute: here, a 502.
         state.armed_substitute = substitute(&fault);
@@ -318,16 +327,19 @@ impl Engine {
         let mut setup = Setup::clone(&self.setup());
         // The first preset is `none`.
         setup.scenario.fault = Fault::presets()[0].clone();
+        // Cancel any recurring schedule, such as a fault on every third call.
         setup.when = FaultSchedule::AsPlanned;
         self.disarm();
         self.reset(Some(setup));
     }
 
-    /// Call this when starting the client's command. If the client wrote in an earlier run, it should write in this
-    /// run too, so the report will point out a skipped write.
+    /// Call this when starting the client's command.
+    ///
+    /// A client may remember that it placed its order in an earlier run, and not send the order again. The new run
+    /// would then test nothing. So if an earlier run had a write, the lab checks this run for missing writes.
     pub(super) fn expect_earlier_writes_again(&self) {
         let mut state = self.lock();
-        state.current.follows_run_with_writes = state.has_earlier_write;
+        state.current.expects_writes = state.has_write_in_earlier_run;
     }
 
     /// The number of the current run, which each reset increments.
@@ -389,8 +401,8 @@ impl Engine {
     }
 }
 
-/// The simulator numbers calls from 1. `evidence::Ledger`, the lab's record of calls and their effects, starts at 0.
-const fn ledger_index(call: u32) -> usize {
+/// Converts a call's number, which counts from 1, to its index, which counts from 0.
+const fn call_index(call: u32) -> usize {
     call as usize - 1
 }
 
@@ -404,7 +416,8 @@ pub(super) fn sync_trace(trace: &mut Trace, run: &mut u32, source_run: u32, sour
     }
 }
 
-/// Tells the engine when a client stops waiting. It also runs after a response, but only a call's first ending counts.
+/// Reports a disconnect to the engine when it is dropped. The guard is also dropped after a normal response. That is
+/// harmless, because the engine ignores a disconnect from a call that has already ended.
 struct DisconnectGuard<'a, F: Fn(&mut State)> {
     engine: &'a Engine,
     run: u32,

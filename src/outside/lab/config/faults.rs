@@ -66,8 +66,8 @@ pub(in crate::lab) const RESET_SUFFIX: &str = " (reset)";
 /// Ends the name of a run in which the reset comes before the headers of an MCP response.
 pub(in crate::lab) const EARLY_RESET_SUFFIX: &str = " (early reset)";
 
-/// The same fault named as in `lost-ack (reset)`, for a run with `--lost reset`. `None` if that option would make no
-/// difference.
+/// A copy of the fault with ` (reset)` added to its name, for a run with `--lost reset`. `None` if that option would
+/// make no difference.
 pub fn for_reset(fault: &Fault) -> Option<Fault> {
     let loses_message = |entry: &CallFault| {
         entry.request == RequestDelivery::Once(MessageDelivery::Lost)
@@ -86,8 +86,8 @@ pub(crate) fn for_early_reset(fault: &Fault) -> Option<Fault> {
     for_reset(fault).map(|fault| Fault { name, ..fault })
 }
 
-/// Under the fault `concurrent`, gives a contract that models a real API a processing time of at least 1 ms, so that
-/// the copies find the first request in progress. With the presets' time of zero, they would get replays instead.
+/// Under the fault `concurrent`, raises the service's processing time to at least 1 ms, so that the copies find the
+/// first request in progress. With the presets' time of zero, the copies would get replays instead.
 pub(in crate::lab) fn with_overlapping_copies(scenario: &Scenario) -> Scenario {
     let mut scenario = scenario.clone();
     // Only a contract that describes a real API, such as Stripe's, has a `source`. Any other is simulated as written.

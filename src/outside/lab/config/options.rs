@@ -1,4 +1,6 @@
 //! Options that stay the same for all runs of a lab.
+//!
+//! The lab answers a client's requests from a built-in *mock*, or forwards them to a real service, the *upstream*.
 
 use std::num::NonZeroU32;
 use std::path::PathBuf;
@@ -27,33 +29,42 @@ pub struct Options {
     /// If set, the mock accepts every path, and responds with this body (`--any-path`). If the string is empty, the
     /// mock makes a body up.
     pub any_path: Option<String>,
-    /// The requests that the mock of `any_path` counts as writes (`--match`). If empty, every POST and PATCH.
+    /// The requests that count as writes under `--any-path`, as selected by `--match`. If the list is empty, every POST
+    /// and PATCH counts.
     pub any_path_writes: Vec<Pattern>,
-    /// Whether a run also fails if it left a task or a retry untested, or the client reported a failure although the
-    /// task took effect (`--strict`).
+    /// Whether a run also fails in these cases (`--strict`):
+    ///
+    /// - No fault hit one of the client's tasks.
+    /// - A delay was too short to make the client retry.
+    /// - The task took effect, but the client reported a failure.
     pub strict: bool,
-    /// Whether the end of a run waits for delayed upstream requests. Otherwise they are sent early, with a warning.
+    /// A fault may still be delaying a request when the run ends. If this is true, the lab waits for the full delay.
+    /// Otherwise it sends the request to the upstream early, and warns the user.
     pub real_time: bool,
     /// How MCP errors are sent (`--errors http`), and which tool counts effects (`--count-tool`).
     pub mcp: super::mcp::Settings,
-    /// Whether a task may stay undone, if the client's report is true (`--at-most-once`).
+    /// Whether a run can pass although a task had no effect (`--at-most-once`). The client must still report the result
+    /// truthfully.
     pub(crate) at_most_once: bool,
     /// The body of injected errors under `--any-path` and `--upstream` (`--error-body`). `{status}` is the status code.
     pub(crate) error_body: Option<String>,
-    /// Whether the user gave no `--match`, so messages must not name that option as the cause of a problem.
+
+    // The remaining fields record what the user typed, so that the lab's advice can fit the command line. They are all
+    // false if the lab is used as a library.
+    /// Whether the lab was started by a command line without `--match`.
     pub(crate) has_default_match: bool,
-    /// Whether the user gave `--match`, so messages must not suggest adding it. This and `has_default_match` are both
-    /// false if the lab is used as a library, without a command line.
+    /// Whether the lab was started by a command line with `--match`.
     pub(crate) has_explicit_match: bool,
-    /// Whether the user gave no contract. Under `--any-path`, `--at-most-once` then makes the mock ignore keys.
+    /// Whether the command line left the choice of the mock's contract to the lab.
     pub(crate) has_default_contract: bool,
-    /// Whether the user gave `--contract keyed`. The mock of `--any-path` then also deduplicates by a field that only
-    /// names a task, as with `--key order_id`.
-    pub(crate) states_keyed_contract: bool,
+    /// Whether the command line had `--contract keyed`. Under `--any-path`, the mock then accepts the `--key` field as
+    /// an idempotency key, even if it is an ordinary field such as `order_id`.
+    pub(crate) has_explicit_keyed_contract: bool,
 }
 
 impl Options {
-    /// Whether the user has asked for a verdict, so that it sets the exit status even without a client command.
+    /// Whether the user has asked for a verdict. If so, the verdict sets the lab's exit status, even if the lab did not
+    /// start the client itself.
     pub const fn demands_verdict(&self) -> bool {
         self.strict || self.at_most_once || self.expect.is_some()
     }

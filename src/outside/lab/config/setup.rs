@@ -30,7 +30,8 @@ pub struct Setup {
     pub annotations: Annotations,
     /// How an MCP client is told that a tool call failed.
     pub errors: Errors,
-    /// The factor for the delays of faults that are added while the lab runs. The scenario's delays are already scaled.
+    /// The factor for the delays of a fault that is added while the lab runs, as when a test sends `POST
+    /// /retryscope/fault`. The scenario's own delays are already scaled.
     pub time_scale: f64,
 }
 

@@ -43,6 +43,7 @@ pub fn effect(noun: &str) -> Effect {
         done: Text::new("made"),
         // The arguments that a lookup compares. Empty selects the default.
         alike: Vec::new(),
+        // The arguments that are shown to describe an effect.
         shows: ["tool", "body", "arguments"].map(Text::new).into(),
     }
 }
@@ -73,7 +74,7 @@ impl Pattern {
         matches_pattern(&self.path, path) && self.method.as_ref().is_none_or(|expected| expected == method)
     }
 
-    /// Whether it selects every request of its method, and so says nothing about any route.
+    /// Whether it selects every request of its method, and so names no particular route.
     pub(crate) fn is_catch_all(&self) -> bool {
         self.path == "/*" && self.body.bytes().all(|byte| byte == b'*')
     }

@@ -65,8 +65,8 @@ pub(super) fn inject_fault(engine: &Engine, fault: Fault) -> Result<Value, Contr
 
     // A fault's plan has an entry for each call that it affects. In the middle of a run, the engine can only apply one
     // entry, to the next call. So the plan may only cover call 1.
-    let supported_entries = fault.plan.call(1).iter().len();
-    if fault.plan.len() > supported_entries {
+    let entries_for_first_call = usize::from(fault.plan.call(1).is_some());
+    if fault.plan.len() > entries_for_first_call {
         let message = "fault: after the first request, a plan can only cover call 1; reset first";
         return Err(ControlError { status: StatusCode::CONFLICT, ..ControlError::invalid("fault", message) });
     }

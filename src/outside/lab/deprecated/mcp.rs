@@ -20,7 +20,7 @@ pub mod between {
         proxy::executions(engine)
     }
 
-    /// The proxy registers with the engine by itself, so `_ends` is unused.
+    /// `_ends` is unused, because the proxy now gets its count requests directly from the engine.
     #[deprecated(note = "use `StdioLab::open`")]
     pub async fn serve(pipes: Pipes, server: ServerProcess, engine: Engine, _ends: UnboundedReceiver<CountRequest>) {
         StdioProxy::start(pipes, server, engine).await;

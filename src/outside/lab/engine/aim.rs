@@ -68,7 +68,8 @@ impl Aim {
             }
         };
 
-        // By default the fault hits the first call. Hold it back there, or start it again for a later target.
+        // By default the fault hits the first call. Suspend the fault if that call is not the target, and restart it
+        // when a later call is.
         let is_first_call = live.calls() == 0;
         if is_first_call && !is_target {
             live.suspend_faults();
@@ -96,7 +97,10 @@ impl Target {
     /// Whether the fault should move on (step 3): the client is past this request, and nothing shows that it wrote.
     fn may_have_only_read(self, detection: WriteDetection, ledger: &Ledger) -> bool {
         if detection == WriteDetection::Count {
-            !ledger.has_proven_write() && (self.has_recovered || ledger.succeeded_without_effect(self.call_index))
+            if ledger.has_proven_write() {
+                return false;
+            }
+            self.has_recovered || ledger.succeeded_without_effect(self.call_index)
         } else {
             self.has_recovered && !self.is_declared_write
         }

@@ -6,7 +6,7 @@
 use retryscope_core::trace::{Report, Verdict};
 
 use super::state::State;
-use super::{Shortfall, ledger_index};
+use super::{Shortfall, call_index};
 use crate::evidence::{Assessment, Ledger, Source};
 use crate::lab::config::options::Options;
 
@@ -88,6 +88,7 @@ impl State {
             return Some(Violation::FailedWithEffect);
         }
 
+        // A duplicate can still be hidden. Unless `--key` names each task, two tasks may really be one and its retry.
         if !ledger.rules_out_duplicates() {
             return Some(Violation::UnnamedTasks);
         }
@@ -112,9 +113,9 @@ impl State {
         self.live.faulted_calls().any(|call| are_faulted_calls_writes || self.wrote_in_fault_free_run(call, ledger))
     }
 
-    /// Whether a request of the same kind as `call`, which counts from 1, had an effect in the run without a fault.
+    /// Whether a request of the same kind as `call` had an effect in the *baseline*, the earlier run without a fault.
     fn wrote_in_fault_free_run(&self, call: u32, ledger: &Ledger) -> bool {
-        let kind = ledger.kind_of_call(ledger_index(call));
+        let kind = ledger.kind_of_call(call_index(call));
         self.current.earlier_baseline.as_ref().is_some_and(|baseline| baseline.write_kinds.contains(&kind))
     }
 }

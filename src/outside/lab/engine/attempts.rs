@@ -2,7 +2,8 @@
 //!
 //! 1. Request 1 sends `{"to": "ann", "text": "hi"}` and gets a 503, so it awaits a retry.
 //! 2. Request 2 sends only `{"to": "ann"}`. It may be a defective retry or another task, so it raises a *suspicion*.
-//! 3. Request 3 repeats request 1 in full. That clears the suspicion, unless request 2 was certainly a retry.
+//! 3. Request 3 has every field of request 1, which makes it a *complete* retry, even if a value has changed. Request 2
+//!    was then probably another task. Its suspicion is cleared, unless there is proof such as a shared idempotency key.
 //! 4. Request 3 succeeds. Request 1 is now *resolved*, and no later request is compared with it.
 //!
 //! A *request* is anything that the client sends, and an *attempt* is a request seen as a first try or a retry. A
@@ -31,20 +32,22 @@ use super::retry::{Certainty, PathChange, RetryDifference, SentRequest, TaskHint
 pub(super) struct Attempts {
     entries: Vec<Entry>,
     last_id: u64,
-    /// The greatest difference from a first attempt, among the retries that lack nothing. `Changed` is greater than
-    /// `Same`.
+    /// How the complete retries compare with their first attempts: `Changed` if any retry changed a value, and
+    /// otherwise `Same`. `None` until there is a complete retry.
     greatest_difference: Option<RetryDifference>,
     pub suspicions: Suspicions,
     /// The first retry that went to another path.
     pub path_change: Option<PathChange>,
-    /// The places in which a retry without an idempotency key repeated an ID, such as the field `$insert_id`. Only the
-    /// first such retry is recorded.
+    /// A retry without a known idempotency key may still repeat an ID, such as the field `$insert_id`. That ID could be
+    /// the vendor's own kind of key. This lists the places of those IDs, for the first retry that had any.
     pub repeated_ids: Vec<KeyPlace>,
 }
 
 impl Attempts {
-    /// How the retries differed from their first attempts. `None` if no retry has been seen. A weak suspicion counts as
-    /// a defect only if the run's `effects` support it.
+    /// How the retries differed from their first attempts. `None` if no retry has been seen.
+    ///
+    /// `effects` helps to decide an uncertain suspicion. Suppose that request 1 had no effect and was never resent, yet
+    /// the run has the expected number of effects. Then request 2 took its place, and was a defective retry.
     pub(super) fn retry_difference(&self, effects: RunEffects<'_>) -> Option<RetryDifference> {
         match self.suspicions.reported(effects) {
             Some(suspicion) => Some(RetryDifference::Defective(suspicion.defect.clone())),
@@ -52,12 +55,12 @@ impl Attempts {
         }
     }
 
-    /// Links a new call to its request. That is the latest request, because the server has one thread, and
-    /// submits a write as soon as it has read the body.
+    /// Links a new call to the request that it came from. The server has one thread, and submits a write as soon as it
+    /// has read the body. So a call always comes from the latest request.
     pub(super) fn assign_call(&mut self, call: usize) {
         let Some(entry) = self.entries.last_mut() else { return };
         // An MCP call has no entry here, and must not be linked to an older HTTP request.
-        let is_new_write = entry.is_write_without_successful_retry && entry.ending.is_none() && entry.call.is_none();
+        let is_new_write = entry.is_write && !entry.is_resolved && entry.ending.is_none() && entry.call.is_none();
         if is_new_write {
             entry.call = Some(call);
             self.suspicions.assign_call(entry.id, call);
@@ -71,7 +74,8 @@ impl Attempts {
         self.entries.push(Entry {
             id,
             request,
-            is_write_without_successful_retry: is_write,
+            is_write,
+            is_resolved: false,
             ending: None,
             complete_retry_ids: Vec::new(),
             is_known_retry: false,
@@ -85,9 +89,13 @@ impl Attempts {
         id
     }
 
-    /// Adds a request whose body stopped after `bytes` bytes. The service never saw it.
-    fn add_unfinished_body(&mut self, request: &SentRequest, bytes: usize) {
-        let first = self.entries.iter().find(|entry| entry.awaits_retry() && entry.request.may_pair_by_head(request));
+    /// Handles a request whose body broke off after `bytes` bytes. Raises a suspicion if a failed write had the same
+    /// method and path, and a longer body.
+    fn check_unfinished_body(&mut self, request: &SentRequest, bytes: usize) {
+        let first = self
+            .entries
+            .iter()
+            .find(|entry| entry.awaits_retry() && entry.request.may_be_retried_on_same_route(request));
         let Some(first) = first else { return };
         let Some(defect) = first.request.unfinished_body_defect(bytes) else { return };
         self.last_id += 1;
@@ -103,12 +111,16 @@ impl Attempts {
         });
     }
 
-    /// Checks whether a request is a retry that went to another path, if only its method, URL and headers are known.
-    fn add_head_only(&mut self, head: &Parts, hints: &TaskHints<'_>) {
+    /// Checks whether a request is a retry that went to the wrong path, such as `/v2/orders` after `/orders`.
+    ///
+    /// This is for requests outside the routes under test. The proxy passes them on without reading their bodies, so
+    /// only the `head` is known: the method, URL and headers.
+    fn check_path_change(&mut self, head: &Parts, hints: &TaskHints<'_>) {
         if self.path_change.is_some() {
             return;
         }
-        // Another step of the task may have the same key, but rarely a body of the same length.
+        // The same key on another path does not prove a retry. A client may use one key for `POST /orders` and then for
+        // `POST /payments`. Those two bodies would rarely be equally long, so require the same length too.
         let length = head.headers.get(CONTENT_LENGTH);
         let mut failed = self
             .entries
@@ -134,11 +146,11 @@ impl Attempts {
             }
         }
 
-        // A successful retry resolves every write that it repeated in full. Its arrival has already cleared the
-        // suspicions about such a write, but more may have been raised while it was in flight.
+        // A complete retry that succeeds resolves its first attempt. Other requests may have raised suspicions while
+        // the retry was in flight, so clear the suspicions again.
         if ending == Ending::Succeeded {
             for first in self.entries.iter_mut().filter(|entry| entry.complete_retry_ids.contains(&id)) {
-                first.is_write_without_successful_retry = false;
+                first.is_resolved = true;
                 self.suspicions.clear_unless_certain(first.id);
             }
         }

@@ -52,7 +52,7 @@ impl State {
     /// Whether the client left out a write that it had sent in an earlier run, as if it remembered the result.
     pub(super) fn has_skipped_write(&self) -> bool {
         let calls = self.live.calls();
-        if !self.current.follows_run_with_writes {
+        if !self.current.expects_writes {
             return false;
         }
         if calls == 0 {

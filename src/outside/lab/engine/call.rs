@@ -4,11 +4,13 @@
 //! |---|---|---|
 //! | route | The method and URL, or the name of an MCP tool | `POST /orders?notify=1` |
 //! | payload | The body or the tool's arguments, as JSON | `{"order_id": 42}` |
-//! | `key_name` | From `--key`: the header or field that names the task | `order_id` |
+//! | `task_field` | From `--key`: the header or field that names the task | `order_id` |
 //! | task name | The value of that field, which all attempts at one task share | `42` |
 //! | procedure | What the request asks for, in a protocol that has only one route | AWS's *action* `SendMessage` |
 //!
-//! If `key_name` looks like the name of an idempotency key, it also says where the service reads that key.
+//! A [`KeyRule`] says in which headers or fields the service reads an idempotency key. `--key order_id` normally leaves
+//! that rule alone, and only tells tasks apart. `--key Idempotency-Key` also makes that header the place of the key,
+//! because the lab knows the name.
 //!
 //! The *trace* is the run's list of events, which the lab shows and can save to a file.
 
@@ -48,9 +50,10 @@ pub(crate) struct Call {
     pub found_key: Option<FoundKey>,
     /// A hash of the procedure. A request for another procedure is never a retry.
     pub procedure: Option<Fingerprint>,
-    /// The values of the headers that hold a credential. The trace shows no headers, but the arguments may repeat one.
+    /// The values of the headers that hold a credential. If the arguments repeat one of these values, it is masked.
     pub credentials: Vec<String>,
-    /// What the request does to its URL. Only the mock of `--any-path` sets this, to recognise a repeated PUT.
+    /// How the request changes the resource at its URL, so that a repeated PUT can count as an overwrite. Only set
+    /// under `--any-path`, where a mock stands in for any API.
     pub url_write: Option<UrlWrite>,
 }
 
@@ -67,15 +70,15 @@ pub(crate) enum KeyKind {
 
 impl Call {
     /// A call to a tool of a real MCP server.
-    pub(crate) fn mcp_tool(tool: &str, arguments: Value, headers: &HeaderMap, key_name: Option<&str>) -> Self {
-        Self::new(tool, "arguments", arguments, headers, key_name, &KeyRule::for_service(key_name))
+    pub(crate) fn mcp_tool(tool: &str, arguments: Value, headers: &HeaderMap, task_field: Option<&str>) -> Self {
+        Self::new(tool, "arguments", arguments, headers, task_field, &KeyRule::for_service(task_field))
     }
 
     /// An HTTP request to a real service, or to the mock of `--any-path`.
-    pub(crate) fn http(head: &Parts, body: &Bytes, key_name: Option<&str>, rule: &KeyRule) -> Self {
+    pub(crate) fn http(head: &Parts, body: &Bytes, task_field: Option<&str>, rule: &KeyRule) -> Self {
         let route = format!("{} {}", head.method, head.uri.path_and_query().map_or("/", |path| path.as_str()));
-        let payload = read_payload(body, &head.headers, key_name);
-        Self::new(&route, "body", payload, &head.headers, key_name, rule)
+        let payload = read_payload(body, &head.headers, task_field);
+        Self::new(&route, "body", payload, &head.headers, task_field, rule)
     }
 
     fn new(
@@ -83,38 +86,36 @@ impl Call {
         payload_label: &str,
         payload: Value,
         headers: &HeaderMap,
-        key_name: Option<&str>,
+        task_field: Option<&str>,
         rule: &KeyRule,
     ) -> Self {
         let query = read_query(route.split_once('?').map(|(_, query)| query));
         let sources = KeySources { headers, payload: &payload, query: &query };
         let found_key = rule.find(sources);
-        let task_name = key_name.and_then(|name| sources.task_name(name));
+        let task_name = task_field.and_then(|name| sources.task_name(name));
         let aws_or_soap_action = aws_or_soap_action(headers, &payload, &query);
         let procedure = aws_or_soap_action.or_else(|| json_rpc_or_graphql_procedure(&payload));
 
-        // A key that the service does not read, as in the wrong header, prevents no duplicate. But it still shows which
-        // requests belong together.
+        // Build the identity. Any key that the client sent shows which requests belong together, even a key in a header
+        // that the service ignores.
         let sent_key = found_key.as_ref().map(|key| key.value.as_str());
-        // The clock shows which values in the payload are the current time, and so change with each attempt.
+        // A timestamp changes with each attempt. `Identity` needs the current time to recognise one in the payload.
         let now_unix_s = SystemTime::UNIX_EPOCH.elapsed().ok().map(|since| since.as_secs());
-        // `Identity` finds a JSON-RPC or GraphQL procedure in the payload by itself, but must be told an action.
         let identity = Identity::new_at(&normalized_route(route, sent_key), &payload, now_unix_s)
             .with_action(aws_or_soap_action)
             .with_caller(evidence::caller(header_pairs(headers)))
             .with_key(sent_key)
             .with_name(task_name.as_deref());
 
-        let honoured_key = found_key.as_ref().and_then(FoundKey::value_unless_misplaced);
-        let key_kind = if honoured_key.is_some() {
-            KeyKind::Idempotency
-        } else if key_name.is_some_and(secrets::is_secret) {
-            KeyKind::SecretTaskName
-        } else {
-            KeyKind::TaskName
+        // Choose what the trace shows as the key. A misplaced key prevents no duplicate, so it counts as absent here.
+        let (shown_key, key_kind) = match found_key.as_ref().and_then(FoundKey::value_unless_misplaced) {
+            Some(key) => (Some(key), KeyKind::Idempotency),
+            None if task_field.is_some_and(secrets::is_secret) => (task_name.as_deref(), KeyKind::SecretTaskName),
+            None => (task_name.as_deref(), KeyKind::TaskName),
         };
+
         Self {
-            key: honoured_key.or(task_name.as_deref()).map(truncate_key),
+            key: shown_key.map(truncate_key),
             key_kind,
             identity,
             procedure: procedure.map(Fingerprint::of),

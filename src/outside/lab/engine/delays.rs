@@ -7,39 +7,43 @@ use retryscope_core::model::fault::{CallFault, MessageDelivery, RequestDelivery}
 use retryscope_core::sim::live::Live;
 use retryscope_core::trace::Report;
 
-use super::ledger_index;
+use super::call_index;
 use super::state::State;
 use crate::evidence::Ledger;
 
 impl State {
-    /// Shows that the fault tested nothing: each call that it hit was only delayed, and the client waited without
-    /// resending. Returns the longest such wait, or zero if no call was hit. `None` if the client was tested.
+    /// If the client outlasted every fault without resending, returns its longest wait. Otherwise returns `None`.
+    ///
+    /// Call this only if a fault has hit at least one call.
     pub(super) fn longest_outlasted_delay(&self, ledger: &Ledger) -> Option<SimDuration> {
         let mut longest = SimDuration::ZERO;
         for call in self.live.faulted_calls() {
-            match self.outlasted_delay(call) {
-                Some(delay) if !ledger.was_resent(ledger_index(call)) => longest = longest.max(delay),
-                // The fault on this call has tested the client.
-                _ => return None,
+            let delay = self.outlasted_delay(call)?;
+            if ledger.was_resent(call_index(call)) {
+                return None;
             }
+            longest = longest.max(delay);
         }
         Some(longest)
     }
 
+    /// How long the client waited for this call. `None` if the call was not delayed, or the client gave up first.
     fn outlasted_delay(&self, call: u32) -> Option<SimDuration> {
         // The client waited until the response came.
         if let Some(waited) = self.current.outlasted_delays.get(&call) {
             return Some(*waited);
         }
 
-        // A client can also complete without the response, for example by looking up its order. If it did so only after
-        // the delayed request had arrived, it has waited out the delay too. No response measures that wait, so the
-        // run's longest request delay stands in for it.
+        // A client can also outlast a delayed request without getting the response. For example, it keeps looking up
+        // its order until the request has arrived, and then reports "completed".
         let live = &self.live;
-        let has_completed = live.report_so_far().is_some_and(|(_, report)| report == Report::Completed);
         let is_request_delayed = live.trace().scenario().fault.plan.call(call).is_some_and(delays_request);
-        let has_completed_after_arrival = has_completed && self.current.has_reported_after_arrivals;
-        if is_request_delayed && has_completed_after_arrival { Some(live.longest_request_delay()) } else { None }
+        let has_completed = live.report_so_far().is_some_and(|(_, report)| report == Report::Completed);
+        if is_request_delayed && has_completed && self.current.had_all_requests_arrived_at_report {
+            // The lab did not measure this wait, so use the run's longest request delay as an estimate.
+            return Some(live.longest_request_delay());
+        }
+        None
     }
 }
 

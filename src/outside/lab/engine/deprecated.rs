@@ -42,7 +42,8 @@ pub(super) mod aliases {
     pub type Found = LookupResponse;
 }
 
-/// Sets up a run for [`Engine::work_elsewhere`], in which `live` judges the real service without an evidence ledger.
+/// Sets up a run for [`Engine::work_elsewhere`]. "Elsewhere" is the old word for the upstream, a real service. In this
+/// mode there is no evidence ledger, so `live` judges the service by its own heuristics.
 pub(super) fn with_heuristics(live: Live, is_counted: bool) -> Live {
     live.served_elsewhere(is_counted)
 }
@@ -124,11 +125,11 @@ impl Engine {
 
     #[deprecated(note = "use `Lab::open_with` with an upstream")]
     pub fn work_elsewhere(&self, land_within: Duration, is_counted: bool) -> UnboundedReceiver<CountRequest> {
-        let (count_requests, receiver) = unbounded_channel();
+        let (count_request_sender, receiver) = unbounded_channel();
         let counting = if is_counted { Counting::Total } else { Counting::Responses };
         let mut state = self.lock();
         state.upstream =
-            Some(UpstreamLink { count_requests, in_flight_timeout: land_within, counting, lag: Duration::ZERO });
+            Some(UpstreamLink { count_request_sender, in_flight_timeout: land_within, counting, lag: Duration::ZERO });
         state.evidence = None;
         state.reset(None);
         receiver

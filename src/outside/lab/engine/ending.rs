@@ -1,6 +1,9 @@
 //! Ends a run: waits for delayed requests, then for the upstream's responses, then for the final count.
 //!
-//! These methods block, so they must not be called on the thread that serves.
+//! A simulator, `state.live`, holds each delayed request until it is due. The lab either waits for that moment in real
+//! time, or skips the simulator's clock ahead.
+//!
+//! These methods block, so they must not be called on the server's thread.
 //!
 //! The *upstream* is the real service behind the proxy. A request has *landed* once the service has handled it. The
 //! *horizon* is the scenario's limit on how long to wait, so a request that is due after it never lands.
@@ -51,13 +54,13 @@ impl Engine {
         state.current.awaited_arrival.map(|at| at.since(state.now()))
     }
 
-    /// Counts the upstream's effects until they have settled. Before the first request, this checks that counting
-    /// works.
+    /// Asks the proxy to count the upstream's effects, and waits until that count has stopped changing. The lab also
+    /// calls this at startup, to check that counting works.
     pub fn count_upstream(&self) {
         let (done, finished) = channel();
         let run = self.run();
         match &self.lock().upstream {
-            Some(upstream) => _ = upstream.count_requests.send(done),
+            Some(upstream) => _ = upstream.count_request_sender.send(done),
             // Closing the channel ends the wait below.
             None => drop(done),
         }
@@ -69,17 +72,25 @@ impl Engine {
         }
     }
 
-    /// A count is final once it has stayed unchanged for a *quiet period*. That period grows with the lag, which is the
-    /// longest time that an effect has taken to appear in the count. So this timeout can grow during the wait.
+    /// How long to wait for the final count.
+    ///
+    /// A count is final once it has stayed unchanged for a *quiet period*. The timeout must allow for the longest quiet
+    /// period that the lab may choose.
     fn final_count_timeout(&self) -> Duration {
+        // The user can set the period with `--settle`. The longest default is the one after an unanswered request.
+        let base_period = self.options().settle.unwrap_or(UNANSWERED_QUIET_PERIOD);
+
+        // The *lag* is the longest time that an effect has taken to appear in the count. The lab may extend the period
+        // to 1.5 times the lag, so twice the lag is a safe bound.
         let lag = self.lock().upstream.as_ref().map_or(Duration::ZERO, |upstream| upstream.lag);
-        let quiet_period_max = self.options().settle.unwrap_or(UNANSWERED_QUIET_PERIOD).max(lag * 2);
+        let quiet_period_max = base_period.max(lag * 2);
+
         let time_to_settle = settle_limit(quiet_period_max);
         time_to_settle + IN_FLIGHT_TIMEOUT
     }
 
-    /// Lands and counts what is in flight. Returns the time up to which the simulator's other events, such as delayed
-    /// responses, may be fast-forwarded, or `None` as soon as `run` is no longer the current run.
+    /// Lets the requests in flight land, and counts their effects. Returns the run's end time on the simulator's clock,
+    /// or `None` if another run has started in the meantime.
     fn drain(&self, run: u32) -> Option<Time> {
         let deadline = self.update_run(run, |state| state.live.now() + state.setup.scenario.horizon)?;
         let is_real_time = self.options().real_time && self.lock().upstream.is_some();
@@ -96,8 +107,8 @@ impl Engine {
             if !has_responded {
                 break;
             }
-            // A fault can imitate a queue that delivers a request again when its lease expires. That may happen during
-            // the wait for responses, so check for due requests once more.
+            // Some faults deliver a request again if the service is slow to handle it. Such a copy may have been
+            // scheduled during the wait for responses, so check once more.
             let is_request_due = self.update_run(run, |state| state.poll_delayed_request(deadline))?;
             if !is_request_due {
                 break;
@@ -109,9 +120,10 @@ impl Engine {
             state.record_connection_and_count_errors();
             if is_real_time {
                 state.mark_unknown_if_undelivered(deadline);
-                // A real-time run skips nothing.
+                // The clock must not skip ahead, so the run ends now.
                 state.live.now()
             } else {
+                // The clock may skip ahead to the remaining events, such as delayed responses.
                 deadline.max(state.live.now())
             }
         })
@@ -147,13 +159,20 @@ impl Engine {
 }
 
 impl State {
-    /// Whether a delayed request is still to arrive, and is worth waiting for. The last request may be due after the
-    /// `deadline` while another is due before it, so the simulator's next event decides. Also sets the countdown to the
-    /// arrival of the last request.
+    /// Updates the countdown, and returns whether to keep waiting for a delayed request.
     fn poll_delayed_request(&mut self, deadline: Time) -> bool {
-        let may_wait = !self.is_interrupted && self.live.next_wake().is_some_and(|next| next <= deadline);
-        self.current.awaited_arrival = if may_wait { self.live.last_request_due() } else { None };
+        self.current.awaited_arrival = self.arrival_to_wait_for(deadline);
         self.current.awaited_arrival.is_some()
+    }
+
+    /// When the last delayed request is due. `None` if there is no such request, or the lab should stop waiting.
+    fn arrival_to_wait_for(&self, deadline: Time) -> Option<Time> {
+        if self.is_interrupted {
+            return None;
+        }
+        // Keep waiting as long as anything is due by the deadline, even if the last request will come too late.
+        let next_event = self.live.next_wake()?;
+        if next_event <= deadline { self.live.last_request_due() } else { None }
     }
 
     /// A delayed request that never reached the upstream might have caused a duplicate.

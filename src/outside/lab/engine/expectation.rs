@@ -12,7 +12,11 @@ impl Engine {
     /// States how many effects the client intends in the current run, before its first request. With `None`, or after a
     /// reset, the value of `--expect` applies.
     pub fn expect(&self, effects: Option<NonZeroU32>) {
-        self.lock().expect_stated(effects);
+        let mut state = self.lock();
+        match effects {
+            Some(effects) => state.set_expectation(Some(Expectation::Stated(effects.get() as usize))),
+            None => state.restore_default_expectation(),
+        }
     }
 
     /// Expects what a run without a fault has shown, unless the user has passed `--expect`.
@@ -24,11 +28,9 @@ impl Engine {
 }
 
 impl State {
-    /// Expects `effects`, or else the number from the command line.
-    pub(super) fn expect_stated(&mut self, effects: Option<NonZeroU32>) {
-        self.set_expectation(
-            effects.or(self.default_expected_effects).map(|effects| Expectation::Stated(effects.get() as usize)),
-        );
+    /// Expects the number of effects from `--expect`, if the user gave that option.
+    pub(super) fn restore_default_expectation(&mut self) {
+        self.set_expectation(self.default_expected_effects.map(|effects| Expectation::Stated(effects.get() as usize)));
     }
 
     fn set_expectation(&mut self, expectation: Option<Expectation>) {
@@ -38,7 +40,7 @@ impl State {
         self.live.limit_tasks(self.task_limit());
     }
 
-    /// Call this before each write request, because the effects so far can lift the limit below.
+    /// Call this before each write request, because the effects so far can remove the `task_limit`.
     pub(super) fn refresh_duplicate_marking(&mut self) {
         let Some(evidence) = &mut self.evidence else { return };
         evidence.sync_mock_effects(&self.live);

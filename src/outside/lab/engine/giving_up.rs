@@ -10,7 +10,7 @@ use super::state::State;
 
 impl State {
     /// Whether a fault made a request fail, and the client sent nothing after it.
-    pub(super) fn gave_up_at_once(&self) -> bool {
+    pub(super) fn gave_up_without_retry(&self) -> bool {
         let Some(evidence) = &self.evidence else { return false };
         let has_fault = self.live.faulted_calls().next().is_some();
         has_fault && !evidence.ledger.is_fully_acknowledged() && !evidence.ledger.may_have_retry()
@@ -24,7 +24,7 @@ impl State {
         }
         let Some(call) = self.current.last_error_call else { return false };
         let is_last_call = call as usize == self.live.calls();
-        is_last_call && self.live.faulted_calls().any(|faulted| faulted == call) && self.gave_up_at_once()
+        is_last_call && self.live.faulted_calls().any(|faulted| faulted == call) && self.gave_up_without_retry()
     }
 
     /// Whether a response was lost, and the client ended the run by giving up on it.

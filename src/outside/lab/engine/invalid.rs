@@ -1,7 +1,7 @@
 //! Counts *invalid* requests: those that the lab rejects itself, for example because they are malformed or too large.
 //!
-//! If such a request was a write, one of the client's tasks may now be missing. So the lab also tells the `Ledger`,
-//! which decides the verdict.
+//! If such a request was a write, one of the client's tasks may now be missing. So the write is also noted in the
+//! `Ledger`, the lab's own record of requests and effects, from which the verdict is decided.
 
 use hyper::StatusCode;
 use retryscope_core::model::Text;

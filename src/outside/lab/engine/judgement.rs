@@ -63,10 +63,11 @@ pub(crate) struct Judgement {
 
     // What the client sent.
     pub protocol: Protocol,
+    /// Whether the client sent some task more than once.
     pub has_resent_task: bool,
     /// Whether any request repeated a task or followed a failure.
     pub may_have_retry: bool,
-    /// `None` if no retry over HTTP was seen.
+    /// How the retries differed from their first attempts. `None` if no retry over HTTP was seen.
     pub retry_body: Option<RetryDifference>,
     /// Whether a retry went to another path.
     pub has_path_change: bool,
@@ -74,7 +75,8 @@ pub(crate) struct Judgement {
     has_unrecognised_retry: bool,
     /// Whether the client left out a write that it had sent in an earlier run.
     pub has_skipped_write: bool,
-    /// Whether the mock counted a PUT twice only because its URL has a query.
+    /// Whether the mock counted a PUT twice only because its URL has a query. Such a PUT may append instead of
+    /// overwriting.
     pub has_repeated_put_with_query: bool,
 
     // The client's keys.

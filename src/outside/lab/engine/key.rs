@@ -1,16 +1,18 @@
 //! Finds a request's idempotency key, for the mocks, the proxy and the comparison of retries.
 //!
 //! By default, a key is *accepted* in any *usual place*: a header, body field or query parameter with a well-known name
-//! such as `Idempotency-Key`. A vendor's contract or `--key` can name the place instead. If the vendor reads only a
-//! header, a key in the body is *misplaced*, and the lab assumes that the service ignores it.
+//! such as `Idempotency-Key`. A [`KeyRule`] can name particular places instead. For example, a vendor may read only a
+//! header. A key in the body is then *misplaced*, and the lab assumes that the service ignores it.
 //!
-//! `--key` can name the place of the key, or just a field that tells tasks apart. That depends on the service:
+//! The option `--key NAME` names a header or field by which the lab tells tasks apart. For some services, the lab also
+//! reads the idempotency key from there:
 //!
-//! | Service | When `--key` names the place of the key |
+//! | Service | Is the idempotency key read from `NAME`? |
 //! |---|---|
-//! | Has a vendor's contract | Never |
-//! | A real service | If it is a well-known name for a key, such as `idempotency_key` |
-//! | The mock of `--any-path` | Usually, but a name such as `order_id` also needs `--contract keyed` |
+//! | One with a vendor's contract | No. The contract says where the key is. |
+//! | A real service | Only if `NAME` is a well-known name for a key, such as `idempotency_key`. |
+//! | The mock of `--any-path`, which stands in for any API | Yes, unless `NAME` is business data, such as `order_id`. |
+//! | The same mock with `--contract keyed` | Yes. |
 
 mod candidates;
 mod places;
@@ -37,7 +39,8 @@ const IDENTIFIER_WORDS: &str = "id number no name";
 /// The places in which a key is accepted.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct KeyRule {
-    /// If this is empty, every usual place is accepted. Otherwise the first is recommended for a misplaced key.
+    /// If this list is empty, every usual place is accepted. Otherwise, the lab advises moving a misplaced key to the
+    /// first place in the list.
     places: Vec<KeyPlace>,
     matching: NameMatching,
     /// Whether `places` is only a fallback, for a request that has no key in a usual place.
@@ -98,14 +101,15 @@ impl KeyRule {
         // Every retry repeats a field such as `order_id`, so deduplicating by it would pass a client that sends no
         // idempotency key. The mock does so only if the user has asked for it with `--contract keyed`. Even then, a
         // real key in a usual place takes precedence.
-        if options.states_keyed_contract {
+        if options.has_explicit_keyed_contract {
             Self { prefers_usual_places: true, ..Self::named(name, NameMatching::Path) }
         } else {
             Self::default()
         }
     }
 
-    /// `--key` does not say whether `name` is a header, a field or a query parameter, so the likeliest comes first.
+    /// The rule for `--key name`. The option does not say whether `name` is a header, a field or a query parameter, so
+    /// the rule lists the possible places, with the likeliest first.
     fn named(name: &str, matching: NameMatching) -> Self {
         use KeyPlace::{Field, Header, Query};
 
@@ -114,7 +118,8 @@ impl KeyRule {
         let places = if !looks_like_header {
             vec![Field(name.into()), Query(name.into()), Header(name.into())]
         } else if fields::is_key(name) {
-            // An SDK may put `Idempotency-Key` into the body, where no service reads it.
+            // Accept a well-known header such as `Idempotency-Key` only as a header. An SDK may put it into the body by
+            // mistake, where no service reads it.
             vec![Header(name.into())]
         } else {
             vec![Header(name.into()), Query(name.into()), Field(name.into())]
@@ -133,7 +138,8 @@ impl KeyRule {
             return Some(FoundKey { value, place, placement: Placement::Accepted });
         }
 
-        // If the rule names places, a key anywhere else is misplaced. If it names none, every usual place is accepted.
+        // Search more widely: for the rule's names at any depth, and then in the usual places. A key found this way is
+        // misplaced, unless the rule names no places at all.
         let (place, value) = read_named_places(NameMatching::AnyDepth).or_else(|| request.read_usual_places())?;
         let placement = match self.places.first() {
             Some(right_place) => Placement::Misplaced { belongs_in: right_place.clone() },
@@ -153,7 +159,7 @@ impl FoundKey {
     }
 }
 
-/// Whether the value of `--key` names a business record or a credential, and no place for an idempotency key.
+/// Whether the value of `--key` names a business record or a credential, rather than a place for an idempotency key.
 fn names_task_or_caller(name: &str) -> bool {
     let words = words::split(name);
     // The noun of `customer_order_id` is `order`. In `name` alone, it is `name` itself.

@@ -30,6 +30,7 @@ pub(crate) enum UrlWrite {
 impl UrlWrite {
     pub(in crate::lab) fn of(head: &Parts, body: &Bytes) -> Self {
         let resource = Fingerprint::of(head.uri.path()).bits();
+        // Another method, such as PATCH, may change the resource between two identical PUTs, so it is recorded too.
         if head.method != Method::PUT {
             return Self::Resource(ResourceWrite { resource, content: None });
         }

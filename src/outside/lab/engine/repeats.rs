@@ -1,11 +1,14 @@
 //! Finds the write requests (*calls*) of a failed run that repeated an earlier one. The report explains the duplicate
 //! by one of them, and does not list them as tasks of their own.
 //!
-//! There are two sources:
+//! A repeat shows in one of two ways:
 //!
-//! - The run's events show two effects for one task.
-//! - The lab's [`Ledger`], which groups calls into tasks, suspects a *changed retry*. That differs so much from its
-//!   first attempt that it was taken for a new task. For example, two tasks took effect under `--expect 1`.
+//! - The run's events, which `live` holds, show two effects for one task.
+//! - A *changed retry* differs so much from its first attempt that it looks like a new task. For example, two tasks
+//!   seem to have taken effect, although the user stated with `--expect 1` that there is only one.
+//!
+//! The type [`Ledger`] finds the changed retries. It is not the service's ledger, but the lab's own record of the
+//! calls, grouped into tasks.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +16,7 @@ use retryscope_core::model::fault::RequestDelivery;
 use retryscope_core::sim::live::{Entry, Live};
 use retryscope_core::trace::Verdict;
 
-use super::ledger_index;
+use super::call_index;
 use crate::evidence::{Assessment, ChangedRetry, Doubt, Ledger, NameComparison};
 
 /// Two effects of one task that come from separate deliveries.
@@ -21,9 +24,9 @@ use crate::evidence::{Assessment, ChangedRetry, Doubt, Ledger, NameComparison};
 pub(crate) struct RepeatedEffect {
     pub first: Entry,
     pub second: Entry,
-    /// Whether the two values of the `--key` field are the same. `None` unless both requests have that field, and
-    /// neither has an idempotency key.
-    pub task_names: Option<NameComparison>,
+    /// Whether the two requests have the same task name, such as their `order_id` under `--key order_id`. `None` if
+    /// either request has no task name, or has an idempotency key.
+    pub name_comparison: Option<NameComparison>,
     pub has_same_caller: bool,
 }
 
@@ -45,7 +48,8 @@ impl Repeats {
                 Self::of_duplicate(&with_two_effects, ledger, live)
             }
             Some(Verdict::Duplicate) => Self::of_duplicate(&[], ledger, live),
-            // The verdict is unknown, and a warning already says that such a request may be a retry or a new task.
+            // The verdict is unknown, because a request may be either a changed retry or a new task. A warning already
+            // says so, and the report need not list that request again.
             None if assessment.doubts.contains(&Doubt::PossibleRetry) => {
                 Self { calls: changed_retries.map(|retry| retry.retry_call).collect(), example: None }
             }
@@ -56,17 +60,18 @@ impl Repeats {
     fn of_duplicate(changed_retries: &[ChangedRetry], ledger: &Ledger, live: &Live) -> Self {
         let in_events = repeats_in_events(live);
         let mut calls: BTreeSet<usize> = changed_retries.iter().map(|retry| retry.retry_call).collect();
-        calls.extend(in_events.iter().map(|[_, second]| ledger_index(second.call)));
+        calls.extend(in_events.iter().map(|[_, second]| call_index(second.call)));
 
-        // Prefer a changed retry as the example. The events attach a surplus effect to the latest task, which need not
-        // be the task that it repeats: after the orders A and B, a changed retry of A can appear as a duplicate of B.
+        // Prefer a changed retry as the example, because the events can pair the wrong calls. Under `--expect 2`, the
+        // events allow only two tasks, and add any further effect to the latest task. So after the orders A and B, they
+        // show a changed retry of A as a duplicate of B.
         let pair = changed_retries.first().and_then(|retry| effects_of(*retry, live)).or(in_events.first().copied());
         let example = pair.map(|[first, second]| {
-            let both_calls = [ledger_index(first.call), ledger_index(second.call)];
+            let both_calls = [call_index(first.call), call_index(second.call)];
             RepeatedEffect {
                 first: *first,
                 second: *second,
-                task_names: ledger.compare_names(both_calls),
+                name_comparison: ledger.compare_names(both_calls),
                 has_same_caller: ledger.have_same_caller(both_calls),
             }
         });
@@ -74,7 +79,8 @@ impl Repeats {
     }
 }
 
-/// Pairs a task's first effect with each further one. The effects of one delivery, as in a batch, are not repeats.
+/// Pairs a task's first effect with each further effect. A batch request can have several effects although it was
+/// delivered only once, and those effects are not repeats.
 fn repeats_in_events(live: &Live) -> Vec<[&Entry; 2]> {
     let mut first_by_task = BTreeMap::new();
     let mut pairs = Vec::new();
@@ -94,7 +100,7 @@ fn was_redelivered(live: &Live, call: u32) -> bool {
 }
 
 fn effects_of(retry: ChangedRetry, live: &Live) -> Option<[&Entry; 2]> {
-    let first = live.charges().iter().find(|entry| ledger_index(entry.call) == retry.first_call)?;
-    let second = live.charges().iter().find(|entry| ledger_index(entry.call) == retry.retry_call)?;
+    let first = live.charges().iter().find(|entry| call_index(entry.call) == retry.first_call)?;
+    let second = live.charges().iter().find(|entry| call_index(entry.call) == retry.retry_call)?;
     Some([first, second])
 }

@@ -30,7 +30,7 @@ use self::content::{Node, is_blank};
 use self::defect::{DefectDetail, Sizes};
 pub(crate) use self::defect::{DefectKind, PathChange, RetryDefect};
 use self::difference::{Differences, NullMeaning};
-use self::repetition::repeats_segments;
+use self::repetition::has_doubled_path_segments;
 use self::request::Pairing;
 pub(super) use self::request::{SentRequest, TaskCount, TaskHints};
 
@@ -41,7 +41,7 @@ pub(crate) enum RetryDifference {
     Same,
     /// Some values differ. The list names a few of their fields, and is empty if the body has no fields.
     Changed(Vec<String>),
-    /// `Attempts` makes this from a [`Comparison::Incomplete`], once it has decided that the request was a retry.
+    /// The request lacks something, and the lab has decided that it was a retry rather than another task.
     Defective(RetryDefect),
 }
 
@@ -65,7 +65,7 @@ impl SentRequest {
 
         // A client may use one key for `POST /orders` and for its next step, `POST /payments`. That step lacks the
         // order's fields, and would look like a defective retry. It shows itself by adding an *identifying* field: one
-        // that can tell tasks apart, as an amount can and a timestamp cannot.
+        // that can tell tasks apart, such as an amount.
         if pairing == Pairing::SameKeyOnAnotherPath && body.differences.has_new_identifying_field {
             return None;
         }
@@ -103,7 +103,7 @@ impl SentRequest {
             if query.missing.is_empty() { None } else { Some(DefectDetail::Query(query.missing.clone())) },
             query.defective.as_ref().map(|field| DefectDetail::Query(vec![field.name.clone()])),
             headers::first_dropped(self.headers(), later.headers()).map(|name| DefectDetail::Header(name.to_string())),
-            repeats_segments(self.path(), later.path()).then(|| DefectDetail::Path(later.path().to_owned())),
+            has_doubled_path_segments(self.path(), later.path()).then(|| DefectDetail::Path(later.path().to_owned())),
             body.differences.repeated.clone().map(DefectDetail::RepeatedField),
             query.repeated.clone().map(DefectDetail::RepeatedParameter),
         ];

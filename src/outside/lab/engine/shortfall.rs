@@ -14,7 +14,7 @@
 use retryscope_core::model::SimDuration;
 use retryscope_core::trace::Verdict;
 
-use super::ledger_index;
+use super::call_index;
 use super::state::State;
 use crate::evidence::{Assessment, Ledger};
 use crate::lab::config::options::Options;
@@ -89,7 +89,8 @@ impl State {
 
     /// A client that fails by itself may never have reached its write, so its run must not pass.
     fn failed_client_shortfall(&self, assessment: &Assessment, options: &Options) -> Option<Shortfall> {
-        // A run that fails anyway needs no shortfall. `--at-most-once` also accepts a run without any effect.
+        // A shortfall is needed only if the run could otherwise pass. Normally that takes the verdict `ExactlyOnce`.
+        // With `--at-most-once`, a run without any effect can pass too.
         let could_pass = assessment.verdict == Some(Verdict::ExactlyOnce) || options.at_most_once;
         let fails_by_itself = self.live.calls() > 0 && self.failure_cause() == FailureCause::Client;
         if could_pass && fails_by_itself { Some(Shortfall::FailsWithoutFault) } else { None }
@@ -98,6 +99,7 @@ impl State {
     /// The mock of `--any-path` cannot tell a login from a write, and its made-up response may be what made the client
     /// fail.
     fn failed_client_shortfall_on_any_path(&self, assessment: &Assessment, options: &Options) -> Option<Shortfall> {
+        // `--match` selects the requests that become calls. Any other request is *unmatched*.
         let has_sent_request = self.live.calls() > 0 || self.has_unmatched_request();
         if !has_sent_request {
             return None;
@@ -115,7 +117,7 @@ impl State {
             return Some(Shortfall::FailsAfterSuccess);
         }
 
-        // Unless the user has named the write, the one effect that the mock counted may be a login.
+        // Unless the user has named the write with `--match`, the one effect that the mock counted may be a login.
         let may_be_login = assessment.verdict == Some(Verdict::ExactlyOnce) && options.any_path_writes.is_empty();
         if may_be_login { Some(Shortfall::WriteNotIdentified) } else { None }
     }
@@ -150,17 +152,19 @@ impl State {
         self.longest_outlasted_delay(&evidence.ledger).map(Shortfall::DelayOutlasted)
     }
 
-    /// Suppose that a client logs in and then orders, and that the fault hits the login. That shows in two ways.
+    /// Whether the fault missed the write. For example, a client logs in and then orders, and the fault hits the login.
     fn fault_missed_write(&self, assessment: &Assessment, ledger: &Ledger) -> bool {
-        // The client goes on, and its order takes effect once without meeting any fault.
+        // Case 1: the client recovers and places its order. The number of effects is right, but no fault has tested
+        // any task that had an effect.
         if assessment.verdict == Some(Verdict::ExactlyOnce) && !assessment.has_tested_effect {
             return true;
         }
 
-        // Or the client fails before it orders. The login, or its retry, has succeeded without any effect.
+        // Case 2: the client gives up before it orders, so nothing is written. The lab can tell that the login is not a
+        // write, because the service accepted it and the count did not change.
         let has_hit_only_non_writes =
-            self.live.faulted_calls().all(|call| ledger.succeeded_without_effect(ledger_index(call)));
-        let has_written_nothing = assessment.effective == 0;
-        has_hit_only_non_writes && has_written_nothing && self.has_client_failed()
+            self.live.faulted_calls().all(|call| ledger.succeeded_without_effect(call_index(call)));
+        let tasks_with_effect = assessment.effective;
+        has_hit_only_non_writes && tasks_with_effect == 0 && self.has_client_failed()
     }
 }

@@ -64,10 +64,10 @@ pub(super) struct State {
     pub default_expected_effects: Option<NonZeroU32>,
     /// Whether the user passed `--any-path`, so that the mock accepts requests to every path.
     pub is_any_path: bool,
-    /// Whether the user gave no `--match`.
+    /// Whether the user left out `--match`, the option that selects which requests are writes.
     pub has_default_match: bool,
     /// Whether any earlier run had a write request.
-    pub has_earlier_write: bool,
+    pub has_write_in_earlier_run: bool,
     pub streaming: Streaming,
 }
 
@@ -76,7 +76,8 @@ pub(super) struct State {
 pub(super) enum Streaming {
     Unused,
     Used,
-    /// The mock uses JSON from now on, so that a rerun can test a reset before any part of the response.
+    /// The mock answers with plain JSON from now on. A stream has already sent its headers when a fault breaks the
+    /// connection. With JSON, the lab can also test a connection that breaks before the headers.
     Stopped,
 }
 
@@ -107,15 +108,17 @@ pub(super) struct RunState {
     // For judging whether the fault tested anything.
     /// What the same client did without a fault, if that is known.
     pub earlier_baseline: Option<Baseline>,
-    /// Whether the lab started the client again, after a run in which it had sent a write.
-    pub follows_run_with_writes: bool,
+    /// Whether the client sent a write in an earlier run, and so should send one in this run too.
+    pub expects_writes: bool,
     /// The kinds of request, such as `POST /login`, that were taken for writes although `--match` did not name them.
     pub assumed_write_kinds: HashSet<Fingerprint>,
     /// How long the client waited for each delayed call whose response it received.
     pub outlasted_delays: BTreeMap<u32, SimDuration>,
     /// Whether every delayed request had reached the service when the client reported.
-    pub has_reported_after_arrivals: bool,
+    pub had_all_requests_arrived_at_report: bool,
+    /// The requests that the lab itself rejected, for example as malformed.
     pub invalid: InvalidRequests,
+    /// The requests that passed through without a fault, because they were not selected as writes.
     pub unmatched: Unmatched,
 
     // For explaining the result in the report.
@@ -142,8 +145,7 @@ pub(super) struct RunState {
 impl State {
     pub(super) fn new(setup: Setup, options: &Options) -> Self {
         let mut state = Self {
-            // `setup.when` says which calls get the fault, such as every third one.
-            live: Live::new(with_overlapping_copies(&setup.scenario), setup.when, EVENTS_KEPT),
+            live: new_simulator(&setup),
             setup: Arc::new(setup),
             evidence: Some(Evidence::default()),
             current: RunState::default(),
@@ -157,34 +159,35 @@ impl State {
             default_expected_effects: options.expect,
             is_any_path: options.any_path.is_some(),
             has_default_match: options.has_default_match,
-            has_earlier_write: false,
+            has_write_in_earlier_run: false,
             streaming: Streaming::Unused,
         };
-        state.expect_stated(None);
+        state.restore_default_expectation();
         state
     }
 
-    /// Starts the next run by replacing `current`, `evidence` and `live`. That drops the waiters, and so resets their
-    /// clients' connections. Without a new `setup`, the old one is used again.
+    /// Starts the next run by replacing `current`, `evidence` and `live`. Any client that is still waiting loses its
+    /// connection. Without a new `setup`, the old one is used again.
     pub(super) fn reset(&mut self, setup: Option<Setup>) {
         if let Some(setup) = setup {
             self.setup = Arc::new(setup);
         }
         self.run += 1;
-        self.has_earlier_write |= self.live.calls() > 0;
+        self.has_write_in_earlier_run |= self.live.calls() > 0;
         self.current = RunState::default();
         if let Some(upstream) = &mut self.upstream {
-            // `lag` is the longest time that an effect took to appear in the count. It is only an upper bound, so one
-            // long pause must not slow down every later run.
+            // `lag` estimates how long an effect takes to appear in the count. The larger it is, the longer the lab
+            // waits at the end of a run. A long gap between two counts inflates the estimate, so cap it for the next
+            // run.
             upstream.lag = upstream.lag.min(UNANSWERED_QUIET_PERIOD);
         }
         self.evidence = self.evidence.take().map(|evidence| Evidence::new(evidence.ledger.next_run()));
         self.live = self.simulator_for_next_run();
-        self.expect_stated(None);
+        self.restore_default_expectation();
     }
 
     fn simulator_for_next_run(&self) -> Live {
-        let live = Live::new(with_overlapping_copies(&self.setup.scenario), self.setup.when, EVENTS_KEPT);
+        let live = new_simulator(&self.setup);
         // A fault that the user has armed, and that no call has met yet, carries over to the new run.
         let live = live.armed_as(&self.live);
 
@@ -228,4 +231,12 @@ impl State {
     pub(super) fn charge(&self, id: ChargeId) -> Option<Charge> {
         self.live.charge(id).map(|charge| self.current.secrets.restore(charge))
     }
+}
+
+fn new_simulator(setup: &Setup) -> Live {
+    // The fault `concurrent` delivers several copies of a request at once. The mock may need a longer processing time,
+    // so that the copies arrive while it is still handling the first one.
+    let scenario = with_overlapping_copies(&setup.scenario);
+    // `setup.when` says which calls get the fault, such as every third one.
+    Live::new(scenario, setup.when, EVENTS_KEPT)
 }

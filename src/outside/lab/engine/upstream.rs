@@ -13,7 +13,7 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
 use super::judgement::Evidence;
 use super::state::State;
-use super::{Engine, Ticket, ledger_index};
+use super::{Engine, Ticket, call_index};
 use crate::evidence::{Counting, DeliveryId, Doubt, Effect, Ledger, Outcome, Response};
 
 /// How long an HTTP upstream may take to respond once the run is ending.
@@ -41,7 +41,7 @@ pub(super) struct Forwarded {
 pub type CountRequest = Sender<()>;
 
 pub(super) struct UpstreamLink {
-    pub count_requests: UnboundedSender<CountRequest>,
+    pub count_request_sender: UnboundedSender<CountRequest>,
     /// How long to wait for the responses that are still in flight when a run ends.
     pub in_flight_timeout: Duration,
     pub counting: Counting,
@@ -56,9 +56,9 @@ impl Engine {
         in_flight_timeout: Duration,
         counting: Counting,
     ) -> UnboundedReceiver<CountRequest> {
-        let (count_requests, receiver) = unbounded_channel();
+        let (count_request_sender, receiver) = unbounded_channel();
         let mut state = self.lock();
-        state.upstream = Some(UpstreamLink { count_requests, in_flight_timeout, counting, lag: Duration::ZERO });
+        state.upstream = Some(UpstreamLink { count_request_sender, in_flight_timeout, counting, lag: Duration::ZERO });
         state.evidence = Some(Evidence::new(Ledger::new(counting)));
         state.reset(None);
         receiver
@@ -72,7 +72,7 @@ impl Engine {
     pub(crate) fn start_delivery(&self, dispatch: Dispatch) -> Option<DeliveryId> {
         self.update_run(dispatch.run, |state| {
             state.current.deliveries.push(Forwarded { dispatch, responded_at: None });
-            Some(state.ledger()?.start_delivery(ledger_index(dispatch.call)))
+            Some(state.ledger()?.start_delivery(call_index(dispatch.call)))
         })?
     }
 
@@ -99,7 +99,7 @@ impl Engine {
             state.add_effects_to_trace(&effects);
             let reaches_client = if response.is_broken {
                 // The real client gets the part that arrived, while the trace shows a broken connection.
-                state.pass_on_broken_response(dispatch.call);
+                state.record_broken_upstream_response(dispatch.call);
                 break_off_upstream(&mut state.live, dispatch.request)
             } else {
                 state.live.respond_upstream(dispatch.request, outcome)
@@ -113,7 +113,7 @@ impl Engine {
     /// Records the response that a client fetched for a call after its stream had broken.
     pub(crate) fn record_resumed(&self, Ticket { run, call }: Ticket, response: Response) {
         self.update_run(run, |state| {
-            let effects = state.ledger().map(|ledger| ledger.resume_call(ledger_index(call), response));
+            let effects = state.ledger().map(|ledger| ledger.resume_call(call_index(call), response));
             state.add_effects_to_trace(&effects.unwrap_or_default());
         });
     }
@@ -138,7 +138,7 @@ impl Engine {
             let is_faulted = state.live.faulted_calls().any(|faulted| faulted == call);
             if let Some(ledger) = state.ledger()
                 && !is_faulted
-                && (is_abandoned || ledger.was_resent(ledger_index(call)))
+                && (is_abandoned || ledger.was_resent(call_index(call)))
             {
                 ledger.record_interference(Doubt::SlowCount);
                 state.current.diagnostics.count_delay.get_or_insert(delay);

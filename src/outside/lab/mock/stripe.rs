@@ -116,7 +116,7 @@ impl Stripe {
             PostOutcome::Pay(payment) => {
                 // The report says where the client puts its keys.
                 if key.is_some() {
-                    self.engine.record_key_place(key_place);
+                    self.engine.record_accepted_key_place(key_place);
                 }
                 self.pay(payment, key, request.headers(), &params).await
             }

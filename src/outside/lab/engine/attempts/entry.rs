@@ -39,8 +39,9 @@ impl Ending {
 pub(super) struct Entry {
     pub id: u64,
     pub request: SentRequest,
-    /// A retry counts here only if it repeats the write in full.
-    pub is_write_without_successful_retry: bool,
+    pub is_write: bool,
+    /// Whether a retry has repeated this request in full, and has succeeded.
+    pub is_resolved: bool,
     /// `None` while its client waits.
     pub ending: Option<Ending>,
     /// The ids of the latest requests that have repeated it in full.
@@ -57,7 +58,7 @@ impl Entry {
     }
 
     pub(super) fn awaits_retry(&self) -> bool {
-        if !self.is_write_without_successful_retry {
+        if !self.is_write || self.is_resolved {
             return false;
         }
         match self.ending {

@@ -17,7 +17,8 @@ use crate::lab::engine::Engine;
 use crate::lab::engine::retry::{SentRequest, TaskCount, TaskHints};
 use crate::lab::engine::state::State;
 
-/// One request, from its head to its response. Dropping it records that the client got no response.
+/// One request, from its head to its response. Dropping the handle records how the request ended. If [`Attempt::end`]
+/// was never called, the client got no response.
 pub(crate) struct Attempt {
     engine: Engine,
     run: u32,
@@ -46,7 +47,7 @@ impl Engine {
 
     /// Records a request that the proxy streams through without reading its body.
     pub(crate) fn record_unread_request(&self, head: &Parts) {
-        self.update_attempts(self.run(), |attempts, hints| attempts.add_head_only(head, hints));
+        self.update_attempts(self.run(), |attempts, hints| attempts.check_path_change(head, hints));
     }
 
     /// Does nothing if `run` is no longer the current run.
@@ -81,7 +82,8 @@ impl Attempt {
         self.stage = Stage::Ignored;
     }
 
-    /// Records the reply, and passes it on. A reply whose body is cut off counts as a failure, whatever its status.
+    /// Stores the reply's status for `drop` to record, and passes the reply on. A reply whose body is cut off counts as
+    /// a failure, whatever its status.
     pub(crate) fn end(mut self, reply: io::Result<Reply>) -> io::Result<Reply> {
         self.status = reply.as_ref().ok().filter(|reply| !is_broken(reply)).map(Reply::status);
         reply
@@ -99,7 +101,7 @@ impl Drop for Attempt {
             // The body stopped early: the client left, or the lab could not read the rest. With any other response,
             // such as 413, the lab has refused the body because of its own limits.
             Stage::Receiving { request, bytes } if matches!(status, None | Some(400 | 408)) => {
-                self.update(|attempts, _| attempts.add_unfinished_body(request, *bytes));
+                self.update(|attempts, _| attempts.check_unfinished_body(request, *bytes));
             }
             Stage::Received { id } => {
                 self.update(|attempts, hints| attempts.end(*id, Ending::of_status(status), hints));

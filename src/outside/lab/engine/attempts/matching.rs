@@ -25,38 +25,47 @@ impl Attempts {
             .into_iter()
             .filter_map(|first| Some((first, self.entries[first].request.compare(retry, hints)?)))
             .collect();
-        let repeats_some_write_in_full =
-            comparisons.iter().any(|(_, comparison)| matches!(comparison, Comparison::Complete(_)));
-        if is_matched_by_key || repeats_some_write_in_full {
+        let is_complete_retry = comparisons.iter().any(|(_, comparison)| matches!(comparison, Comparison::Complete(_)));
+
+        let may_lack_fields = if is_matched_by_key {
+            // The key proves that `later` retries these very writes, so anything that it lacks is suspect.
+            false
+        } else {
+            // A retry of order A need not have the fields of order B. The match with A may have been found just now,
+            // or in an earlier call of this function.
+            is_complete_retry || self.entries[later].is_known_retry
+        };
+
+        // Remember the match, in case another write fails and `later` is compared again.
+        if is_matched_by_key || is_complete_retry {
             self.entries[later].is_known_retry = true;
         }
 
-        // A request that repeats order A in full, as this or an earlier comparison has found, may lack the fields of B.
-        // But after a match by key, `comparisons` holds only writes with that key, so any lack is suspect.
-        let retries_other_write = self.entries[later].is_known_retry && !is_matched_by_key;
         for (first, comparison) in comparisons {
             match comparison {
                 Comparison::Complete(difference) => self.add_complete_retry(first, later, difference, hints),
-                Comparison::Incomplete(..) if retries_other_write => {}
+                Comparison::Incomplete(..) if may_lack_fields => {}
                 Comparison::Incomplete(defect, certainty) => self.suspect(first, later, defect, certainty),
             }
         }
     }
 
     fn add_complete_retry(&mut self, first: usize, later: usize, difference: RetryDifference, hints: &TaskHints<'_>) {
-        // The report shows the greatest difference of any retry, and the first example of a changed path and of a
-        // repeated ID, such as `X-Request-Id`, that may be a key under an unknown name.
+        // The report describes the retry that differed most from its first attempt.
         if self.greatest_difference.as_ref().is_none_or(|greatest| difference > *greatest) {
             self.greatest_difference = Some(difference);
         }
+        // The report also names the first retry that went to another path.
         if self.path_change.is_none() {
             self.path_change = self.entries[first].request.path_change(&self.entries[later].request, hints);
         }
+        // If a retry repeats an ID such as `X-Request-Id`, the report suggests that this ID may be the key.
         if self.repeated_ids.is_empty() {
             self.repeated_ids = self.entries[first].request.repeated_ids(&self.entries[later].request, hints);
         }
 
-        // The write is resolved once this retry succeeds. If it has not ended yet, `Attempts::end` finds it by its ID.
+        // A write is *resolved* once a complete retry succeeds. This retry may still be in flight, so store its ID, by
+        // which `Attempts::end` can resolve the write later.
         let Entry { id: retry_id, ending: retry_ending, .. } = self.entries[later];
         let first = &mut self.entries[first];
         if first.complete_retry_ids.len() == KEPT_MAX {
@@ -64,7 +73,7 @@ impl Attempts {
         }
         first.complete_retry_ids.push(retry_id);
         if retry_ending == Some(Ending::Succeeded) {
-            first.is_write_without_successful_retry = false;
+            first.is_resolved = true;
         }
         // The real retry has arrived, so the earlier suspects were probably other tasks.
         self.suspicions.clear_unless_certain(first.id);
@@ -72,7 +81,8 @@ impl Attempts {
 
     fn suspect(&mut self, first: usize, later: usize, defect: RetryDefect, certainty: Certainty) {
         let [first, retry] = [first, later].map(|index| &self.entries[index]);
-        // After a 401, a client may try another way to log in, with other fields and values. That is not a retry.
+        // After a 401, a client may try another way to log in, with other fields and values. So missing fields raise no
+        // suspicion here if the certainty of a retry is at its lowest level, `Possible`.
         let may_be_login = first.ending == Some(Ending::NeedsCredentials) && defect.kind() == DefectKind::Fields;
         if may_be_login && certainty == Certainty::Possible {
             return;

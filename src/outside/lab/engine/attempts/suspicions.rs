@@ -10,6 +10,9 @@
 //! | `AlmostCertain` | If the order is never resent in full |
 //! | `Likely` or `Possible` | If the order is never resent in full, and the run's effects support the suspicion |
 //!
+//! For example, the effects support the suspicion if the failed order had no effect, and yet the run has as many
+//! effects as expected. The request with only `{item}` has then probably taken the order's place.
+//!
 //! The response to the suspected request can still change its certainty.
 
 use std::collections::HashSet;
@@ -39,7 +42,7 @@ pub(super) struct Suspicion {
 pub(in crate::lab::engine) struct Suspicions(Vec<Suspicion>);
 
 impl Suspicions {
-    /// If there are too many, the least certain one makes room.
+    /// Adds a suspicion. If the list is then too long, the least certain suspicion is dropped.
     pub(super) fn add(&mut self, suspicion: Suspicion) {
         self.0.push(suspicion);
         if self.0.len() > SUSPICIONS_MAX {
@@ -84,7 +87,7 @@ impl Suspicions {
         }
     }
 
-    /// The calls that are known to be defective retries, and the one whose defect the report names.
+    /// The calls that count as defective retries: the call of each `conclusive` suspicion, and of the `reported` one.
     pub(in crate::lab::engine) fn defective_retry_calls(&self, effects: RunEffects<'_>) -> HashSet<usize> {
         self.conclusive().chain(self.reported(effects)).filter_map(|suspicion| suspicion.retry_call).collect()
     }
@@ -107,7 +110,7 @@ pub(in crate::lab::engine) struct RunEffects<'a> {
     pub verdict: Option<Verdict>,
     /// Whether some task neither succeeded for the client nor took effect.
     pub has_abandoned_task: bool,
-    /// The simulator, which knows the effects and the injected faults of each call.
+    /// The lab's log of this run: which calls got an injected fault, and which had an effect.
     pub live: &'a Live,
 }
 
@@ -124,15 +127,17 @@ impl RunEffects<'_> {
         }
     }
 
-    /// Guesses from the whole run whether the suspicion's failed request had no effect.
+    /// Guesses whether the failed request had no effect. A suspicion does not record what became of that request, so
+    /// any of three signs, anywhere in the run, is enough.
     fn may_have_failed_without_effect(self, suspicion: &Suspicion) -> bool {
-        // A suspicion always follows a failure. If the lab injected no fault, that failure was the service's own.
+        // 1. The lab injected no fault, so the service itself failed the request. Assume that it wrote nothing.
         let has_service_failed_by_itself = self.live.faulted_calls().next().is_none();
 
+        // 2. A call that got a fault had no effect.
         let calls_with_effect: HashSet<u32> = self.live.charges().iter().map(|entry| entry.call).collect();
         let has_fault_prevented_effect = self.live.faulted_calls().any(|call| !calls_with_effect.contains(&call));
 
-        // The abandoned task may be an unrelated one, so this sign is too weak for a retry that is merely `Possible`.
+        // 3. The client abandoned a task. That task may be unrelated, so this sign counts only for a `Likely` retry.
         let has_likely_retry_and_abandoned_task = self.has_abandoned_task && suspicion.certainty == Certainty::Likely;
 
         has_service_failed_by_itself || has_fault_prevented_effect || has_likely_retry_and_abandoned_task

@@ -29,7 +29,7 @@ impl State {
             self.live.mark_unknown();
         }
 
-        // Only the deprecated `Engine::work_elsewhere` runs without a ledger.
+        // `evidence` holds the ledger. Only the deprecated `Engine::work_elsewhere` runs without it.
         let Some(evidence) = &mut self.evidence else { return self.live.finish(end_time) };
         // The closure runs after the last delayed request has landed, and just before the trace ends.
         self.live.finish_with(end_time, |live| {
@@ -66,7 +66,8 @@ impl LedgerFacts {
             live.warn(REPEAT_EXPECTED);
         }
 
-        // A defective retry lacks something that its first attempt had, such as its body. It fails the run.
+        // A defective retry lacks something that its first attempt had, such as its body. It fails the run. The effects
+        // help to tell such a retry from a correct request for another task.
         let has_defective_retry =
             matches!(attempts.retry_difference(self.effects(live)), Some(RetryDifference::Defective(_)));
 

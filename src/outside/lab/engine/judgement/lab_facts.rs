@@ -18,6 +18,7 @@ impl State {
     pub(super) fn judge(&self, ledger: LedgerFacts, options: &Options) -> Judgement {
         let run = &self.current;
         let protocol = if run.has_tool_call { Protocol::Mcp } else { Protocol::Http };
+        // A request that lacks a field may be a defective retry or another task. The effects help to tell which.
         let retry_body = run.attempts.retry_difference(ledger.effects(&self.live));
         let has_defective_retry = matches!(retry_body, Some(RetryDifference::Defective(_)));
         let has_path_change = run.attempts.path_change.is_some();
@@ -74,7 +75,7 @@ impl State {
             count_stuck_at_page_size: ledger.count_stuck_at_page_size,
             has_resent_task: ledger.has_resent_task,
             may_have_retry: ledger.may_have_retry,
-            has_reused_completed_key: ledger.has_reused_completed_key,
+            has_reused_completed_key: ledger.has_stuck_key,
             is_fully_acknowledged: ledger.is_fully_acknowledged,
 
             // Recorded by the lab during the run, and passed on for the report's advice.

@@ -10,7 +10,8 @@
 //! | 3 | Order a lamp | It succeeds. | An *untested* task: no fault touched it. |
 //!
 //! [`Evidence::facts`] collects these findings for the lab's report. It first brings the ledger up to date from `live`,
-//! the simulator that injects the faults and runs the mock service.
+//! the simulator that injects the faults and runs the mock service. The simulator numbers the calls from 1, and the
+//! ledger indexes them from 0.
 
 use std::collections::HashSet;
 
@@ -25,7 +26,7 @@ use crate::evidence::{Assessment, Expectation, Ledger};
 use crate::lab::config::options::Options;
 use crate::lab::engine::attempts::{Attempts, RunEffects};
 use crate::lab::engine::repeats::{RepeatedEffect, Repeats};
-use crate::lab::engine::{Setup, ledger_index};
+use crate::lab::engine::{Setup, call_index};
 
 /// How much of a call's arguments a warning shows.
 const ARGUMENTS_WIDTH_MAX: usize = 60;
@@ -61,8 +62,8 @@ pub(super) struct LedgerFacts {
     pub has_resent_task: bool,
     /// Like `has_resent_task`, but also true if a new task followed a failure, since that may be a reworded retry.
     pub may_have_retry: bool,
-    /// Whether the client sent the key of a completed task with its next task.
-    pub has_reused_completed_key: bool,
+    /// Whether the client's key is *stuck*: it sent the key of a completed task again with its next task.
+    pub has_stuck_key: bool,
     /// Whether the client has received a success for every task.
     pub is_fully_acknowledged: bool,
     /// Whether a task neither succeeded for the client nor took effect.
@@ -74,8 +75,7 @@ impl Evidence {
         Self { ledger, ..Self::default() }
     }
 
-    /// Returns what the ledger has found so far. `attempts` has compared each of the client's HTTP requests with the
-    /// failed ones before it.
+    /// Returns what the ledger has found so far. `attempts` knows which requests look like incomplete retries.
     pub(super) fn facts(&mut self, live: &Live, attempts: &Attempts, setup: &Setup, options: &Options) -> LedgerFacts {
         if let Some(facts) = &self.final_facts {
             return facts.clone();
@@ -87,8 +87,9 @@ impl Evidence {
         // The ledger can mistake two kinds of retry for a new task. The first is a reworded repeat, such as "Invoice
         // for March" after "March invoice".
         let repeats = Repeats::find(&self.ledger, &assessment, live);
-        // The second is a *defective retry*, which lacks something: `{item}` after a failed `{item, address}`. That
-        // could also be a correct second order, so the run's effects help to decide.
+        // The second is a *defective retry*, which lacks something: `{item}` after a failed `{item, address}`. The
+        // shorter request could also be a correct second order. But if the failed order had no effect, and the run
+        // still has the expected number of effects, then the shorter request took its place and was a retry.
         let effects = RunEffects { verdict: assessment.verdict, has_abandoned_task, live };
         let defective_retries = attempts.suspicions.defective_retry_calls(effects);
 
@@ -116,7 +117,7 @@ impl Evidence {
             count_stuck_at_page_size: self.ledger.count_stuck_at_page_size(),
             has_resent_task: self.ledger.has_resent_task(),
             may_have_retry: self.ledger.may_have_retry(),
-            has_reused_completed_key: self.ledger.has_stuck_key(),
+            has_stuck_key: self.ledger.has_stuck_key(),
             is_fully_acknowledged: self.ledger.is_fully_acknowledged(),
             has_abandoned_task,
         }
@@ -126,7 +127,7 @@ impl Evidence {
     fn update_ledger(&mut self, live: &Live) {
         self.sync_mock_effects(live);
         for call in live.faulted_calls() {
-            self.ledger.mark_tested(ledger_index(call));
+            self.ledger.mark_tested(call_index(call));
         }
         if live.report_so_far().is_some_and(|(_, report)| report != Report::Completed) {
             self.ledger.mark_client_failed();
@@ -137,7 +138,7 @@ impl Evidence {
     pub(in crate::lab::engine) fn sync_mock_effects(&mut self, live: &Live) {
         if is_mock(live) {
             for entry in &live.charges()[self.synced_charges..] {
-                self.ledger.record_effect(ledger_index(entry.call));
+                self.ledger.record_effect(call_index(entry.call));
             }
             self.synced_charges = live.charges().len();
         }

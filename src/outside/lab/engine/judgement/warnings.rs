@@ -1,4 +1,7 @@
 //! The warnings that accompany a verdict. Most say what the run did not test, and which option would test it.
+//!
+//! They are made in two steps. [`ledger_warnings`] uses the findings of the lab's ledger, which groups the requests
+//! into tasks and counts their effects. `update_warnings` then adds what the lab saw of the client's behaviour.
 
 use retryscope_core::model::SimDuration;
 use retryscope_core::model::contract::Retention;
@@ -74,20 +77,35 @@ impl State {
             warnings.push(format!("Counting delayed a response by {delay}, and the client stopped waiting for it."));
         }
 
-        let has_retried = judgement.has_resent_task || judgement.has_unrecognised_retry;
-        // A client that ignores a timeout may still resend after a reset, which this run has not tested.
-        if self.ended_in_timeout() && !has_retried && judgement.shortfall.is_none() {
+        if self.should_suggest_reset(judgement) {
             warnings.push(TRY_RESET.to_owned());
         }
-        let never_retried = self.gave_up_at_once() && !judgement.has_unrecognised_retry;
-        let may_have_missed_write = judgement.shortfall.is_some_and(Shortfall::may_have_missed_write);
-        if never_retried && !may_have_missed_write && judgement.protocol == Protocol::Http {
+        if self.may_retry_only_over_https(judgement) {
             warnings.push(NEVER_RETRIED.to_owned());
         }
         if judgement.has_several_request_kinds {
             warnings.push(several_kinds_warning(options));
         }
         warnings
+    }
+
+    /// A client that does not resend after a timeout may still resend after a connection reset.
+    fn should_suggest_reset(&self, judgement: &Judgement) -> bool {
+        let has_retried = judgement.has_resent_task || judgement.has_unrecognised_retry;
+        self.ended_in_timeout() && !has_retried && judgement.shortfall.is_none()
+    }
+
+    /// A client that never retries against the lab's `http://` URL may have retries configured for `https://` only.
+    fn may_retry_only_over_https(&self, judgement: &Judgement) -> bool {
+        // The client did retry, although the retry looked like a different request.
+        if judgement.has_unrecognised_retry {
+            return false;
+        }
+        // If the fault missed the write, the run does not show whether the client would retry that write.
+        if judgement.shortfall.is_some_and(Shortfall::may_have_missed_write) {
+            return false;
+        }
+        judgement.protocol == Protocol::Http && self.gave_up_without_retry()
     }
 
     /// Warns if `--key` matched nothing: neither a field that names a task, nor the place of an idempotency key.
@@ -142,7 +160,7 @@ fn several_kinds_warning(options: &Options) -> String {
 fn untested_warning(untested_tasks: &[String], setup: &Setup, options: &Options) -> Option<String> {
     let shown = list_first_few(untested_tasks)?;
     let tasks = counted(untested_tasks.len(), "task");
-    // A fault recurs on every n-th request, as with `--every`, or by chance.
+    // True if the user passed `--every` or `--probability`, which inject the fault repeatedly.
     let is_fault_recurring = setup.when != FaultSchedule::AsPlanned;
     let remedy = if is_fault_recurring {
         "Inject the fault more often, or use a scenario,"

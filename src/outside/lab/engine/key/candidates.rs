@@ -44,7 +44,7 @@ impl CandidateIds {
 
     /// Adds every value in a tree under its dotted path. The path has no index for a list (`items.id`, not
     /// `items.0.id`), because `--key` then reads the first item that has the field.
-    fn add_fields(&mut self, place: fn(String) -> KeyPlace, path: &str, value: &Value) {
+    fn add_fields(&mut self, make_place: fn(String) -> KeyPlace, path: &str, value: &Value) {
         if path.len() > NAME_BYTES_MAX {
             return;
         }
@@ -52,21 +52,21 @@ impl CandidateIds {
             Value::Object(members) => {
                 let separator = if path.is_empty() { "" } else { "." };
                 for (name, member) in members {
-                    self.add_fields(place, &format!("{path}{separator}{name}"), member);
+                    self.add_fields(make_place, &format!("{path}{separator}{name}"), member);
                 }
             }
-            Value::Array(items) => items.iter().for_each(|item| self.add_fields(place, path, item)),
-            Value::String(text) => self.add(place, path, text),
-            Value::Number(number) => self.add(place, path, &number.to_string()),
+            Value::Array(items) => items.iter().for_each(|item| self.add_fields(make_place, path, item)),
+            Value::String(text) => self.add(make_place, path, text),
+            Value::Number(number) => self.add(make_place, path, &number.to_string()),
             Value::Null | Value::Bool(_) => {}
         }
     }
 
-    fn add(&mut self, place: fn(String) -> KeyPlace, name: &str, value: &str) {
+    fn add(&mut self, make_place: fn(String) -> KeyPlace, name: &str, value: &str) {
         if self.0.len() == CANDIDATES_MAX || !can_be_passed_to_key_option(name) || !may_be_key(name, value) {
             return;
         }
-        let place = place(name.to_owned());
+        let place = make_place(name.to_owned());
         if self.0.iter().all(|(known, _)| *known != place) {
             self.0.push((place, Fingerprint::of(value)));
         }

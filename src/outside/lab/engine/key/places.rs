@@ -97,7 +97,7 @@ impl Engine {
     }
 
     /// Records the place of an accepted key.
-    pub(crate) fn record_key_place(&self, place: KeyPlace) {
+    pub(crate) fn record_accepted_key_place(&self, place: KeyPlace) {
         self.lock().current.key_places.add_accepted(place);
     }
 }

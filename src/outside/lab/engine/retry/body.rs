@@ -60,13 +60,15 @@ fn whole_body_defect(
     if is_blank(first_decoded) {
         return None;
     }
-    let lost_content = DefectDetail::lost_body(Sizes::of(first_decoded, retry_decoded));
+    let lost_body = DefectDetail::lost_body(Sizes::of(first_decoded, retry_decoded));
     if is_blank(retry_decoded) {
-        return Some(lost_content);
+        return Some(lost_body);
     }
 
-    // Decoding the retry gives the bytes that the first attempt sent, and those were compressed. So the client has
-    // compressed the first attempt's bytes a second time, or resent them without `Content-Encoding`.
+    // Suppose that the first attempt sent `gzip(x)`. Decoding the retry should give `x`. If it gives `gzip(x)` instead,
+    // the client has made one of two mistakes:
+    // - It compressed the body again, and sent `gzip(gzip(x))`.
+    // - It resent `gzip(x)`, but without the right `Content-Encoding` header.
     let is_still_compressed = *retry_decoded == first.body && retry_decoded != first_decoded;
     if is_still_compressed {
         let is_compressed_again = retry.headers().contains_key(CONTENT_ENCODING) && retry.body != first.body;
@@ -82,11 +84,11 @@ fn whole_body_defect(
         .is_some_and(|multipart| multipart.is_complete)
         && Multipart::read(retry.headers(), retry_decoded).is_some_and(|multipart| !multipart.is_complete);
     let has_other_type = first.media_type().zip(retry.media_type()).is_some_and(|(first, retry)| first != retry);
-    // The bytes are the same, so the header has changed: it names another multipart boundary or media type.
+    // If the two bodies are identical, only `Content-Type` can be wrong: it names another boundary or media type.
     if retry_decoded == first_decoded && (is_unfinished_multipart || has_other_type) {
         return Some(DefectDetail::Decoding(CONTENT_TYPE.to_string()));
     }
-    is_unfinished_multipart.then_some(lost_content)
+    is_unfinished_multipart.then_some(lost_body)
 }
 
 fn compare_contents(
@@ -119,7 +121,8 @@ fn compare_contents(
     }
 
     let first_tree = Node::of_body(first.headers(), first_decoded);
-    // A piece of a file may happen to read as a form or as JSON.
+    // If the first body was a file, treat the retry as a file too. A piece of that file might otherwise happen to parse
+    // as a form or as JSON.
     let retry_tree = match first_tree {
         Node::File(_) => Node::File(retry_decoded.clone()),
         _ => Node::of_body(retry.headers(), retry_decoded),
@@ -143,6 +146,7 @@ fn compare_contents(
 
     let defect = match &differences.defective {
         Some(field) if field.name == WHOLE_BODY => Some(DefectDetail::lost_body(sizes)),
+        // The loss is within a field, so the report names that field.
         Some(field) => Some(DefectDetail::LostContent { body: sizes, field: Some(field.clone()) }),
         None if differences.missing.is_empty() => None,
         None => Some(DefectDetail::MissingFields(differences.missing.clone())),

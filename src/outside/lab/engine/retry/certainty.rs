@@ -52,7 +52,8 @@ impl Clues<'_> {
             return Certainty::Possible;
         }
 
-        // Another task would not differ only by an empty or garbled body, or by a dropped key or header.
+        // Without a new key, nothing suggests another task. An empty or garbled body, or a dropped key or header, is
+        // then taken for a mistake in a retry.
         let looks_accidental = self.has_lost_whole_body || !self.defect.may_be_intended();
         if looks_accidental && !has_new_key {
             return Certainty::Certain;

@@ -124,6 +124,7 @@ impl Differences {
             let field = Field { name, ..outer };
             match (member, retry.get(name)) {
                 (_, Some(retry)) => self.compare(field, member, retry),
+                // Dropping this `null` loses nothing, so it counts only as a change.
                 (Node::Null, None) if field.null_meaning == NullMeaning::Absent => self.add_change(field),
                 // A multipart field is a list of files. One that has disappeared is reported as lost content, and not
                 // as a missing field.

@@ -9,7 +9,7 @@ use super::content::Node;
 
 /// What clients put between the values in one text, such as a list of recipients.
 const SEPARATORS: [&str; 8] = [",", ", ", ";", "; ", " ", "&", "\n", "\r\n"];
-/// Without a separator, a shorter text may be repeated by chance, as `1` is in `11`.
+/// The shortest text whose repetition counts without a separator. Short texts repeat by chance, as `1` does in `11`.
 const JOINED_BYTES_MIN: usize = 8;
 
 /// Whether the retry's list is longer, and has one of the first list's items more often.
@@ -56,7 +56,7 @@ pub(super) fn repeats_entries(first: &[u8], retry: &[u8]) -> bool {
 }
 
 /// Whether the retry's path is the first one with some of its segments repeated, as `/api/api/orders` is.
-pub(super) fn repeats_segments(first: &str, retry: &str) -> bool {
+pub(super) fn has_doubled_path_segments(first: &str, retry: &str) -> bool {
     let [first, retry] =
         [first, retry].map(|path| path.split('/').filter(|segment| !segment.is_empty()).collect::<Vec<_>>());
     if retry.len() <= first.len() {

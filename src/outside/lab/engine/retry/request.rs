@@ -25,7 +25,7 @@ use retryscope_core::model::Contract;
 use super::defect::PathChange;
 use super::difference::NullMeaning;
 use super::headers::RESUMPTION_HEADERS;
-use super::repetition::repeats_segments;
+use super::repetition::has_doubled_path_segments;
 use crate::evidence::{Fingerprint, Identity};
 use crate::http::client::header_pairs;
 use crate::lab::config::options::Options;
@@ -119,19 +119,20 @@ impl SentRequest {
         if is_merge_patch || self.head.method == Method::PATCH { NullMeaning::Deletion } else { NullMeaning::Absent }
     }
 
-    /// The change, if `later` may be a retry of this request on another path. The body of `later` may still be unread.
+    /// How the path changed, if `later` may be a retry of this request on another path. The body of `later` may still
+    /// be unread.
     pub(in crate::lab::engine) fn path_change(&self, later: &Self, hints: &TaskHints<'_>) -> Option<PathChange> {
         let has_moved = match self.pair_with(later, hints)? {
             Pairing::SameKeyOnAnotherPath => true,
             // `/api/api/orders` pairs as the same path, but is still a change.
-            Pairing::SamePathAndTask | Pairing::NoKeyOnSamePath => repeats_segments(self.path(), later.path()),
+            Pairing::SamePathAndTask | Pairing::NoKeyOnSamePath => has_doubled_path_segments(self.path(), later.path()),
             Pairing::NewKeyOnSamePath => false,
         };
         has_moved.then(|| PathChange::new(&self.route(), later.path()))
     }
 
     /// Whether the head of `later` alone makes it a possible retry.
-    pub(in crate::lab::engine) fn may_pair_by_head(&self, later: &Self) -> bool {
+    pub(in crate::lab::engine) fn may_be_retried_on_same_route(&self, later: &Self) -> bool {
         self.head.method == later.head.method
             && self.head.uri.path() == later.head.uri.path()
             && !self.is_resumed_by_range_header(later)
@@ -155,7 +156,7 @@ impl SentRequest {
 
         let has_same_key = first.identity.has_same_key(&retry.identity);
         let [path, later_path] = [self, later].map(|request| request.head.uri.path().trim_end_matches('/'));
-        if path != later_path && !repeats_segments(path, later_path) {
+        if path != later_path && !has_doubled_path_segments(path, later_path) {
             // `/payments/cancel` may name the key of the payment that it cancels.
             let is_next_step = later_path.strip_prefix(path).is_some_and(|rest| rest.starts_with('/'));
             return (has_same_key == Some(true) && !is_next_step).then_some(Pairing::SameKeyOnAnotherPath);

@@ -1,8 +1,11 @@
 //! What a real client sees when the simulator (`live`) loses the response to a *call*, which is one write request:
 //! silence, a connection reset, a gateway's error or a part of the response.
 //!
-//! A *waiter* is the client that waits for that response. If its simulated connection is reset, the client gets the
-//! waiter's `partial_response` if there is one, and otherwise a real reset.
+//! A *waiter* is the client that waits for that response.
+//!
+//! Sending a part of a response takes two steps. First, the response is stored in the waiter's `partial_response`. Then
+//! the simulated connection is reset. The engine reacts to that reset by sending the stored response, with a body that
+//! ends early. If nothing is stored, the engine resets the client's real connection.
 
 use hyper::StatusCode;
 use retryscope_core::internal::live::{fail_at_gateway, lost_response};
@@ -16,9 +19,10 @@ const BROKEN_RESPONSE: &str =
     "The service sent a broken response: its connection ended within the body. The lab passed on the part that it got.";
 
 impl State {
-    /// Shows a client that it will get no response, in the way that the fault or else `--lost` asks for.
+    /// Lets a client experience the loss of its response. Some faults send a *substitute*, such as a gateway's 502. For
+    /// the other faults, the option `--lost` chooses between silence and a reset.
     pub(super) fn show_loss_to_client(&mut self, call: u32) {
-        // The fault also loses any partial response from the real service.
+        // The real service may have sent half a response, which is stored already. The fault loses that half too.
         if let Some(waiter) = self.current.waiters.get_mut(&call) {
             waiter.partial_response = None;
         }
@@ -33,10 +37,10 @@ impl State {
         }
     }
 
-    /// Resets the simulated connection. If an MCP client can resume its stream of server-sent events, its call has a
-    /// callback `cut`. That ends only the stream, and the call stays open.
+    /// Ends the client's connection.
     fn end_connection(&mut self, call: u32) {
         match self.hooks(call).and_then(|hooks| hooks.cut.take()) {
+            // An MCP client can reconnect to its event stream. End only the stream, and leave the call open.
             Some(cut_resumable_stream) => cut_resumable_stream(),
             None => self.live.reset_connection(call),
         }
@@ -50,20 +54,23 @@ impl State {
         }
     }
 
-    /// Cuts the response short. `partial_response` says which response to send, and tripping the `breaker` makes its
-    /// HTTP body end early. An event stream that has already begun has no breaker, and ending its connection is enough.
+    /// Sends the client only the beginning of the lost response.
     fn break_response(&mut self, call: u32) {
+        // A *breaker* is a switch that makes an HTTP body end early. An event stream that has already begun has no
+        // breaker, because ending its connection is enough to cut it short.
         if let Some(waiter) = self.current.waiters.get_mut(&call)
             && let Some(breaker) = &waiter.breaker
         {
+            // Store the whole response. The tripped breaker cuts it short while it is being sent.
             breaker.trip();
             waiter.partial_response = lost_response(&self.live, call).map(PartialResponse::CutByFault);
         }
         self.end_connection(call);
     }
 
-    /// Lets a client have the part of its response that the real service sent.
-    pub(in crate::lab::engine) fn pass_on_broken_response(&mut self, call: u32) {
+    /// Records that the real service broke off its own response. The caller then breaks the simulated connection, which
+    /// sends the client the part that did arrive.
+    pub(in crate::lab::engine) fn record_broken_upstream_response(&mut self, call: u32) {
         if let Some(waiter) = self.current.waiters.get_mut(&call) {
             waiter.partial_response = Some(PartialResponse::CutByUpstream);
         }

@@ -21,7 +21,7 @@ use super::waiter::{Responder, Waiter};
 use crate::evidence::Counting;
 use crate::lab::engine::aim::{self, WriteDetection};
 use crate::lab::engine::call::Call;
-use crate::lab::engine::{CallHooks, Ticket, UrlWrite, ledger_index};
+use crate::lab::engine::{CallHooks, Ticket, UrlWrite, call_index};
 
 impl State {
     /// Accepts a call, whose result is later sent through `responder`. `hooks` are callbacks for events on its way.
@@ -45,7 +45,7 @@ impl State {
         self.assign_task(&call);
         let number = self.send_to_simulator(call, &waiter.hooks)?;
         // `attempts` already has the HTTP request, to compare it with its retries. Link that request to this call.
-        self.current.attempts.assign_call(ledger_index(number));
+        self.current.attempts.assign_call(call_index(number));
 
         Ok(self.store_waiter(number, waiter))
     }

@@ -8,7 +8,7 @@ use retryscope_core::trace::{Refusal, Response};
 
 use super::State;
 use crate::lab::engine::delays::is_delayed;
-use crate::lab::engine::{CallHooks, Dispatch, LossMode, ledger_index};
+use crate::lab::engine::{CallHooks, Dispatch, LossMode, call_index};
 
 impl State {
     /// Acts on everything that the simulator has emitted. `Engine::update` calls this after each change.
@@ -74,7 +74,7 @@ impl State {
     /// Tells the lab's `Ledger`, which follows every call in order to decide the verdict, how this call has ended.
     fn end_call_in_ledger(&mut self, call: u32, simulated: Response) {
         if let (Response::Refused(_), Some(ledger)) = (simulated, self.ledger()) {
-            ledger.reject_call(ledger_index(call));
+            ledger.reject_call(call_index(call));
         }
         // A run is closed once its client has finished. A success after that comes too late for the client to see.
         let succeeded = matches!(simulated, Response::Success { .. }) && !self.current.is_closed;

@@ -8,7 +8,7 @@ use tokio::sync::oneshot;
 use super::State;
 use crate::http::broken::Breaker;
 use crate::lab::config::faults::LostResponseSubstitute;
-use crate::lab::engine::{CallError, CallHooks, ChargeResponse, ledger_index};
+use crate::lab::engine::{CallError, CallHooks, ChargeResponse, call_index};
 
 /// Dropping a waiter without a response resets the client's connection.
 pub(super) struct Waiter {
@@ -58,7 +58,7 @@ impl State {
     /// Records how a call ended for its client. Only the first ending counts.
     pub(super) fn end_call(&mut self, call: u32, succeeded: bool) {
         if let Some(evidence) = &mut self.evidence {
-            evidence.ledger.end_call(ledger_index(call), succeeded);
+            evidence.ledger.end_call(call_index(call), succeeded);
         }
     }
 

@@ -130,7 +130,7 @@ impl McpServer {
         let in_flight = session.begin_call(id)?;
         self.engine.record_tool_call();
         if matches!(request, ApiRequest::Charge { key: Some(_), .. }) {
-            self.engine.record_key_place(KeyPlace::Field("idempotencyKey".to_owned()));
+            self.engine.record_accepted_key_place(KeyPlace::Field("idempotencyKey".to_owned()));
         }
         Ok(ToolCall {
             id: id.clone(),

@@ -47,7 +47,7 @@ impl Problem {
 
     /// Explains a duplicate by the keys of the two requests that took effect.
     fn of_known_request_pair(effects: &RepeatedEffect, judgement: &Judgement, live: &Live, options: &Options) -> Self {
-        let RepeatedEffect { first, second, task_names, has_same_caller } = effects;
+        let RepeatedEffect { first, second, name_comparison, has_same_caller } = effects;
         let have_same_key = first.key.is_some() && first.key == second.key;
         // The client sent one request, and the network delivered it twice.
         let are_copies = first.call == second.call;
@@ -59,8 +59,8 @@ impl Problem {
         }
 
         // Task names are compared only if both requests have one, and no idempotency key.
-        if let Some(task_names) = task_names {
-            return match task_names {
+        if let Some(name_comparison) = name_comparison {
+            return match name_comparison {
                 NameComparison::Different if judgement.may_have_retry => Self::NewTaskName,
                 NameComparison::Different => Self::ExtraEffects,
                 // A real service may use the task name as its key.
