@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use crate::evidence::payload;
 
+/// The most output that is read from a counting request or command.
 pub(super) const BYTES_MAX: usize = 16 * 1024 * 1024;
 /// How much of an unreadable output an error shows.
 const SHOWN_BYTES_MAX: usize = 60;

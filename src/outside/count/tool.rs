@@ -61,7 +61,8 @@ impl FromStr for CountTool {
 }
 
 impl CountTool {
-    /// `definitions` are the server's tools, if they are known.
+    /// `definitions` describe the server's tools, if they are known. A tool's definition may require that some
+    /// arguments are repeated in HTTP headers.
     pub(crate) fn request(&self, session: &Session, id: Value, definitions: &[Value]) -> Request {
         let arguments = &self.arguments;
         session.call_tool(id, ToolCall { name: &self.name, arguments, meta: Map::new(), definitions })
@@ -95,7 +96,7 @@ impl CountTool {
         count_in(&result["structuredContent"]).or_else(|_| count_in(&return_value)).map_err(ToolError::Output)
     }
 
-    /// A problem as the text that [`Counter::custom`](super::Counter::custom) takes.
+    /// Formats an error, with the option and the tool's name.
     pub(crate) fn describe_error(&self, problem: &(impl fmt::Display + ?Sized)) -> String {
         format!("--count-tool {}: {}", self.name, excerpt(&problem.to_string(), ERROR_COLUMNS_MAX))
     }

@@ -1,9 +1,11 @@
 //! What a logged call asked for: its payload or, if that was not recorded, the attributes of its OpenTelemetry span.
 //!
-//! A model may *reword* a call when it retries: its prose changes, but its ids and amounts do not. "Order 17 has
-//! shipped" may become "Order 17 is on its way", but not "Order 18 has shipped". A *label* is an attribute that helps
-//! to identify a task, such as `order.id`. The functions at the end recognise the fields and values that may change
-//! with each attempt.
+//! A payload is compared with other payloads to find retries. A model may *reword* a call when it retries: its prose
+//! changes, but its ids and amounts do not. "Order 17 has shipped" may become "Order 17 is on its way", but not "Order
+//! 18 has shipped".
+//!
+//! Without a payload, calls are compared by their *labels*. A label is an attribute that helps to identify a task, such
+//! as `order.id`.
 
 mod rewording;
 
@@ -15,7 +17,8 @@ use serde_json::{Map, Value};
 use super::payload::{self, Fingerprint, Fingerprints};
 use super::{caller_ids, fields, json_size, spelling, words};
 
-/// Longer arguments are compared in full, but kept in shortened form.
+/// Longer arguments are stored in shortened form. Their hashes still cover the full text, but the test for a rewording
+/// sees only the shortened text.
 const STORED_BYTES_MAX: usize = 16 * 1024;
 const SHORTENED_FIELDS_MAX: usize = 50;
 const SHORTENED_CHARS_MAX: usize = 200;

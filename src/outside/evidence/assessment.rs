@@ -11,10 +11,13 @@ use strum::Display;
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
 pub enum Source {
-    /// Requests were matched by a field that the user named, or by their key, caller, route and payload. Effects were
-    /// read from a ledger or a count.
+    /// For tasks: requests were matched by a field that the user named, or by their key, caller, route and payload.
+    ///
+    /// For effects: they were read from a ledger or a count.
     Observed,
-    /// Requests were matched because they look alike or follow a failure. Effects were deduced from the responses.
+    /// For tasks: requests were matched because they look alike or follow a failure.
+    ///
+    /// For effects: they were deduced from the responses.
     Inferred,
 }
 

@@ -10,8 +10,8 @@ use serde_json::{Map, Value};
 use super::payload::Fingerprint;
 use super::{fields, words};
 
-/// The parameters of Digest (RFC 7616) and Hawk that change with each request, other than nonces, timestamps and
-/// signatures.
+/// Parameters of Digest (RFC 7616) and Hawk that change with each request. Common names, such as `nonce`, are left out,
+/// because [`fields::is_volatile`] already recognises them.
 const PROOF_PARAMETERS: &str = "response cnonce nc mac hash sig";
 /// The length of a 128-bit digest in Base64.
 const DIGEST_CHARS_MIN: usize = 22;

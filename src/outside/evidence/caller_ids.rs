@@ -10,8 +10,10 @@
 //! | Is named as the caller's own | `newClientOrderId` | Yes |
 //! | Names the new object | `order_id` in `place_order` | If its value looks random |
 //!
-//! These are guesses. They may link a retry to a failed call, but a repeated value never counts as protection against
-//! duplicates.
+//! The name of an ID has a *subject* and an *ending*. In `clientOrderId`, they are `client order` and `id`.
+//!
+//! The rules are guesses. They may link a retry to a failed call, but a repeated value never counts as protection
+//! against duplicates.
 
 use serde_json::Value;
 
@@ -117,7 +119,8 @@ impl CallName {
         }
 
         // In `place_order`, an `order_id` or a `request_id` is made up if its value looks random.
-        let names_new_object = subject.last() == self.words.last() || fields::may_identify_request(name);
+        let created_noun = self.words.last();
+        let names_new_object = subject.last() == created_noun || fields::may_identify_request(name);
         words::list_contains_any(CREATES, &self.words) && names_new_object && looks_random(value)
     }
 

@@ -17,7 +17,8 @@ pub fn is_key(name: &str) -> bool {
 }
 
 /// Whether a service may deduplicate by this field: an idempotency key, or an ID that the caller makes up for each
-/// request. `request_id` is also volatile, because some clients keep it for a retry and others renew it.
+/// request. Some clients keep their `request_id` for a retry and others renew it, so both this function and
+/// [`is_volatile`] accept that name.
 pub(crate) fn may_identify_request(name: &str) -> bool {
     const REQUEST_WORDS: [&str; 10] = [
         "request",
@@ -119,7 +120,8 @@ pub fn is_credential(name: &str) -> bool {
     PARTS.iter().any(|part| letters.contains(part)) && !is_key(name)
 }
 
-/// Whether a header says who is calling. `Cookie` is handled separately, since only session cookies do.
+/// Whether a header says who is calling. `Cookie` is handled separately, since only session cookies identify the
+/// caller.
 pub(crate) fn identifies_caller(name: &str) -> bool {
     const ENDINGS: [&str; 9] =
         ["apikey", "authtoken", "accesstoken", "user", "username", "tenant", "account", "customer", "organization"];

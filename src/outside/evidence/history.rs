@@ -82,7 +82,7 @@ pub(crate) enum Link {
     Payload,
     /// The same payload, although the earlier call had not failed.
     Repeat,
-    /// It followed a failure on the same route, and nothing tells the two apart.
+    /// It came next in time after a failure on the same route, and nothing tells the two apart.
     Order,
     /// It followed a failure, and differs only in an ID that the caller made up. It may be another task.
     NewId,
@@ -93,6 +93,7 @@ pub(crate) enum Link {
 }
 
 impl Link {
+    /// Whether the link is reliable enough to treat both calls as one operation, even if it was inferred.
     pub(crate) const fn is_certain(self) -> bool {
         !matches!(self, Self::NewId | Self::Reworded | Self::Possible)
     }
@@ -171,8 +172,10 @@ impl LoggedCall<'_> {
         self.arguments?.fingerprints
     }
 
-    /// The payload without volatile fields and free text, such as `timestamp` and `note`. If no payload was logged, the
-    /// attributes (*labels*) stand in for it, provided that one of them is like `order.id` or `client_order_id`.
+    /// The payload without volatile fields and free text, such as `timestamp` and `note`.
+    ///
+    /// If no payload was logged, the attributes (*labels*) stand in for it. One label must then name the object, as
+    /// `order.id` (`Object`) or `client_order_id` (`CallerGenerated`) does.
     fn content(&self) -> Option<Fingerprint> {
         if let Some(payload) = self.payload() {
             return Some(payload.essential);

@@ -1,16 +1,22 @@
 //! The parts of a request that decide which task it belongs to.
 //!
-//! A retry need not equal its first attempt. It may have a new `timestamp` (a *volatile* field) or a reworded `note`
-//! (*free text*). So a request gets several hashes, or *fingerprints*, which ignore different parts of it:
+//! A retry need not equal its first attempt. Four kinds of value may change:
 //!
-//! | Fingerprint | Covers | Ignores volatile fields, and also |
-//! |---|---|---|
-//! | `payload.stable` | Payload | Nothing else |
-//! | `payload.essential` | Payload | Free text |
-//! | `outline.content` | Route and payload | The current time, in any field |
-//! | `outline.without_run_ids` | Route and payload | The current time, and UUIDs in fields such as `run_id` |
+//! - A *volatile* field, such as `attempt`, is known by its name to change with each attempt.
+//! - *Free text*, such as a `note`, may be reworded.
+//! - A *clock reading* is a value that is close to the current time, whatever its field is called.
+//! - A *run ID* is a UUID in a field such as `run_id`, which may change if a job runs again.
 //!
-//! The `outline` fingerprints keep `card_token`, although it is volatile, because another token means another payer.
+//! So a request gets several hashes, or *fingerprints*, which ignore different values:
+//!
+//! | Fingerprint | Volatile fields | Free text | Clock readings | Run IDs |
+//! |---|---|---|---|---|
+//! | `payload.stable` | ignored | kept | kept | kept |
+//! | `payload.essential` | ignored | ignored | kept | kept |
+//! | `outline.content` | ignored, except `card_token` | kept | ignored | kept |
+//! | `outline.without_run_ids` | ignored, except `card_token` | kept | ignored | ignored |
+//!
+//! The last two fingerprints also cover the route.
 
 use serde_json::Value;
 
@@ -25,19 +31,21 @@ pub struct Identity {
     pub(super) route: Fingerprint,
     /// The route without its ids, so `PUT /orders/1` and `PUT /orders/2` have the same endpoint.
     pub(super) endpoint: Fingerprint,
+    /// The idempotency key.
     pub(super) key: Option<Fingerprint>,
     pub(super) name: Option<TaskName>,
     pub(super) payload: Fingerprints,
-    /// Further fingerprints, such as that of the names of the payload's fields.
+    /// The `outline` fingerprints of the table above. It also has `shape`, a hash of the payload's field names.
     pub(super) outline: Outline,
-    /// Whether the user has said that its route writes.
+    /// Whether the user has declared this request a write, as with `lab --match "POST /orders"`.
     pub(super) is_declared_write: bool,
 }
 
 /// A value that all attempts at a task share, and no other task has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum TaskName {
-    /// The value of the field that `lab --key` selects, such as an order number. It need not be an idempotency key.
+    /// A business ID from the request. With `lab --key order_id`, the user says that the field `order_id` names each
+    /// task. Despite the name of that option, the field need not be an idempotency key.
     Field(Fingerprint),
     /// The customer, in the mock payment API.
     Customer(Fingerprint),
@@ -49,8 +57,7 @@ impl Identity {
         Self::new_at(route, payload, None)
     }
 
-    /// Like [`Identity::new`]. A value in the payload that is close to `unix_s` is taken for a *clock reading*: the
-    /// client's current time, which changes with each attempt.
+    /// Like [`Identity::new`], and also recognises clock readings. `unix_s` is the current time, if it is known.
     pub(crate) fn new_at(route: &str, payload: &Value, unix_s: Option<u64>) -> Self {
         Self {
             caller: None,
@@ -64,7 +71,6 @@ impl Identity {
         }
     }
 
-    /// Sets whether `--match` names the request as a write.
     pub(crate) const fn with_declared_write(self, is_declared_write: bool) -> Self {
         Self { is_declared_write, ..self }
     }
@@ -99,13 +105,14 @@ impl Identity {
         Self { key: key.map(Fingerprint::of).or(self.key), ..self }
     }
 
-    /// Sets the value of the field that `--key` names, if the request has it.
+    /// Sets the name of the task, if one is given; for example, the order number under `lab --key order_id`.
     pub fn with_name(self, value: Option<&str>) -> Self {
         Self { name: value.map(|value| TaskName::Field(Fingerprint::of(value))).or(self.name), ..self }
     }
 
-    /// Makes all of a customer's requests one task, unless `--key` names the task. Tasks are grouped per caller, so the
-    /// customer replaces the caller too.
+    /// Makes all of a customer's requests one task, unless the request already has a task name.
+    ///
+    /// Requests from different callers never share a task. So the customer also replaces the caller.
     pub fn with_customer(self, customer: Option<&str>) -> Self {
         let Some(customer) = customer.map(|customer| Fingerprint::of(customer.to_lowercase())) else { return self };
         Self { caller: Some(customer), name: self.name.or(Some(TaskName::Customer(customer))), ..self }
@@ -151,7 +158,8 @@ impl Identity {
     }
 
     fn fingerprint_with_caller_and_name(&self, content: Fingerprint) -> Fingerprint {
-        // The job may have logged in again, so the user's name for the task outweighs the credentials.
+        // A job that runs again may log in again, and then looks like another caller. A task name from the user
+        // identifies the operation anyway, so the caller is left out if there is such a name.
         let caller = if self.is_named_by_user() { None } else { self.caller };
         Fingerprint::of((caller, self.name, content))
     }

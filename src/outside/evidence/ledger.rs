@@ -87,7 +87,8 @@ type TaskId = usize;
 #[non_exhaustive]
 pub struct Effect {
     pub delivery: DeliveryId,
-    /// Whether this delivery only got a replay, which revealed the effect of an earlier request in this run or another.
+    /// Whether an earlier request, in this run or another, caused the effect. This delivery then only revealed the
+    /// effect by receiving a replay.
     pub is_earlier: bool,
     /// Whether it is a further item of a bulk request, rather than a duplicate of its task's other effects.
     pub(crate) is_bulk_item: bool,
@@ -119,7 +120,7 @@ pub struct Ledger {
     /// The keys under which each task has taken effect.
     keys_with_effect: HashSet<(TaskId, Fingerprint)>,
     /// An endpoint is a route without its ids: `PUT /orders/ID`.
-    endpoints_with_effect: HashSet<Fingerprint>,
+    endpoints_with_credited_effect: HashSet<Fingerprint>,
     /// Whether a request with a list, such as `["book", "lamp"]`, has taken effect.
     any_bulk_request_took_effect: bool,
     /// The caller, key, route and payload of each task that took effect in an earlier run against the same service.
@@ -133,7 +134,7 @@ pub struct Ledger {
     /// Whether the time of `--settle` has passed, so that no further effects are expected.
     is_settled: bool,
 
-    /// The effects that have been credited, but not yet returned to the lab's engine, as by [`Self::record_count`].
+    /// Newly credited effects wait here until a method such as [`Self::record_count`] returns them to the lab.
     new_effects: Vec<Effect>,
     doubts: BTreeSet<Doubt>,
     remarks: BTreeSet<Remark>,
@@ -173,8 +174,11 @@ impl Ledger {
     }
 
     /// Adds the next call and returns the index of its task. `identity` has the hashes of its route, key and payload.
+    ///
+    /// Calls are numbered from 0 in the order in which they are added. Other methods take that number as `call`.
     pub fn add_call(&mut self, identity: &Identity) -> usize {
-        // If the lab refused the previous write as invalid, this call may be its correction.
+        // If the lab refused the previous write as invalid, this call may be its correction. So the refusal no longer
+        // suggests that a write is missing.
         self.interference.forget_invalid_write();
         let task = self.tasks.add_call(identity);
         let is_new_task = task == self.accounts.len();
@@ -185,12 +189,13 @@ impl Ledger {
         task
     }
 
-    /// Records that the client received a success, or else an error, a timeout or a reset.
+    /// Records how a call ended for the client. A failure here leaves the effect unknown, as a 500 or a timeout does.
     pub fn end_call(&mut self, call: usize, succeeded: bool) {
         self.tasks.end_call(call, succeeded);
     }
 
-    /// Records that the client received a rejection.
+    /// Records that the client received a rejection, such as a 401, and so knows that the call had no effect. A later
+    /// [`Self::end_call`] for the same call is ignored.
     pub(crate) fn reject_call(&mut self, call: usize) {
         self.tasks.reject_call(call);
     }
@@ -203,6 +208,15 @@ impl Ledger {
     /// Records that the user's settling time has passed, so that no further effects are expected.
     pub const fn mark_settled(&mut self) {
         self.is_settled = true;
+    }
+
+    /// Whether the lab asks a real service for its total of effects, as with `--count`.
+    fn has_count(&self) -> bool {
+        self.counting == Counting::Total
+    }
+
+    fn infers_effects_from_responses(&self) -> bool {
+        self.counting == Counting::Responses
     }
 
     const fn task_indices(&self) -> Range<TaskId> {
@@ -247,8 +261,8 @@ impl Ledger {
     }
 
     /// Whether any request to a task's endpoint has been credited with an effect.
-    fn endpoint_has_effect(&self, task: TaskId) -> bool {
-        self.endpoints_with_effect.contains(&self.endpoint(task))
+    fn endpoint_has_credited_effect(&self, task: TaskId) -> bool {
+        self.endpoints_with_credited_effect.contains(&self.endpoint(task))
     }
 
     fn endpoint(&self, task: TaskId) -> Fingerprint {

@@ -111,7 +111,8 @@ impl Comparison {
 }
 
 fn may_change_in_retry(name: &str, first: &Value, second: &Value) -> bool {
-    // A client may generate an id for each attempt, unless the id refers to something that exists, as `order_id` does.
+    // A client may generate an id for each attempt, unless the id refers to something that exists. Examples are
+    // `order_id` (an `Object`) and `customer_id` (a `Detail`).
     let names_existing_object =
         || matches!(LabelKind::from_attribute_name(name), Some(LabelKind::Object | LabelKind::Detail));
     let is_generated = first != second && [first, second].into_iter().all(is_uuid_or_ulid) && !names_existing_object();
@@ -132,12 +133,12 @@ fn is_sublist(part: &Value, whole: &Value) -> bool {
     !part.is_empty() && part.iter().all(|item| whole.contains(item))
 }
 
-/// Whether each text has a number of its own after the same word, as in `order 17` and `order 18`.
+/// Whether the same word is followed by different numbers in the two texts, as in `order 17` and `order 18`.
 fn replaces_number(first: &str, second: &str) -> bool {
     !words_before_unshared_numbers(first, second).is_disjoint(&words_before_unshared_numbers(second, first))
 }
 
-/// The word before each number that `text` has and `other` lacks. It is empty at the start of the text.
+/// The word before each number that `text` has and `other` lacks. For a number at the very start, the word is `""`.
 fn words_before_unshared_numbers(text: &str, other: &str) -> BTreeSet<String> {
     let other_words = vocabulary(other);
     let mut preceding_words = BTreeSet::new();

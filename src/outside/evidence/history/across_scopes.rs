@@ -5,7 +5,8 @@
 //! job runs again in a new trace, and sends `POST /charges`. On a quiet route, that is taken for the retry
 //! ([`Link::Order`]). On a busy route it may be any other charge, so it is at most a [`Link::Possible`].
 //!
-//! A success that only the server logged is searched too, because its client may have timed out.
+//! This file also looks for the retry of a successful call, if only the server logged that call. The client may have
+//! timed out before the success arrived.
 //!
 //! These rules are heuristics. A call is identified by its index in sending order.
 
@@ -19,7 +20,7 @@ use crate::evidence::Fingerprint;
 const SECOND_NS: u64 = 1_000_000_000;
 /// How long after a failure a call in another trace may be its retry.
 pub(crate) const RETRY_WINDOW_NS: u64 = 300 * SECOND_NS;
-/// After this long, such a call is only a possible retry.
+/// A call that is sent later than this after the failure is at most a [`Link::Possible`].
 const PROMPT_RETRY_NS: u64 = 60 * SECOND_NS;
 /// How many times longer than its successor a request must take to suggest that its client gave up.
 const SLOW_FACTOR: u64 = 5;
@@ -30,7 +31,6 @@ impl History<'_> {
     pub(super) fn link_by_order_across_scopes(&mut self) {
         let mut routes: HashMap<Fingerprint, Vec<usize>> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
-            // A `RetriesInSameScope` call is part of something that holds its own retries, such as a conversation.
             let may_be_retried_in_other_scope = call.origin != Origin::RetriesInSameScope;
             let is_linked_by_task_name = call.name.is_some();
             if may_be_retried_in_other_scope && !is_linked_by_task_name {
@@ -51,15 +51,22 @@ impl History<'_> {
                 let (compared, beyond_limit) = following.split_at(following.len().min(CANDIDATES_MAX));
                 self.link_to_following(index, compared);
 
-                // A retry with equal content was found by `link_by_payload_across_scopes`, however many calls lay
-                // between. So `CANDIDATES_MAX` only matters if that rule had no content to compare.
-                self.is_search_incomplete[index] |= call.content().is_none()
-                    && beyond_limit.first().is_some_and(|later| is_in_retry_window(call, &self.calls[*later]));
+                // Mark the search as incomplete if the limit cut off a call that could be the retry. The limit does no
+                // harm if the log has the content of the call, such as its payload. An earlier rule has then looked for
+                // equal content, however many calls lay between.
+                let is_already_searched_by_content = call.content().is_some();
+                if !is_already_searched_by_content
+                    && let Some(&first_skipped) = beyond_limit.first()
+                    && is_in_retry_window(call, &self.calls[first_skipped])
+                {
+                    self.is_search_incomplete[index] = true;
+                }
             }
         }
     }
 
-    /// The times, in order, at which calls with only a route failed in two traces at once.
+    /// The times of the outages on a route, in order. An outage is assumed if two overlapping calls from different
+    /// traces both failed. Only calls for which the log has nothing but the route are considered.
     fn outage_times(&self, calls_on_route: &[usize]) -> Vec<u64> {
         let calls = calls_on_route.iter().map(|index| &self.calls[*index]);
         let failed: Vec<_> = calls.filter(|call| !call.succeeded && has_only_route(call)).collect();
@@ -95,7 +102,7 @@ impl History<'_> {
         self.link(index, later, if is_busy { Link::Possible } else { link });
     }
 
-    /// `None` unless `later` is a retry of `earlier`.
+    /// How sure it is that `later` is a retry of `earlier`. `None` if `later` cannot be the retry.
     fn compare_across_scopes(&self, earlier: usize, later: usize) -> Option<Link> {
         let earlier_call = &self.calls[earlier];
         let later_call = &self.calls[later];
@@ -126,8 +133,11 @@ impl History<'_> {
 
 /// Whether similar calls are so frequent that the supposed `retry` of `call` may as well be somebody else's.
 ///
-/// Suppose that `call` ends at 0 s, and `retry` is sent at 2 s. Another similar call until then shows other traffic. If
-/// the retry succeeds, no third attempt is due, so the route must stay quiet for twice that gap as well, until 6 s.
+/// Suppose that `call` ends at 0 s, and `retry` is sent at 2 s. The route is busy if any other similar call is sent by
+/// 2 s.
+///
+/// If the retry succeeded, the client has no reason for a third attempt, so a similar call soon afterwards is other
+/// traffic too. "Soon" is twice the gap before the retry, which is the next 4 s in this example.
 fn is_route_busy<'a>(
     call: &LoggedCall<'_>,
     retry: &LoggedCall<'_>,

@@ -1,13 +1,13 @@
 //! `retryscope import` has found a failed call in a log, and a later call on the same route. Could that be its retry?
 //!
-//! Suppose that `POST /orders` timed out. The log may have its payload, or only *labels*: attributes such as
-//! `order.id`.
+//! Suppose that `POST /payments` timed out. The log may have its payload, or only *labels*: attributes such as
+//! `payment.id`.
 //!
-//! | The later `POST /orders` | Answer |
+//! | The later `POST /payments` | Answer |
 //! |---|---|
-//! | Differs in nothing that was logged, or only in a `note` or a `timestamp` | [`Link::Order`]: the retry, going by its order in time |
-//! | Goes to another host, or has a new `client_order_id` label | [`Link::Possible`]: a retry or a new task |
-//! | Has another payload or `order.id`, or comes from another client | `None` |
+//! | Differs in nothing that was logged, or only in a `note` or a `timestamp` | [`Link::Order`]: the retry, because it comes next in time |
+//! | Goes to another host, or has a new `client_payment_id` label | [`Link::Possible`]: a retry or a new task |
+//! | Has another payload or `payment.id`, or comes from another client | `None` |
 
 use super::{History, Link, LoggedCall, known_to_differ};
 use crate::evidence::arguments::{Label, LabelKind};
@@ -45,9 +45,9 @@ pub(super) fn compare_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) 
             continue;
         }
         match label.kind {
-            // Another object (`order.id`) or detail (`customer`) means another task.
+            // Another object (`payment.id`) or detail (`customer`) means another task.
             LabelKind::Object | LabelKind::Detail => return None,
-            // An id of unknown meaning, or one that the caller makes up (`client_order_id`), may change per attempt.
+            // An id of unknown meaning, or one that the caller makes up (`client_payment_id`), may change per attempt.
             LabelKind::Identifier | LabelKind::CallerGenerated => link = Link::Possible,
         }
     }

@@ -26,7 +26,7 @@ pub(super) const CANDIDATES_MAX: usize = 32;
 const REWORDED_MAX: usize = 8;
 
 /// The search runs twice, and other rules match calls by their payloads in between. With a single pass, an uncertain
-/// link could take a call that has such a better match.
+/// link could take a call that the payload rules would match better.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Pass {
     CertainLinks,
@@ -63,7 +63,11 @@ impl History<'_> {
                 if failed.len() == CANDIDATES_MAX
                     && let Some(dropped) = failed.pop_front()
                 {
-                    self.is_search_incomplete[dropped] |= pass == Pass::AllLinks;
+                    // The dropped call gets another chance, unless this is the last pass.
+                    let is_last_pass = pass == Pass::AllLinks;
+                    if is_last_pass {
+                        self.is_search_incomplete[dropped] = true;
+                    }
                 }
                 failed.push_back(index);
             }

@@ -8,18 +8,23 @@
 //! | An order reuses the key of a completed order, and gets that order's response | `MistakenForOtherTask` |
 //! | An order gets 500, and a different order then takes effect | `Unknown` |
 //!
-//! A *task* here is a group of requests that look alike, so a retry with other credentials or wording becomes a second
-//! task. Most rules therefore look for a similar task that did take effect, and a [`Link`] says how similar. Suppose
-//! that task A *fails* (its client receives no success), and its retry becomes task B:
+//! A *task* here is a group of requests that look alike. If a retry has other credentials or wording, the lab lists the
+//! original and the retry as two tasks, and only one of them needs an effect:
 //!
-//! - If A took effect, B's lack of an effect is explained by `matches_failed_task_with_effect(B, link)`.
-//! - If B took effect, A's lack of an effect is explained by `matches_later_task_with_effect(A, link)`.
+//! - The original orders a book, but its response is lost. The service deduplicates the retry, which has no effect.
+//! - The original gets a 500, and has no effect. The retry then orders the book.
+//!
+//! Most rules therefore ask whether a possible original or a possible retry of the task took effect. The [`Link`]
+//! argument says what the two tasks must have in common.
+//!
+//! A task may have a *name*. With `--key order_id`, for example, each task is named by the value of its `order_id`
+//! field. A name is a business ID, whereas "key" below always means the idempotency key.
 
 mod success;
 
+use super::Delivery;
 use super::judge::Judge;
 use super::links::Link;
-use super::{Counting, Delivery};
 use crate::evidence::{Doubt, Outcome};
 
 /// Why a task has no effect.
@@ -38,7 +43,7 @@ impl Judge<'_> {
     pub(super) fn explain_absence(&self, task: usize) -> Absence {
         let ledger = self.ledger;
         // Without a count, a request may have had an effect that its response does not show.
-        if ledger.counting == Counting::Responses && self.deliveries(task).any(Delivery::may_have_uncredited_effect) {
+        if ledger.infers_effects_from_responses() && self.deliveries(task).any(Delivery::may_have_uncredited_effect) {
             return Absence::Unknown(Doubt::Uncounted);
         }
         // After "202 Accepted", the effect may be still to come.
@@ -46,11 +51,11 @@ impl Judge<'_> {
             return Absence::Unknown(Doubt::Unsettled);
         }
 
-        // If a failed task with the same key took effect, this task may be its retry, which the service deduplicated.
-        if self.links.matches_failed_task_with_effect(task, Link::SameKeyAndPayload) {
+        // This task may be a retry that the service deduplicated by its key.
+        if self.links.possible_original_took_effect(task, Link::SameKeyAndPayload) {
             return self.explain_same_key_and_payload(task);
         }
-        if self.links.matches_failed_task_with_effect(task, Link::SameCallerAndKey) {
+        if self.links.possible_original_took_effect(task, Link::SameCallerAndKey) {
             return Absence::Unknown(Doubt::PossibleRetry);
         }
 
@@ -58,22 +63,23 @@ impl Judge<'_> {
             return self.explain_task_without_success(task);
         }
 
-        // A delayed request may arrive after its own retry took effect. The service then replays a success to it,
-        // although its client saw it fail.
+        // This task succeeded at the service, but its client may have timed out first. A delayed request can arrive
+        // after its own retry took effect, and its success is then only a replay.
         if ledger.failed_for_client(task) {
-            if self.links.matches_later_task_with_effect(task, Link::SameKeyAndPayload) {
+            if self.links.possible_retry_took_effect(task, Link::SameKeyAndPayload) {
                 return self.explain_same_key_and_payload(task);
             }
-            if self.links.matches_later_task_with_effect(task, Link::SameCallerAndKey) {
+            if self.links.possible_retry_took_effect(task, Link::SameCallerAndKey) {
                 return Absence::Unknown(Doubt::PossibleRetry);
             }
         }
         self.explain_success_without_effect(task)
     }
 
-    /// Two tasks have the same key and payload. They would normally be one task, unless their credentials differ. That
-    /// may be a retry with a refreshed token, or another user whose key collides. Only a *name* proves the retry: the
-    /// order number under `--key order_id`, say.
+    /// Another task with the same key and payload took effect. The lab normally lists such requests as two tasks only
+    /// if their credentials differ. That may be a retry with a refreshed token, or another customer whose key collides.
+    ///
+    /// Tasks with this link also have the same name, if they have names at all. Only a shared name proves the retry.
     fn explain_same_key_and_payload(&self, task: usize) -> Absence {
         let is_named = self.ledger.identity(task).is_named_by_user();
         if is_named { Absence::Retried } else { Absence::Unknown(Doubt::PossibleRetry) }
@@ -81,38 +87,49 @@ impl Judge<'_> {
 
     fn explain_task_without_success(&self, task: usize) -> Absence {
         if self.was_resent_with_credentials_or_input(task) {
-            Absence::Retried
-        } else if self.links.matches_later_task_with_effect(task, Link::SameKeyAndPayload) {
-            self.explain_same_key_and_payload(task)
-        } else if self.has_uncounted_endpoint(task) {
-            Absence::LikelyRead
-        } else if self.links.may_have_been_retried(task)
-            || self.links.matches_failed_task_with_effect(task, Link::SameName)
-        {
-            // "a book" got a 500, and "one book" then took effect. Or a failed task with this order number did.
-            Absence::Unknown(Doubt::PossibleRetry)
-        } else if self.is_rerun_of_task_with_effect(task) {
-            // A job may have run again, and sent a completed order with a new key or timestamp.
-            Absence::Unknown(Doubt::PossibleRepeat)
-        } else {
-            Absence::Missing
+            return Absence::Retried;
         }
+        if self.links.possible_retry_took_effect(task, Link::SameKeyAndPayload) {
+            return self.explain_same_key_and_payload(task);
+        }
+        if self.has_uncounted_endpoint(task) {
+            return Absence::LikelyRead;
+        }
+        // A retry may look quite different. For example, "a book" got a 500, and "one book" then took effect.
+        if self.links.may_have_been_retried(task) {
+            return Absence::Unknown(Doubt::PossibleRetry);
+        }
+        // This task may itself be the retry of an order that took effect under the same order number.
+        if self.links.possible_original_took_effect(task, Link::SameName) {
+            return Absence::Unknown(Doubt::PossibleRetry);
+        }
+        // A job may have run again, and sent a completed order with a new key or timestamp.
+        if self.is_rerun_of_task_with_effect(task) {
+            return Absence::Unknown(Doubt::PossibleRepeat);
+        }
+        Absence::Missing
     }
 
     /// Whether a later request supplied the credentials or the input that the service asked for, and took effect.
     fn was_resent_with_credentials_or_input(&self, task: usize) -> bool {
-        // A client that has received a 401 may resend with a new token, so the caller may differ. If the 401
-        // was lost, the client had no reason to change its token, so another token means another user.
-        let may_change_credentials = self.ledger.tasks.all[task].client_saw_rejection();
-        let link = if may_change_credentials { Link::SameRouteAndWording } else { Link::SameCallerAndPayload };
-        self.was_asked_for_credentials_or_input(task) && self.links.matches_later_task_with_effect(task, link)
+        let link = if self.ledger.tasks.all[task].client_saw_rejection() {
+            // A client that has received a 401 may resend with a new token, so the caller may differ. The payload must
+            // then be equal even in free text, such as a `note`.
+            Link::SameRouteAndPayloadWithFreeText
+        } else {
+            // The client saw no 401, so it had no reason to change its token. Another token means another customer.
+            Link::SameCallerAndPayload
+        };
+        self.was_asked_for_credentials_or_input(task) && self.links.possible_retry_took_effect(task, link)
     }
 
-    /// The tasks without an effect, apart from certain retries and harmless requests such as a login.
-    pub(super) fn write_tasks_without_effect(&self) -> impl Iterator<Item = usize> {
+    /// The tasks that have no effect, and may have needed one.
+    pub(super) fn possibly_lost_writes(&self) -> impl Iterator<Item = usize> {
         let without_effect = self.ledger.task_indices().filter(|task| !self.ledger.has_effect(*task));
         without_effect.filter(|task| match self.explain_absence(*task) {
             Absence::Retried => false,
+            // A login needs no effect. But a request such as `POST /backup/orders` resembles the counted orders, and
+            // raises a doubt, because it may be a write after all.
             Absence::LikelyRead => self.doubt_about_uncounted_endpoint(*task).is_some(),
             Absence::Missing | Absence::MistakenForOtherTask | Absence::Unknown(_) => true,
         })

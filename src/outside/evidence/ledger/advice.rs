@@ -1,9 +1,11 @@
 //! Facts about a client's behaviour, from which the lab chooses its advice.
 //!
 //! A *call* is one request, and a task is a group of calls that seem to be one operation. A task's *account* has its
-//! effects, and its *name* is the value of the field that `--key` selects, such as an order number.
+//! effects. A task is *acknowledged* once its client has received a success.
+//!
+//! A task may have a *name*. With `--key order_id`, for example, the name is the value of the `order_id` field.
 
-use super::{Counting, Ledger};
+use super::Ledger;
 use crate::evidence::Fingerprint;
 use crate::evidence::tasks::Task;
 
@@ -27,12 +29,14 @@ impl Ledger {
 
     /// Whether a missing effect can be blamed on a client that kept a completed task's key for its next task.
     pub(crate) fn has_stuck_key(&self) -> bool {
-        // Two identical orders under one key look like one task with two successes. That can also be harmless, as when
-        // a client is run twice. So blame the key only if no failed task explains the missing effect.
+        // Two identical orders under one key look like one task with two successes. A client that is simply run twice
+        // looks the same, and is harmless. So the key is blamed only if every task succeeded, which leaves no failure
+        // to explain the missing effect.
         if self.is_fully_acknowledged() && self.tasks.has_repeated_success_under_key() {
             return true;
         }
-        // Otherwise the payloads differ: a book was ordered under `k1`, and then a lamp under `k1` had no effect.
+        // Two different orders under one key are two tasks. For example, a book was ordered under `k1`, and then a lamp
+        // under `k1` had no effect.
         self.task_indices().any(|task| !self.has_effect(task) && self.tasks.reuses_key_of_completed_task(task))
     }
 
@@ -54,8 +58,7 @@ impl Ledger {
     /// Whether the service reported success for a call's task, and the count did not change.
     pub(crate) fn succeeded_without_effect(&self, call: usize) -> bool {
         let account = &self.accounts[self.tasks.calls[call].task];
-        let has_count = self.counting == Counting::Total;
-        has_count && account.first_success.is_some() && account.effects == 0
+        self.has_count() && account.first_success.is_some() && account.effects == 0
     }
 
     /// Whether more tasks took effect than were expected, so that some of them are repeats.
@@ -75,9 +78,15 @@ impl Ledger {
         let call = &self.tasks.calls[call];
         let task_identity = self.identity(call.task);
         let first_call_has_key = task_identity.key.is_some();
-        // A `deduplication_key` is the idempotency key, or else the name, which all calls of a task share.
-        let retry_added_key = call.deduplication_key != task_identity.deduplication_key();
-        if first_call_has_key || retry_added_key { None } else { call.deduplication_key }
+        if first_call_has_key {
+            return None;
+        }
+
+        // The `deduplication_key` of a call is its idempotency key if it has one, and otherwise its task's name.
+        // The first call has no idempotency key, so here it is the name.
+        let name = task_identity.deduplication_key()?;
+        let call_has_only_name = call.deduplication_key == Some(name);
+        call_has_only_name.then_some(name)
     }
 
     pub(crate) fn have_same_caller(&self, calls: [usize; 2]) -> bool {

@@ -5,20 +5,23 @@
 //! It need not be, because a *bulk request* such as `{"items": ["book", "lamp"]}` may write one row for each item. If
 //! the heuristics here say that the row may be an item, the lab reports no duplicate. It reports "unknown", and asks
 //! the user to state the intended number of rows with `--expect N`. With that option, it compares the total instead.
+//!
+//! Deliveries that overlap in time are counted together, and are called a *batch*. If a batch has several tasks, the
+//! lab must *guess* which task wrote each row. A task's *account* holds the rows that were credited to it.
 
-use super::{Counting, Delivery, DeliveryId, Ledger, ReturnedObject, TaskId};
+use super::{Delivery, DeliveryId, Ledger, ReturnedObject, TaskId};
 use crate::evidence::{Expectation, Outcome};
 
 impl Ledger {
-    /// `id` is the delivery of task A that is about to get the row.
+    /// Returns true if the new row may be an item of a bulk request, and false if nothing excuses it. `id` is the
+    /// delivery of task A that is about to be credited with the row.
     pub(super) fn may_be_further_bulk_item(&self, id: DeliveryId) -> bool {
-        let lab_counts_rows = self.counting == Counting::Total;
-        if !lab_counts_rows {
+        if !self.has_count() {
             return false;
         }
         let delivery = &self.deliveries[id];
         let task = delivery.task;
-        let Some(first_write) = self.accounts[task].first_effect else { return false };
+        let Some(first_write) = self.accounts[task].first_delivery_with_effect else { return false };
         let first_write = &self.deliveries[first_write];
 
         // This delivery has already written a row. The service handled it only once, so the next row is a new item.
@@ -26,9 +29,13 @@ impl Ledger {
             return true;
         }
 
-        // Otherwise the row goes to a retry or a copy. If that got order 2 after order 1, a duplicate is very likely.
+        // From here on, the delivery is a retry or a copy of the request that wrote the first row.
         if delivery.returned_object == ReturnedObject::New {
-            return self.should_ask_despite_new_object(task);
+            // The first response named order 1, and this response names order 2. That is a duplicate, with one
+            // exception. If a bulk request ran beside another task, their rows are hard to tell apart. As a precaution,
+            // the row is then taken for an item, until the user passes `--expect`.
+            let ran_beside_other_task = self.attribution.batch_has_several_tasks;
+            return self.is_bulk_request(task) && ran_beside_other_task && !self.has_expect_option();
         }
         if self.may_be_item_of_other_task(task) {
             return true;
@@ -44,31 +51,26 @@ impl Ledger {
         first_write.response.outcome != Outcome::Success && self.has_more_items_than_rows(task)
     }
 
-    /// If a bulk request runs beside another task, their rows are hard to tell apart. As a precaution, the lab then
-    /// asks for `--expect` before it reports a duplicate.
-    fn should_ask_despite_new_object(&self, task: TaskId) -> bool {
-        let ran_beside_other_task = self.attribution.batch_has_several_tasks;
-        self.is_bulk_request(task) && ran_beside_other_task && !self.has_expect_option()
-    }
-
     /// Suppose that A's retry runs beside task B, and the count rises by two. The lab guesses one row for each. But if
     /// B is a bulk request, both rows may be B's.
     fn may_be_item_of_other_task(&self, task: TaskId) -> bool {
         if !self.accounts[task].has_guessed_effect {
             return false;
         }
-        // The guess does not record which task B is. So any sign that this client sends bulk requests is enough, even
-        // A's own payload.
+        // The lab does not record which task B is, so it looks for signs that this client sends bulk requests at all.
+        // Two signs are strong, and apply with or without `--expect`: A's own payload has several items, or some
+        // request has already written several rows.
         if self.is_bulk_request(task) || self.has_request_with_several_effects() {
             return true;
         }
-        // B may also have finished earlier, if the service writes after it responds. That is a weaker sign, so it is
-        // only a reason to ask for `--expect`.
+        // If the service writes after it responds, the row may be a late item of a bulk request that finished earlier.
+        // This sign is weak, so it applies only without `--expect`.
         self.attribution.service_writes_late && self.any_bulk_request_took_effect && !self.has_expect_option()
     }
 
-    /// Two copies of A's request ran at once, and the count rose by two. Either each wrote a row, or one wrote both the
-    /// book and the lamp. Any sign of the latter is enough.
+    /// Two copies of A's request ran at once, and the count rose by two. If each copy wrote a row, that is a duplicate.
+    /// But one copy may have written both the book and the lamp, while the service deduplicated the other copy. Any one
+    /// of the four signs below is enough to allow for this.
     fn one_may_have_written_both_rows(&self, first: &Delivery, second: &Delivery) -> bool {
         let user_expects_more_rows =
             matches!(self.expectation, Some(Expectation::Stated(rows)) if self.total_effects < rows);

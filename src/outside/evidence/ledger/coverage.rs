@@ -5,18 +5,21 @@
 //! order that the service lost. The report lists all three, and the last two make the verdict unknown.
 //!
 //! An *endpoint* is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one.
+//!
+//! With `--key order_id`, the user says that the field `order_id` identifies each operation. The value of that field is
+//! the task's *name*.
 
 use std::collections::HashSet;
 
 use super::judge::Judge;
-use super::{Counting, Delivery, Ledger, ReturnedObject};
+use super::{Delivery, Ledger, ReturnedObject};
 use crate::evidence::{Doubt, Fingerprint, Outcome, estimate};
 
 #[derive(Default)]
 pub(super) struct Coverage {
     /// The features of the tasks that changed the count.
     counted_features: HashSet<Feature>,
-    /// The endpoints that behave like writes: they get an idempotency key or the field of `--key`, or create objects.
+    /// The endpoints that seem to write: their requests have an idempotency key or a name, or create objects.
     apparent_writing_endpoints: HashSet<Fingerprint>,
 }
 
@@ -35,7 +38,7 @@ impl Coverage {
     pub(super) fn new(ledger: &Ledger) -> Self {
         let mut coverage = Self::default();
         // There is nothing to judge without a count, or if every endpoint has changed it.
-        if ledger.counting != Counting::Total || ledger.task_indices().all(|task| ledger.endpoint_has_effect(task)) {
+        if !ledger.has_count() || ledger.task_indices().all(|task| ledger.endpoint_has_credited_effect(task)) {
             return coverage;
         }
 
@@ -43,8 +46,8 @@ impl Coverage {
             if ledger.has_effect(task) {
                 coverage.counted_features.extend(features(ledger, task));
             }
-            let has_key = ledger.identity(task).deduplication_key().is_some();
-            if has_key || ledger.deliveries_of(task).any(creates_object) {
+            let has_key_or_name = ledger.identity(task).deduplication_key().is_some();
+            if has_key_or_name || ledger.deliveries_of(task).any(creates_object) {
                 coverage.apparent_writing_endpoints.insert(ledger.endpoint(task));
             }
         }
@@ -53,14 +56,16 @@ impl Coverage {
 
     /// Whether an uncounted task may be a write that was lost or repeated.
     fn may_be_lost_or_repeated_write(&self, ledger: &Ledger, task: usize) -> bool {
-        // A task should have changed the count if the user named it as a write, or if it shares two of the three
-        // features with tasks that did.
+        // A task should have changed the count if the user declared it a write, as with `--match "POST /orders"`. The
+        // same holds if it shares two of its three features with the tasks that changed the count.
         let shared_features = features(ledger, task).filter(|feature| self.counted_features.contains(feature)).count();
         if ledger.identity(task).is_declared_write || shared_features >= 2 {
             return true;
         }
-        // The count does not cover other writes, such as the email, so only their responses can rule out a repeat.
-        self.apparent_writing_endpoints.contains(&ledger.endpoint(task)) && !happened_once(ledger, task)
+        // The task may be a write that the count is not meant to cover, such as the email. Only its responses can then
+        // show that it was neither lost nor repeated.
+        self.apparent_writing_endpoints.contains(&ledger.endpoint(task))
+            && !succeeded_with_at_most_one_effect(ledger, task)
     }
 }
 
@@ -68,12 +73,13 @@ impl Judge<'_> {
     /// Whether a task's endpoint succeeds without changing the count while other requests write, as a login does.
     pub(super) fn has_uncounted_endpoint(&self, task: usize) -> bool {
         let ledger = self.ledger;
-        if ledger.counting != Counting::Total || ledger.endpoint_has_effect(task) {
+        if !ledger.has_count() || ledger.endpoint_has_credited_effect(task) {
             return false;
         }
-        // Even if nothing has changed the count, the field of `--key` shows which requests are the writes.
+        // Other requests are known to write if they have changed the count. Names are a second sign: if other tasks
+        // have an order number and this task has none, the other tasks are taken for the writes.
         let only_others_have_names = self.run_has_named_task && !ledger.identity(task).is_named_by_user();
-        let other_requests_write = !ledger.endpoints_with_effect.is_empty() || only_others_have_names;
+        let other_requests_write = !ledger.endpoints_with_credited_effect.is_empty() || only_others_have_names;
         other_requests_write && self.successful_endpoints.contains(&ledger.endpoint(task))
     }
 
@@ -99,8 +105,9 @@ pub(super) fn creates_object(delivery: &Delivery) -> bool {
     has_new_id || delivery.response.status == Some(201) || delivery.response.outcome == Outcome::Accepted
 }
 
-/// Whether the responses alone show one effect, of which the client knows.
-fn happened_once(ledger: &Ledger, task: usize) -> bool {
+/// Whether the client received a success, and the responses allow at most one effect.
+fn succeeded_with_at_most_one_effect(ledger: &Ledger, task: usize) -> bool {
+    // A response that returns the same object again is a replay, and adds no effect.
     let originals = ledger.deliveries_of(task).filter(|delivery| delivery.returned_object != ReturnedObject::Same);
     let possible_effects = estimate(originals.map(|delivery| &delivery.response));
     !ledger.failed_for_client(task) && possible_effects.max <= 1

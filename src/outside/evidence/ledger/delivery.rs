@@ -82,7 +82,7 @@ impl Ledger {
 
         match self.counting {
             // The lab counts the service's effects.
-            Counting::Total => self.attribute_after_delivery(id, total),
+            Counting::Total => self.credit_after_delivery(id, total),
             // It has only the responses to go by.
             Counting::Responses => self.infer_effect_from_success(id),
             // The lab's mock service reports each effect itself.
@@ -95,8 +95,8 @@ impl Ledger {
         std::mem::take(&mut self.new_effects)
     }
 
-    /// A task's effect may have been credited to it by a guess. A success suggests that the guess was right, but a
-    /// replayed 202 only shows that the work was queued.
+    /// A task's effect may have been credited to it by a guess. A success or a replay suggests that the guess was
+    /// right. The exception is status 202, which only shows that the work was queued.
     fn confirm_effect_if_done(&mut self, id: DeliveryId) {
         let Delivery { task, response, .. } = self.deliveries[id];
         let account = &mut self.accounts[task];
@@ -114,6 +114,7 @@ impl Ledger {
 
         let task = self.deliveries[id].task;
         let mut others = self.accounts[task].deliveries.iter().filter(|other| **other != id);
+        // A rejected delivery holds no key.
         let is_sole_holder_of_key = !self.tasks.any_other_task_has_same_key(task)
             && others.all(|other| self.deliveries[*other].response.outcome == Outcome::Rejected);
         if is_sole_holder_of_key {
@@ -135,7 +136,7 @@ impl Ledger {
         {
             self.deliveries[id].response = response;
             self.deliveries[id].returned_object = self.register_response(id);
-            if self.counting == Counting::Responses {
+            if self.infers_effects_from_responses() {
                 self.infer_effect_from_success(id);
             }
             self.infer_effect_from_replay(id);
@@ -152,9 +153,8 @@ impl Ledger {
     pub fn is_replay(&self, id: DeliveryId) -> bool {
         let delivery = &self.deliveries[id];
         // A service may return order 1 again without marking it as a replay. The count then shows whether it wrote.
-        let is_unmarked_replay = self.counting == Counting::Total
-            && delivery.returned_object == ReturnedObject::Same
-            && delivery.effects == 0;
+        let is_unmarked_replay =
+            self.has_count() && delivery.returned_object == ReturnedObject::Same && delivery.effects == 0;
         delivery.response.outcome == Outcome::Replay || is_unmarked_replay
     }
 }

@@ -13,9 +13,8 @@ use crate::evidence::Doubt;
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct Account {
     pub effects: u32,
-    /// The first delivery with an effect.
-    pub first_effect: Option<DeliveryId>,
-    /// Whether it took effect again, other than for a further item of a bulk request.
+    pub first_delivery_with_effect: Option<DeliveryId>,
+    /// Whether the task took effect again, other than for a further item of a bulk request.
     pub is_duplicated: bool,
     /// Whether one call or key took effect twice. That cannot be explained as two intended orders with equal payloads.
     pub has_duplicate_under_one_call_or_key: bool,
@@ -24,7 +23,7 @@ pub(super) struct Account {
     pub first_success: Option<DeliveryId>,
     /// Whether one of its effects could have been another task's, as when the count rose while both were running.
     pub has_guessed_effect: bool,
-    /// Whether a success came with its effect or after it, which suggests that such a guess was right.
+    /// Whether a success came with the task's effect or later, which suggests that a guessed effect is the task's own.
     pub success_confirms_effect: bool,
     /// Whether the service reported success, and the next count showed no effect of this task.
     pub had_success_without_effect: bool,
@@ -57,9 +56,9 @@ impl Ledger {
 
         self.any_bulk_request_took_effect |= self.is_bulk_request(task);
         self.deliveries[id].effects += 1;
-        self.accounts[task].first_effect.get_or_insert(id);
+        self.accounts[task].first_delivery_with_effect.get_or_insert(id);
         self.add_effect(call);
-        self.endpoints_with_effect.insert(self.endpoint(task));
+        self.endpoints_with_credited_effect.insert(self.endpoint(task));
         self.new_effects.push(Effect { delivery: id, is_earlier: cause == Cause::EarlierRequest, is_bulk_item });
     }
 
@@ -89,7 +88,7 @@ impl Ledger {
         call.deduplication_key.is_some_and(|key| self.keys_with_effect.contains(&(call.task, key)))
     }
 
-    /// Whether any effect in this run has been taken for a further item of a bulk request.
+    /// Whether a bulk request in this run seems to have had several effects, one for each item.
     pub(super) fn has_request_with_several_effects(&self) -> bool {
         self.doubts.contains(&Doubt::SeveralEffects)
     }

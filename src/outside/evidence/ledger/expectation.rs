@@ -14,14 +14,14 @@ use retryscope_core::trace::Verdict;
 
 use super::judge::Judge;
 use super::lost_tasks::MatchingTotal;
-use super::{Counting, Ledger};
 use crate::evidence::{Assessment, Doubt, Expectation, Remark};
 
 impl Judge<'_> {
     pub(super) fn revise_for_expectation(&self, expectation: Expectation, assessment: &mut Assessment) {
         let intended = expectation.effects();
         if matches!(expectation, Expectation::FailedFaultFree(_)) {
-            // The number comes from a fault-free run that did not pass, so it can only take a pass away.
+            // The number comes from a fault-free run that did not pass, so it is unreliable. An equal total proves
+            // nothing. A different total turns a pass into "unknown".
             if self.ledger.total_effects != intended && assessment.verdict == Some(Verdict::ExactlyOnce) {
                 assessment.doubts.insert(Doubt::CountDiffers);
                 assessment.verdict = None;
@@ -37,6 +37,7 @@ impl Judge<'_> {
     /// Discards the inferred verdict, and judges by comparing the total with the intended number.
     fn judge_by_total(&self, intended: usize, assessment: &mut Assessment) {
         let total = self.ledger.total_effects;
+        // Each intended effect stands for one task. Three effects under `--expect 2` are reported as two tasks.
         let tasks_with_effect = total.min(intended);
         assessment.effective = tasks_with_effect;
         assessment.missing = 0;
@@ -47,12 +48,14 @@ impl Judge<'_> {
             return;
         }
 
-        // A total that is too high gets here only if it was inferred from responses, which did not prove it.
+        // A proven excess of effects is a duplicate, and has returned above. An excess that was merely inferred from
+        // the responses is only a doubt.
         if total > intended {
             assessment.doubts.insert(Doubt::Uncounted);
         }
-        // One task with two effects has passed so far, because the user may intend two identical orders. But a client
-        // that failed may have duplicated its first order, and never sent its second.
+        // Under `--expect 2`, one task with two effects need not be a duplicate, because the user may intend two
+        // identical orders. But if the client reported a failure, it may have duplicated its first order, and never
+        // sent its second.
         if total == intended && self.ledger.has_duplicated_task() && self.ledger.has_client_failed {
             assessment.doubts.insert(Doubt::IdenticalTasks);
         }
@@ -82,13 +85,13 @@ impl Judge<'_> {
 
     /// Whether the total may include requests that write nothing. Without a count, every success looks like an effect.
     fn total_may_include_reads(&self) -> bool {
-        let Ledger { counting, tasks, .. } = self.ledger;
-        // `POST /search` beside `POST /orders` may be a read. A sole endpoint is taken for the write under test, and so
-        // is any request that is declared a write, as by `--match`.
+        // `POST /search` beside `POST /orders` may be a read. But if all requests go to one endpoint, that endpoint is
+        // taken for the write under test. The user can also declare the writes, as with `--match "POST /orders"`.
         let has_one_endpoint =
             self.ledger.task_indices().all(|task| self.ledger.endpoint(task) == self.ledger.endpoint(0));
-        let are_all_writes = has_one_endpoint || tasks.all.iter().all(|task| task.identity.is_declared_write);
-        *counting == Counting::Responses && !are_all_writes
+        let are_all_writes =
+            has_one_endpoint || self.ledger.tasks.all.iter().all(|task| task.identity.is_declared_write);
+        self.ledger.infers_effects_from_responses() && !are_all_writes
     }
 
     /// A total that may include reads cannot overrule the inferred verdict. If the two disagree, only a count can
@@ -99,9 +102,11 @@ impl Judge<'_> {
         let needs_count = match assessment.verdict {
             None => true,
             Some(Verdict::ExactlyOnce) => total != intended,
-            // The user may intend several identical tasks.
             Some(Verdict::Duplicate) => {
-                is_stated_by_user && intended > 1 && !self.has_duplicate_under_one_key_call_or_name()
+                // With `--expect 2`, what looks like a duplicate may be two intended orders for the same book. That
+                // excuse fails if both effects clearly belong to one operation, as under one idempotency key.
+                let may_intend_identical_orders = is_stated_by_user && intended > 1;
+                may_intend_identical_orders && !self.has_duplicate_within_one_operation()
             }
             // `ForeignReplay` means that a request got another task's response, so its own task seems lost. But if the
             // total is right, that request may only be a retry of the other task.

@@ -12,9 +12,9 @@ use crate::evidence::Outcome;
 impl Ledger {
     /// Records that a fault touched a call, unless the service turned that call away.
     pub fn mark_tested(&mut self, call: usize) {
-        // If the fault kept the call from arriving, there is no entry. That counts: the client must cope with the loss.
-        let fault_counts = self.reached_handler.get(&call).copied().unwrap_or(true);
-        if fault_counts || self.was_overtaken_by_retry(call) {
+        // A call that never arrived was not turned away. Its fault counts, because the client must cope with the loss.
+        let was_turned_away = self.reached_handler.get(&call) == Some(&false);
+        if !was_turned_away || self.was_overtaken_by_retry(call) {
             self.tasks.all[self.tasks.calls[call].task].was_faulted = true;
         }
     }
@@ -41,7 +41,7 @@ impl Ledger {
         let next_is_retry = next < self.tasks.all.len()
             && self.identity(next).rerun_fingerprint() == self.identity(task).rerun_fingerprint();
         let tasks = if next_is_retry { task..=next } else { task..=task };
-        tasks.filter_map(|task| self.accounts[task].first_effect).any(|delivery_with_effect| {
+        tasks.filter_map(|task| self.accounts[task].first_delivery_with_effect).any(|delivery_with_effect| {
             let was_sent_later = self.deliveries[delivery_with_effect].call > call;
             let arrived_earlier = delivery_with_effect < late_delivery;
             was_sent_later && arrived_earlier

@@ -19,8 +19,7 @@ impl Ledger {
         self.attribution.service_writes_late || self.deliveries.iter().any(may_still_write)
     }
 
-    /// Unlike [`Self::may_grow`], this includes rejections and replays. If the count has lagged before, the lab waits
-    /// even for those.
+    /// Whether any delivery has no effect, even a delivery that was rejected or got a replay.
     pub(crate) fn has_delivery_without_effect(&self) -> bool {
         self.deliveries.iter().any(|delivery| delivery.effects == 0)
     }
@@ -30,14 +29,14 @@ impl Ledger {
         self.deliveries.iter().any(|delivery| delivery.effects == 0 && delivery.response.outcome == Outcome::Accepted)
     }
 
-    /// Whether a delivery got no response, or a timeout, and has not taken effect, in which case the lab waits
-    /// longer, because the handler may still be running.
+    /// Whether a delivery got no response, or a timeout, and has not taken effect. The service may still be handling
+    /// it.
     pub fn has_unanswered_work(&self) -> bool {
         self.deliveries.iter().any(|delivery| delivery.effects == 0 && delivery.response.is_timeout())
     }
 
-    /// The count, if it seems to cover only the first page of a list: it is a usual page size, such as 20, and did not
-    /// grow for a write that the service confirmed.
+    /// Returns the count if it seems to cover only the first page of a list. For example, the service confirms a new
+    /// order, but the count stays at 20, which is a usual page size.
     pub(crate) fn count_stuck_at_page_size(&self) -> Option<u64> {
         let total = self.attribution.total?;
         let is_page_size = total > 0 && (total.is_multiple_of(5) || PAGE_SIZES.contains(&total));
@@ -45,14 +44,15 @@ impl Ledger {
             return None;
         }
 
-        // A success counts as a write if it names an object. Otherwise it may be a login, and a failed task may be the
-        // real write, so it counts only if no task failed.
         let has_no_failed_task = self.is_fully_acknowledged();
         let has_uncounted_write = self.deliveries.iter().any(|delivery| {
             let names_object = delivery.response.status == Some(201) || delivery.response.id_and_body().is_some();
             let succeeded_without_effect =
                 delivery.is_success_without_sign_of_replay() && !self.has_effect(delivery.task);
-            succeeded_without_effect && (names_object || has_no_failed_task)
+            // A success that names no object may be only a login, while the real write failed. But if no task failed,
+            // the write must be among the successes.
+            let is_taken_for_write = names_object || has_no_failed_task;
+            succeeded_without_effect && is_taken_for_write
         });
         has_uncounted_write.then_some(total)
     }

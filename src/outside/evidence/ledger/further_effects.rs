@@ -5,15 +5,16 @@
 //! task's *account* lists those, and the effects that the lab has credited to it.
 
 use super::judge::Judge;
-use super::{Counting, Ledger, ReturnedObject};
+use super::{Ledger, ReturnedObject};
 use crate::evidence::{Doubt, Outcome, estimate};
 
 impl Judge<'_> {
     pub(super) fn doubt_about_further_effects(&self, task: usize) -> Option<Doubt> {
         let account = &self.ledger.accounts[task];
 
-        // If the lab cannot count the effects, a 504 and then a success may be one or two. The doubt asks for a count.
-        if self.ledger.counting == Counting::Responses {
+        // Without a count, a 504 and then a success may be one effect or two. `Doubt::Uncounted` then makes the report
+        // suggest `--count`, with which the lab asks the service how many effects it has.
+        if self.ledger.infers_effects_from_responses() {
             let possible_effects = estimate(self.deliveries(task).map(|delivery| &delivery.response));
             let may_have_more = possible_effects.max > account.effects || self.has_contradicted_rejection(task);
             return may_have_more.then_some(Doubt::Uncounted);
@@ -22,18 +23,20 @@ impl Judge<'_> {
         // Each object needs a counted effect. If the responses name orders 1 and 2, one effect is too few.
         let first_success = &self.ledger.deliveries[account.first_success?].response;
         let further_objects = self.deliveries(task).filter(|delivery| {
-            // `New` counts each object once, but may rest on any number in the body. Here the id, or else the
-            // `Location`, must differ too.
-            let has_other_id = delivery.response.same_object(first_success) == Some(false);
-            delivery.returned_object == ReturnedObject::New && has_other_id
+            // A further object has another id or `Location` than the first success.
+            let differs_from_first = delivery.response.same_object(first_success) == Some(false);
+            // If the responses name orders 1, 2 and 2, order 2 must be counted only once.
+            let is_first_mention = delivery.returned_object == ReturnedObject::New;
+            differs_from_first && is_first_mention
         });
         let named_objects = 1 + further_objects.count();
         if named_objects <= account.effects as usize {
             return None;
         }
 
-        // The ids in responses such as 202 name queued jobs, which the service's worker may deduplicate. So the
-        // count is trusted once the worker has had the time of `--settle`.
+        // The id in a "202 Accepted" names a queued job, and the service may still deduplicate two jobs into one
+        // effect. So the count is trusted once the run is *settled*: the lab has waited for the time that the user
+        // allowed for queued jobs with `--settle`.
         if self.has_outcome(task, Outcome::Accepted) {
             return if self.ledger.is_settled { None } else { Some(Doubt::Unsettled) };
         }
@@ -47,7 +50,7 @@ impl Judge<'_> {
         let first = &deliveries[accounts[task].deliveries[0]];
         let Some(success) = accounts[task].first_success.map(|id| &deliveries[id]) else { return false };
 
-        let is_invalid = first.response.outcome == Outcome::Rejected
+        let was_called_invalid = first.response.outcome == Outcome::Rejected
             && !first.response.claims_key_in_use
             && matches!(first.response.status, Some(400 | 409 | 422));
         let rejected = &tasks.calls[first.call];
@@ -55,6 +58,6 @@ impl Judge<'_> {
         // A service that requires a key rightly rejects a request without one, and then accepts it with one.
         let has_added_key = rejected.deduplication_key.is_none() && accepted.deduplication_key.is_some();
         let is_unchanged = rejected.has_original_payload && accepted.has_original_payload && !has_added_key;
-        is_invalid && first.call != success.call && is_unchanged
+        was_called_invalid && first.call != success.call && is_unchanged
     }
 }

@@ -87,12 +87,12 @@ impl Judge<'_> {
             }
         }
 
-        self.write_tasks_without_effect().filter(move |&task| {
+        self.possibly_lost_writes().filter(move |&task| {
             let identity = &tasks[task].identity;
             // A key under which several tasks took effect identifies none of them.
             let has_known_key = identity.key.is_some_and(|key| tasks_with_effect_per_key.get(&key) == Some(&1));
             let has_known_name = names_with_effect.contains(&identity.name);
-            let is_replayed = self.has_outcome(task, Outcome::Replay) || self.got_other_tasks_response(task);
+            let is_replayed = self.has_outcome(task, Outcome::Replay) || self.got_response_of_other_task(task);
             !has_known_key && !has_known_name && !is_replayed
         })
     }

@@ -65,7 +65,7 @@ impl<'a> Judge<'a> {
         self.deliveries(task).any(|delivery| delivery.response.outcome == outcome)
     }
 
-    pub(super) fn got_other_tasks_response(&self, task: TaskId) -> bool {
+    pub(super) fn got_response_of_other_task(&self, task: TaskId) -> bool {
         self.deliveries(task).any(|delivery| delivery.returned_object == ReturnedObject::OfOtherTask)
     }
 

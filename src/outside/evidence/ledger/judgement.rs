@@ -13,7 +13,7 @@ use retryscope_core::trace::Verdict;
 
 use super::absence::Absence;
 use super::judge::Judge;
-use super::{Account, Counting, Ledger};
+use super::{Account, Ledger};
 use crate::evidence::{Assessment, Doubt, Remark, Source};
 
 impl Ledger {
@@ -73,7 +73,7 @@ impl Judge<'_> {
             has_task_names_but_no_keys: self.run_has_named_task
                 && ledger.tasks.all.iter().all(|task| task.identity.key.is_none()),
             identity: if are_tasks_inferred { Source::Inferred } else { Source::Observed },
-            effects: if ledger.counting == Counting::Responses { Source::Inferred } else { Source::Observed },
+            effects: if ledger.infers_effects_from_responses() { Source::Inferred } else { Source::Observed },
             doubts: ledger.doubts.clone(),
             remarks: ledger.remarks.clone(),
         }

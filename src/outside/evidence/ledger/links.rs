@@ -21,7 +21,7 @@ use crate::evidence::{Fingerprint, Identity};
 /// | `AnyUnnamedTask` | | | | the later task has none | |
 /// | `SameName` | | | | same | |
 /// | `SameRouteAndPayload` | | same | | | essential |
-/// | `SameRouteAndWording` | | same | | | stable |
+/// | `SameRouteAndPayloadWithFreeText` | | same | | | stable |
 /// | `SameCallerAndPayload` | same | same | | | essential |
 /// | `SameExceptUuids` | same | same | | | stable, without UUIDs and the current time |
 /// | `SameKeyAndPayload` | | same | same | same, if any | essential |
@@ -33,7 +33,7 @@ pub(super) enum Link {
     AnyUnnamedTask,
     SameName,
     SameRouteAndPayload,
-    SameRouteAndWording,
+    SameRouteAndPayloadWithFreeText,
     SameCallerAndPayload,
     SameExceptUuids,
     SameKeyAndPayload,
@@ -47,7 +47,7 @@ impl Link {
         Self::AnyUnnamedTask,
         Self::SameName,
         Self::SameRouteAndPayload,
-        Self::SameRouteAndWording,
+        Self::SameRouteAndPayloadWithFreeText,
         Self::SameCallerAndPayload,
         Self::SameExceptUuids,
         Self::SameKeyAndPayload,
@@ -61,7 +61,7 @@ impl Link {
             Self::AnyTask | Self::AnyUnnamedTask => Fingerprint::of(()),
             Self::SameName => Fingerprint::of(identity.name?),
             Self::SameRouteAndPayload => identity.route_and_essential_payload(),
-            Self::SameRouteAndWording => Fingerprint::of((identity.route, identity.payload.stable)),
+            Self::SameRouteAndPayloadWithFreeText => Fingerprint::of((identity.route, identity.payload.stable)),
             Self::SameCallerAndPayload => Fingerprint::of((identity.caller, identity.route_and_essential_payload())),
             // The outline covers both the route and the payload.
             Self::SameExceptUuids => Fingerprint::of((identity.caller, identity.outline.without_uuids)),
@@ -154,13 +154,14 @@ impl<'a> Links<'a> {
     }
 
     /// Whether a later task that is linked to this failed task took effect.
-    pub(super) fn matches_later_task_with_effect(&self, failed_task: usize, link: Link) -> bool {
+    pub(super) fn possible_retry_took_effect(&self, failed_task: usize, link: Link) -> bool {
         let Some(fingerprint) = self.fingerprint(failed_task, link) else { return false };
         self.last_task_with_effect.get(&fingerprint).is_some_and(|last| *last > failed_task)
     }
 
-    /// Whether a linked task took effect without its client learning of it.
-    pub(super) fn matches_failed_task_with_effect(&self, task: usize, link: Link) -> bool {
+    /// Whether a linked task took effect, although its client received no success. That task may be the original
+    /// attempt, and `task` its retry. The order in which the two tasks started is not checked.
+    pub(super) fn possible_original_took_effect(&self, task: usize, link: Link) -> bool {
         self.fingerprint(task, link).is_some_and(|fingerprint| self.failed_with_effect.contains(&fingerprint))
     }
 
@@ -173,7 +174,7 @@ impl<'a> Links<'a> {
     pub(super) fn may_have_been_retried(&self, task: usize) -> bool {
         // A retry can change its payload, its credentials and even its route. Only two different names rule it out.
         if self.ledger.identity(task).name.is_none() {
-            return self.matches_later_task_with_effect(task, Link::AnyTask);
+            return self.possible_retry_took_effect(task, Link::AnyTask);
         }
         let possible_retries = [
             Link::SameName,
@@ -183,6 +184,6 @@ impl<'a> Links<'a> {
             // ...or as a UUID in the payload.
             Link::SameExceptUuids,
         ];
-        possible_retries.into_iter().any(|link| self.matches_later_task_with_effect(task, link))
+        possible_retries.into_iter().any(|link| self.possible_retry_took_effect(task, link))
     }
 }

@@ -93,9 +93,9 @@ impl Judge<'_> {
         }
 
         let each_order_has_own_key = self.has_key_per_effect();
-        let mut failed_orders = self.write_tasks_without_effect().filter(|task| self.ledger.failed_for_client(*task));
+        let mut failed_orders = self.possibly_lost_writes().filter(|task| self.ledger.failed_for_client(*task));
         failed_orders.any(|order| {
-            let took_effect_later_with = |link| self.links.matches_later_task_with_effect(order, link);
+            let took_effect_later_with = |link| self.links.possible_retry_took_effect(order, link);
             let anyone_resent_it = took_effect_later_with(Link::SameRouteAndPayload);
             let same_caller_resent_it = took_effect_later_with(Link::SameCallerAndPayload);
             // Ann's idempotency key identifies her retry even after a new login.

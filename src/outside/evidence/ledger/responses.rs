@@ -8,10 +8,10 @@
 //! | 504 | Order 1, marked as a replay | One, which the first request caused |
 //!
 //! If the responses leave the number open, [`Doubt::Uncounted`] asks the user for a count. Replays are examined even
-//! with a count ([`Counting::Total`]), because they can reveal an effect from before the count began.
+//! with a count, because they can reveal an effect from before the count began.
 
 use super::effects::Cause;
-use super::{Counting, Delivery, DeliveryId, Ledger, ReturnedObject};
+use super::{Delivery, DeliveryId, Ledger, ReturnedObject};
 use crate::evidence::{Doubt, Outcome, Remark};
 
 impl Ledger {
@@ -83,7 +83,7 @@ impl Ledger {
         let Delivery { call, task, response, .. } = self.deliveries[delivery];
         let account = &self.accounts[task];
         // A count shows all of this run's effects, so only an effect of an earlier run can be unknown.
-        if self.counting == Counting::Total {
+        if self.has_count() {
             return account.effects == 0 && self.took_effect_in_earlier_run(task);
         }
 

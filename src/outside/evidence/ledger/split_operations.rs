@@ -30,8 +30,8 @@ impl Judge<'_> {
     fn may_have_other_attempt(&self, failed_task: usize) -> bool {
         // The client probably saw a success, so only a closely related request is suspected of being a retry.
         if self.only_looked_like_error(failed_task) {
-            return self.links.matches_later_task_with_effect(failed_task, Link::SameRouteAndPayload)
-                || self.links.matches_later_task_with_effect(failed_task, Link::SameCallerAndKey);
+            return self.links.possible_retry_took_effect(failed_task, Link::SameRouteAndPayload)
+                || self.links.possible_retry_took_effect(failed_task, Link::SameCallerAndKey);
         }
         self.may_itself_be_retry(failed_task) || self.links.may_have_been_retried(failed_task)
     }

@@ -14,7 +14,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::{Counting, Delivery, Ledger};
+use super::{Delivery, Ledger};
 use crate::evidence::{Fingerprint, Outcome};
 
 /// The requests of a fault-free run that are not worth a fault, such as a login.
@@ -47,7 +47,7 @@ impl Ledger {
     /// The requests before the first write. Empty unless it is clear which request wrote first.
     pub(crate) fn prelude(&self) -> Prelude {
         // The prelude is defined by the count, so a run without a count has none.
-        if self.counting != Counting::Total {
+        if !self.has_count() {
             return Prelude::default();
         }
         let Some(first_write) = self.deliveries.iter().find(|delivery| delivery.effects > 0) else {

@@ -1,6 +1,7 @@
 //! In a lab run, the service answered a task with a success, but the lab found no effect for it. This file says why.
 //!
-//! With the lab's own mock service, that task is simply lost. A real service allows four explanations, tried in order:
+//! The lab's own mock service reports every effect, so there the task is certainly lost. With a real service, this file
+//! tries four explanations in order:
 //!
 //! 1. The request writes nothing that the lab counts, like a login.
 //! 2. The service took it for another task of this run, as when a lamp is ordered under the book's key.
@@ -16,30 +17,36 @@ impl Judge<'_> {
     pub(super) fn explain_success_without_effect(&self, task: usize) -> Absence {
         let shares_key = self.ledger.tasks.any_other_task_has_same_key(task);
 
-        // The mock reports every effect with its call, so the lab has overlooked none.
+        // The service is the mock, so the task is lost. If another task has the same key, the shared key is blamed.
         if self.ledger.counting == Counting::PerCall {
             return if shares_key { Absence::MistakenForOtherTask } else { Absence::Missing };
         }
 
+        // 1. The request writes nothing that is counted.
         if self.looks_like_read(task) {
             return Absence::LikelyRead;
         }
 
-        // To call a task lost, the lab must have seen that its count can rise at all.
-        let count_works = !self.ledger.endpoints_with_effect.is_empty();
-        if count_works && (shares_key || self.got_other_tasks_response(task)) {
+        // 2. The service took it for another task. This can end in calling the task lost, so the lab must first have
+        //    seen that its count can rise at all.
+        let count_works = !self.ledger.endpoints_with_credited_effect.is_empty();
+        if count_works && (shares_key || self.got_response_of_other_task(task)) {
             return self.explain_confusion_with_other_task(task);
         }
 
+        // 3. The service replayed some other response.
         if self.got_only_marked_replays(task) {
             return Absence::Unknown(self.doubt_about_replays(task));
         }
+
+        // 4. The count missed the write.
         Absence::Unknown(Doubt::CountIncomplete)
     }
 
     fn looks_like_read(&self, task: usize) -> bool {
-        // A replay suggests a write that the service skipped. A header may mark it, or its body may give it away.
-        let got_replay = self.got_only_marked_replays(task) || self.got_other_tasks_response(task);
+        // A service replays writes that it has skipped, so a request that got a replay is not taken for a read. A
+        // *marked* replay has a header such as `Idempotent-Replayed: true`.
+        let got_replay = self.got_only_marked_replays(task) || self.got_response_of_other_task(task);
         self.has_uncounted_endpoint(task) && !got_replay
     }
 
@@ -47,22 +54,26 @@ impl Judge<'_> {
         self.has_outcome(task, Outcome::Replay) && !self.has_outcome(task, Outcome::Success)
     }
 
-    /// A task that the service took for another one is lost, unless the service was right. The lab may have listed one
-    /// operation as two tasks, because its request changed.
+    /// The service took this task for another task, which normally means that this task is lost.
+    ///
+    /// But the service may be right. If a client changes its request for a retry, the lab lists one operation as two
+    /// tasks. Each rule below looks for a sign of such a split.
     fn explain_confusion_with_other_task(&self, task: usize) -> Absence {
-        // The link selects the tasks that may be the same operation. If this task has a name, such as an order number,
-        // they must share it.
+        // A task may have a name, such as an order number. Only tasks with the same name can then be the same
+        // operation. Without a name, any task can.
         let identity = self.ledger.identity(task);
-        let link = if identity.name.is_some() { Link::SameName } else { Link::AnyTask };
+        let candidates = if identity.name.is_some() { Link::SameName } else { Link::AnyTask };
 
-        // This task may be a retry. Either it began while another was waiting for one, even if that task succeeded
-        // later, or another task took effect and never succeeded for its client.
-        let is_unnamed_after_failure = identity.name.is_none() && self.ledger.tasks.all[task].follows_failure;
-        if is_unnamed_after_failure || self.links.matches_failed_task_with_effect(task, link) {
+        // An order failed, and this task began while that order was waiting for a retry. This task may be the retry.
+        if identity.name.is_none() && self.ledger.tasks.all[task].follows_failure {
             return Absence::Unknown(Doubt::PossibleRetry);
         }
-        // Or this task timed out, and a later task may be its retry.
-        if self.ledger.failed_for_client(task) && self.links.matches_later_task_with_effect(task, link) {
+        // An order took effect, but its client never received a success. Again, this task may be the retry.
+        if self.links.possible_original_took_effect(task, candidates) {
+            return Absence::Unknown(Doubt::PossibleRetry);
+        }
+        // This task's own success never reached the client. A later task took effect, and may be the retry.
+        if self.ledger.failed_for_client(task) && self.links.possible_retry_took_effect(task, candidates) {
             return Absence::Unknown(Doubt::PossibleRetry);
         }
 

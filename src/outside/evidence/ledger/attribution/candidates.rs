@@ -4,8 +4,8 @@
 //! For example, the count rises by one while one order succeeds and another gets a 500. The success has the better
 //! [`Claim`], so it gets the effect. The other stays a candidate, in case the count rises again.
 //!
-//! The current *batch* is the deliveries since the lab last counted with none in flight. A delivery of an earlier batch
-//! can only be the cause if the service wrote after it responded.
+//! The current *batch* is the deliveries since the last count that was taken while no request was in flight. A delivery
+//! of an earlier batch can only be the cause if the service wrote after it responded.
 
 use std::collections::{HashMap, VecDeque};
 
@@ -15,19 +15,19 @@ use crate::evidence::{Fingerprint, Outcome};
 /// How well a delivery explains an effect, best first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Claim {
-    /// Its task has no effect, and the service reported success or accepted it.
+    /// Its task has no effect yet, and the service reported success or accepted it.
     FirstSuccess,
-    /// Its task has no effect, and it ended ambiguously.
+    /// Its task has no effect yet, and it ended ambiguously.
     AmbiguousError,
-    /// Its task has an effect, but its response names a second object.
+    /// Its task already has an effect, but its response names a second object.
     NewObject,
-    /// Its task has an effect. Either it ran while the count grew, or the service has queued it.
+    /// Its task already has an effect. Either it ran while the count grew, or the service has queued it.
     Repeat,
     /// It ran while the count grew, although its response denies an effect.
     DeniedByResponse,
     /// It succeeded in an earlier batch and its endpoint has never had an effect, as with a login.
     LikelyRead,
-    /// Its task has an effect, and it finished in an earlier batch.
+    /// Its task already has an effect, and it finished in an earlier batch.
     OldRepeat,
     /// It has an effect already, or cannot be the cause.
     RuledOut,
@@ -55,7 +55,7 @@ impl Ledger {
     pub(super) fn add_candidate(&mut self, id: DeliveryId) {
         self.enqueue(id);
         let endpoint = self.endpoint(self.deliveries[id].task);
-        if !self.endpoints_with_effect.contains(&endpoint) {
+        if !self.endpoints_with_credited_effect.contains(&endpoint) {
             self.attribution.candidates.awaiting_endpoint_effect.entry(endpoint).or_default().push(id);
         }
     }
@@ -99,9 +99,9 @@ impl Ledger {
         }
 
         // If task B reuses task A's key and receives A's response, the service has only replayed that response.
-        let got_other_tasks_replay = delivery.returned_object == ReturnedObject::OfOtherTask
+        let is_replay_from_other_task = delivery.returned_object == ReturnedObject::OfOtherTask
             && self.tasks.any_other_task_has_same_key(delivery.task);
-        let response_denies_effect = outcome.rules_out_effect() || got_other_tasks_replay;
+        let response_denies_effect = outcome.rules_out_effect() || is_replay_from_other_task;
         if response_denies_effect {
             return if is_in_current_batch { Claim::DeniedByResponse } else { Claim::RuledOut };
         }
@@ -116,7 +116,7 @@ impl Ledger {
 
         if outcome == Outcome::Ambiguous {
             Claim::AmbiguousError
-        } else if is_in_current_batch || is_queued_by_service || self.endpoint_has_effect(delivery.task) {
+        } else if is_in_current_batch || is_queued_by_service || self.endpoint_has_credited_effect(delivery.task) {
             Claim::FirstSuccess
         } else {
             Claim::LikelyRead

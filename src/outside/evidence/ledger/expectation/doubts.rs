@@ -4,10 +4,14 @@
 //! number. "Will queued work still take effect?" is not. A [`Remark`] is only a note beside the verdict.
 //!
 //! The number comes from the user's `--expect`, or from a run without a fault. `--expect` removes more doubts.
+//!
+//! One doubt is decided afresh. `CountIncomplete` arises if, say, the responses to one task have ids 1 and 2, but the
+//! service's count rose by only one. Some services give every response a new id, so the count may still be right. This
+//! file first removes that doubt, and then raises it again only if the count is unreliable.
 
 use crate::evidence::ledger::ReturnedObject;
 use crate::evidence::ledger::judge::Judge;
-use crate::evidence::{Assessment, Counting, Doubt, Outcome, Remark};
+use crate::evidence::{Assessment, Doubt, Outcome, Remark};
 
 impl Judge<'_> {
     pub(super) fn revise_doubts_and_remarks(&self, intended: usize, assessment: &mut Assessment) {
@@ -26,7 +30,7 @@ impl Judge<'_> {
         if self.ledger.has_expect_option() && assessment.doubts.contains(&Doubt::Attribution) {
             assessment.remarks.insert(Remark::OnlyTotalChecked);
         }
-        // For example, the responses to one task had ids 1 and 2, but only one effect was counted for it.
+        // Tell the user if a task received more ids than it has counted effects.
         if self.tasks_with_effect().any(|task| self.doubt_about_further_effects(task) == Some(Doubt::CountIncomplete)) {
             assessment.remarks.insert(Remark::SurplusIds);
         }
@@ -39,25 +43,27 @@ impl Judge<'_> {
         match doubt {
             // These ask how many effects the client meant to have, which the number answers.
             Doubt::PossibleRetry | Doubt::PossibleRepeat | Doubt::ChangedPayload | Doubt::SeveralEffects => false,
-            // `doubt_about_total` raises this one again if the count cannot be trusted.
+            // This doubt is decided afresh, in `doubt_about_total`.
             Doubt::CountIncomplete => false,
             // The total differs from a fault-free run's. The comparison with the intended number replaces that.
             Doubt::CountDiffers => false,
             // An effect may belong to either of two tasks. With `--expect`, checking the total is normally enough.
             Doubt::Attribution => !is_stated_by_user || self.has_repeat_queued_as_new_job(),
-            // Only the user can say that the intended number leaves out a write that the lab refused or did not count.
+            // The total leaves out a write: an email that the count does not cover, or an order that the lab refused as
+            // too large. A run without a fault would leave it out as well. Only with `--expect` does the user confirm
+            // that the remaining effects are all that matters.
             Doubt::UncountedWrite | Doubt::Refused => !is_stated_by_user,
-            // Queued work may still add a missing effect or, until `--settle` has passed, a duplicate.
+            // The service has queued work. That work may still supply a missing effect. It may also add a duplicate,
+            // unless the lab has waited for `--settle`, which is the longest time that the work can take.
             Doubt::Unsettled => !(is_total_reached && self.ledger.is_settled),
             // A replay from an earlier run can only explain a total that is too low.
             Doubt::StaleKey => !is_total_reached,
-            // These question what the lab observed, or what a right total may hide. No intended number answers that.
-            Doubt::Uncounted
-            | Doubt::CountFell
-            | Doubt::IdenticalTasks
-            | Doubt::HiddenLoss
-            | Doubt::SlowCount
-            | Doubt::HostRewritten => true,
+            // The total itself is uncertain: the lab had no count, or the count went down during the run.
+            Doubt::Uncounted | Doubt::CountFell => true,
+            // Even if the total is right, a duplicate of one task may have made up for the loss of another.
+            Doubt::IdenticalTasks | Doubt::HiddenLoss => true,
+            // The lab disturbed the run: it delayed a response while counting, or changed a signed `Host` header.
+            Doubt::SlowCount | Doubt::HostRewritten => true,
         }
     }
 
@@ -75,7 +81,7 @@ impl Judge<'_> {
         let is_too_low = ledger.total_effects < intended;
 
         // If effects are inferred from responses, an order for `["book", "lamp"]` counts as one, but may be two.
-        if ledger.counting == Counting::Responses {
+        if ledger.infers_effects_from_responses() {
             let may_miss_items = is_too_low && self.tasks_with_effect().any(|task| ledger.is_bulk_request(task));
             return may_miss_items.then_some(Doubt::Uncounted);
         }
@@ -84,11 +90,10 @@ impl Judge<'_> {
             return Some(Doubt::StaleKey);
         }
 
-        // A task may get ids 1 and 2 while the count rises by one, which gives `CountIncomplete`. But some services
-        // give every response a new id, so the responses are only consulted if the count is unreliable.
         if self.is_count_reliable() {
             return None;
         }
+        // The count is unreliable, so a task with more ids than effects raises a doubt, usually `CountIncomplete`.
         self.tasks_with_effect().find_map(|task| self.doubt_about_further_effects(task))
     }
 

@@ -19,8 +19,8 @@
 use std::cmp::Ordering;
 use std::collections::HashSet;
 
+use crate::evidence::Ledger;
 use crate::evidence::ledger::judge::Judge;
-use crate::evidence::{Counting, Ledger};
 
 impl Judge<'_> {
     pub(super) fn has_unintended_duplicate(&self, intended: usize) -> bool {
@@ -29,7 +29,7 @@ impl Judge<'_> {
         if has_duplicated_task && !self.ledger.has_expect_option() {
             return true;
         }
-        if self.has_duplicate_under_one_key_call_or_name() {
+        if self.has_duplicate_within_one_operation() {
             return true;
         }
         match self.ledger.total_effects.cmp(&intended) {
@@ -41,7 +41,7 @@ impl Judge<'_> {
 
     /// Whether two effects, neither of them guessed, share one request, one idempotency key or one *name*. A name is
     /// the value by which the user identifies an operation, such as the order number under `--key order_id`.
-    pub(super) fn has_duplicate_under_one_key_call_or_name(&self) -> bool {
+    pub(super) fn has_duplicate_within_one_operation(&self) -> bool {
         let Ledger { tasks, accounts, .. } = self.ledger;
         tasks.all.iter().zip(accounts).any(|(task, account)| {
             let is_one_operation = account.has_duplicate_under_one_call_or_key || task.identity.is_named_by_user();
@@ -50,7 +50,8 @@ impl Judge<'_> {
     }
 
     fn duplicate_replaced_other_operation(&self) -> bool {
-        // A bulk request has several effects. If the run has one, a guessed second book may be an item of another task.
+        // A bulk request has several effects. If the run has such a request, a guessed second book may really be one of
+        // its items.
         let trusts_guesses = !self.ledger.has_request_with_several_effects();
         let mut duplicated = self.ledger.accounts.iter().filter(|account| account.is_duplicated);
         duplicated.any(|account| trusts_guesses || !account.has_guessed_effect) && self.has_operation_without_effect()
@@ -58,7 +59,7 @@ impl Judge<'_> {
 
     fn has_operation_without_effect(&self) -> bool {
         // A write that the lab itself refused, as for its size, never became a task.
-        self.ledger.lab_refused_write() || self.write_tasks_without_effect().any(|task| !self.is_reworded_retry(task))
+        self.ledger.lab_refused_write() || self.possibly_lost_writes().any(|task| !self.is_reworded_retry(task))
     }
 
     /// Whether what the lab lists as a new task is only a retry in other words, under an earlier task's key.
@@ -75,7 +76,7 @@ impl Judge<'_> {
     }
 
     fn is_excess_proven(&self, intended: usize) -> bool {
-        let service_reported_total = self.ledger.counting != Counting::Responses;
+        let service_reported_total = !self.ledger.infers_effects_from_responses();
         if service_reported_total {
             return true;
         }

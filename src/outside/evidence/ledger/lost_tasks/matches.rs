@@ -21,7 +21,7 @@ impl Judge<'_> {
                 || self.its_retry_took_effect(task)
                 || self.its_first_attempt_took_effect(task, trusts_ids)
         };
-        self.write_tasks_without_effect().filter(|task| !is_accounted_for(*task)).collect()
+        self.possibly_lost_writes().filter(|task| !is_accounted_for(*task)).collect()
     }
 
     /// If a request ran beside another task's, or was queued, the lab may have credited its effect to the wrong task.
@@ -35,22 +35,22 @@ impl Judge<'_> {
     /// This task failed, and its payload later took effect on the same route, or under the same key on another route.
     fn its_retry_took_effect(&self, task: usize) -> bool {
         self.ledger.failed_for_client(task)
-            && (self.links.matches_later_task_with_effect(task, Link::SameRouteAndPayload)
-                || self.links.matches_later_task_with_effect(task, Link::SameKeyAndPayloadOnAnyRoute))
+            && (self.links.possible_retry_took_effect(task, Link::SameRouteAndPayload)
+                || self.links.possible_retry_took_effect(task, Link::SameKeyAndPayloadOnAnyRoute))
     }
 
     /// This task is the retry in the example at the top.
     fn its_first_attempt_took_effect(&self, task: usize, trusts_ids: bool) -> bool {
         // Each of these includes the key, or a name such as the order number.
         let strong_links = [Link::SameKeyAndPayload, Link::SameKeyAndPayloadOnAnyRoute, Link::SameName];
-        if strong_links.into_iter().any(|link| self.links.matches_failed_task_with_effect(task, link)) {
+        if strong_links.into_iter().any(|link| self.links.possible_original_took_effect(task, link)) {
             return true;
         }
 
         // An equal payload alone may also be a second order. If the failed task created order 1, a deduplicated retry
         // would get order 1 too. So a task that got an id of its own is not a retry.
         let has_own_id = trusts_ids && self.succeeded_with_id(task);
-        !has_own_id && self.links.matches_failed_task_with_effect(task, Link::SameCallerAndPayload)
+        !has_own_id && self.links.possible_original_took_effect(task, Link::SameCallerAndPayload)
     }
 
     /// Normally, each task that got an id got a different one. If any task received another task's object, that no

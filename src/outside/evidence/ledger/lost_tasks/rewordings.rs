@@ -51,8 +51,8 @@ impl Judge<'_> {
     fn slightly_changed_retry_took_effect(&self) -> bool {
         self.failed_tasks_with_effect().any(|task| {
             // The first link compares payloads without free-text fields such as `note`.
-            self.links.matches_later_task_with_effect(task, Link::SameCallerAndPayload)
-                || self.links.matches_later_task_with_effect(task, Link::SameExceptUuids)
+            self.links.possible_retry_took_effect(task, Link::SameCallerAndPayload)
+                || self.links.possible_retry_took_effect(task, Link::SameExceptUuids)
         })
     }
 
@@ -65,7 +65,7 @@ impl Judge<'_> {
     /// such a client, the key counts only if its latest use had failed.
     fn key_suggests_retry(&self, task: usize, has_constant_key: bool) -> bool {
         let key_counts = !has_constant_key || self.ledger.tasks.all[task].follows_failure_under_key;
-        key_counts && self.links.matches_failed_task_with_effect(task, Link::SameCallerAndKey)
+        key_counts && self.links.possible_original_took_effect(task, Link::SameCallerAndKey)
     }
 
     fn position_or_response_suggests_retry(&self, task_index: usize) -> bool {
@@ -78,7 +78,7 @@ impl Judge<'_> {
         // A success without an effect, under a key that was used before, is what a deduplicated retry gets.
         let looks_deduplicated =
             self.ledger.tasks.earlier_task_has_same_key(task_index) && !self.ledger.failed_for_client(task_index);
-        has_previous_task_failed || self.got_other_tasks_response(task_index) || looks_deduplicated
+        has_previous_task_failed || self.got_response_of_other_task(task_index) || looks_deduplicated
     }
 
     /// Whether several tasks of one caller took effect under the same key.

@@ -44,7 +44,7 @@ impl Judge<'_> {
     }
 
     fn has_key_of_failed_request(&self, task: usize) -> bool {
-        let has_key_of_failed_task = self.links.matches_failed_task_with_effect(task, Link::SameCallerAndKey);
+        let has_key_of_failed_task = self.links.possible_original_took_effect(task, Link::SameCallerAndKey);
         // A request can also fail within a task that succeeds. "book" fails under k1, and an equal "book" succeeds
         // under k2, so the lab groups them into one task. "one book" under k1 still follows a failure under its key.
         has_key_of_failed_task || self.ledger.tasks.all[task].follows_failure_under_key
