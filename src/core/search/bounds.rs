@@ -87,8 +87,10 @@ impl FaultKind {
         matches!(self, Self::RequestLate | Self::Copied | Self::ResponseLate | Self::LookupLate | Self::FindingLate)
     }
 
-    /// The fault for `call`. `late` is the delivery of a delayed message and `apart` the delay of a copy. Lookup
-    /// kinds leave the call unchanged.
+    /// Builds this kind of fault for one call.
+    ///
+    /// `late` is used only by the kinds that delay a message. `apart` is used only by `Copied`, as the time between the
+    /// request and its copy. A kind that applies to lookups gives no fault.
     pub fn of_call(self, call: Call, late: MessageDelivery, apart: SimDuration) -> CallFault {
         let mut fault = CallFault::none(call);
         match self {
@@ -112,7 +114,9 @@ impl FaultKind {
         fault
     }
 
-    /// The fault for `lookup`. Call kinds leave the lookup unchanged.
+    /// Builds this kind of fault for one lookup. The type [`Call`] is only a number, so it also numbers lookups.
+    ///
+    /// `late` is used only by the kinds that delay a message. A kind that applies to calls gives no fault.
     pub fn of_lookup(self, lookup: Call, late: MessageDelivery) -> LookupFault {
         let mut fault = LookupFault::none(lookup);
         match self {
@@ -167,9 +171,12 @@ impl Delays {
 
 /// A fixed limit on delays, for a run in which a person decides an unknown outcome. `None` for any other run.
 ///
-/// Normally, a message may arrive for a time called the `horizon` after the last report. But if a person looks in the
-/// ledger after 1 h, the last report comes after that, and so may a request. A longer wait would only allow longer
-/// delays, so no policy could pass the check. With a person, `horizon` limits the delay itself.
+/// Normally, a late request may arrive until the run ends. The scenario's `horizon` says how long the run continues
+/// after the last report.
+///
+/// That rule would be unfair if a person decides, because the run then includes the person's wait. However long the
+/// person waits, a request could arrive after they have checked the ledger, and cause a duplicate. No policy would
+/// pass. So in a run with a person, a request arrives at most `horizon` after it was sent.
 pub(super) fn delay_limit(spec: &RunSpec) -> Option<SimDuration> {
     spec.participants().can_person_decide().then(|| spec.settings().horizon)
 }
@@ -183,14 +190,17 @@ pub struct Bounds {
     pub faults: u32,
     /// The fault kinds to inject.
     pub kinds: Vec<FaultKind>,
-    /// The kinds of outage (a period in which the service is down) to inject; empty for none. A plan has at most one
-    /// outage, which counts as one fault. It starts when one of the first `calls` messages arrives, and ends just after
-    /// the same or a later arrival.
+    /// The kinds of outage to inject; empty for none. An *outage* is a period in which the service is down.
+    ///
+    /// A plan has at most one outage, which counts as one fault. The outage hits one or more consecutive messages,
+    /// starting with one of the first `calls` calls or lookups.
     pub outages: Vec<OutageResponse>,
     /// The delays to try.
     pub delays: Delays,
-    /// The first `pauses` jittered backoffs are each tried at every length that changes the order of events; 0 to
-    /// [`Bounds::PAUSES_MAX`]. Later ones use the scenario's seed.
+    /// How many random backoff delays to search; 0 to [`Bounds::PAUSES_MAX`].
+    ///
+    /// With jitter, the wait before a retry has a random length. If this is 4, the first four waits are tried at every
+    /// length that changes the order of events. Later waits get their length from the scenario's seed.
     pub pauses: u32,
 }
 
@@ -244,13 +254,14 @@ impl Bounds {
     pub fn options(&self) -> String {
         let names = self.names();
         let defaults = Self::default();
-        let outcomes =
+        // Despite its name, `--outcomes` takes the kinds of fault to inject.
+        let kinds_option =
             if names == defaults.names() { String::new() } else { format!(" --outcomes {}", names.join(",")) };
-        format!("--calls {} --faults {}{outcomes}", self.calls, self.faults)
+        format!("--calls {} --faults {}{kinds_option}", self.calls, self.faults)
     }
 
-    /// A short form, such as `at most 4 calls and 3 faults`. With jitter it also says how many backoff delays were
-    /// searched, because the others could hide a counterexample.
+    /// A short form, such as `at most 4 calls and 3 faults`. With jitter, it also says how many backoff delays were
+    /// searched, because an unsearched delay could hide a counterexample.
     pub fn brief(&self, scenario: &Scenario) -> String {
         let limits = format!("at most {} and {}", counted(self.calls, "call"), counted(self.faults, "fault"));
         if !scenario.has_jitter() {

@@ -37,7 +37,8 @@ pub enum Lateness {
 /// Rounding tolerance for a sum of probabilities.
 pub(super) const ROUNDING: f64 = 1e-9;
 
-// The two values of an `of_lookup` parameter.
+// Calls and lookups have separate probabilities. `Chances::sum` and `Chances::likely` take a Boolean that selects
+// between them, and these constants name its values.
 const OF_CALLS: bool = false;
 const OF_LOOKUPS: bool = true;
 
@@ -106,7 +107,10 @@ impl Chances {
     /// ```
     ///
     /// Omitted kinds have probability 0. `lateness` is a duration, `{"from": "40s", "to": "2h"}`, or a list of
-    /// `{"delay": "60s", "probability": 0.5}`. If the kind `delivered` is given, the probabilities must sum to 1.
+    /// `{"delay": "60s", "probability": 0.5}`.
+    ///
+    /// `calls` and `lookups` may also state `delivered`, the probability of no fault. The probabilities in that object
+    /// must then sum to 1.
     ///
     /// # Errors
     ///

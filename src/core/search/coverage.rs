@@ -3,13 +3,11 @@
 //! A check searches all faults within its bounds, and adds *extra runs*, such as an agent crash. Among those are the
 //! *ordinary events*: a fixed list of everyday faults, such as a 503, also tried with a slow service.
 //!
-//! | Text | Written by | Other form |
-//! |---|---|---|
-//! | Tried: "up to 3 faults in 4 calls (…); an agent crash" | [`tried`] | [`describe_bounds`] adds the delays. |
-//! | Not tried: "more faults, other crashes, …" | [`untested`] | [`untested_in_brief`] keeps the main gaps. |
+//! There are two main texts:
 //!
-//! The second text names the kinds of fault (each a [`Hazard`]) and the circumstances that no run contained. The
-//! released [`Bounds::tested`] and [`Bounds::untested`] serve callers that have no extra runs at hand.
+//! - [`tried`] writes "up to 3 faults in 4 calls (…); an agent crash".
+//! - [`untested`] writes "more faults, other crashes, …". It goes on to name each kind of fault ([`Hazard`]) and each
+//!   circumstance that no run contained.
 
 use strum::VariantArray as _;
 
@@ -63,7 +61,16 @@ pub fn extra_outcomes(extra: &ExtraRuns) -> Vec<ExtraOutcome> {
 
 /// What a check with these extra runs has tried, as a phrase.
 pub fn tried(bounds: &Bounds, extra: &ExtraRuns) -> String {
-    std::iter::once(bounds.describe_search()).chain(extra_events(extra)).collect::<Vec<_>>().join("; ")
+    std::iter::once(describe_search(bounds)).chain(extra_events(extra)).collect::<Vec<_>>().join("; ")
+}
+
+fn describe_search(bounds: &Bounds) -> String {
+    let kinds = if bounds.kinds == FaultKind::USUAL && bounds.outages.is_empty() {
+        "lost, late or repeated requests, lost responses, errors after a commit".to_owned()
+    } else {
+        bounds.names().join(", ")
+    };
+    format!("up to {} in {} ({kinds})", counted(bounds.faults, "fault"), counted(bounds.calls, "call"))
 }
 
 /// The events of the extra runs, as noun phrases.
@@ -104,29 +111,6 @@ pub fn without_copies(mut bounds: Bounds) -> Bounds {
     bounds
 }
 
-impl Bounds {
-    /// Like [`tried`], but names the usual extra runs, even if a given [safety check](super::safety) makes fewer.
-    pub fn tested(&self) -> String {
-        let extra = if self.has_extra_runs() { "; an agent crash; every attempt failing; ordinary events" } else { "" };
-        format!("{}{extra}", self.describe_search())
-    }
-
-    fn describe_search(&self) -> String {
-        let kinds = if self.kinds == FaultKind::USUAL && self.outages.is_empty() {
-            "lost, late or repeated requests, lost responses, errors after a commit".to_owned()
-        } else {
-            self.names().join(", ")
-        };
-        format!("up to {} in {} ({kinds})", counted(self.faults, "fault"), counted(self.calls, "call"))
-    }
-
-    /// The main hazards that the check leaves out for this scenario, as a comma-separated list. A policy that passes
-    /// the check can still fail under any of them.
-    pub fn untested(&self, scenario: &Scenario) -> String {
-        RunSpec::from_scenario(scenario.clone()).untested(self)
-    }
-}
-
 /// Whether a verdict includes the run under the fault that the scenario file itself states.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FileFault {
@@ -136,12 +120,17 @@ pub(crate) enum FileFault {
 
 /// Everything that a check with these extra runs leaves out, as a comma-separated list.
 pub fn untested(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
-    list_untested(FileFault::Ignored, spec, bounds, extra)
+    untested_given_file_fault(FileFault::Ignored, spec, bounds, extra)
 }
 
 /// Like [`untested`], for a caller that may also have run the fault in the scenario file. If it has, and that fault is
 /// an outage, the list says "outages beyond the file's own".
-pub(crate) fn list_untested(file_fault: FileFault, spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
+pub(crate) fn untested_given_file_fault(
+    file_fault: FileFault,
+    spec: &RunSpec,
+    bounds: &Bounds,
+    extra: &ExtraRuns,
+) -> String {
     let mut names: Vec<String> = main_gaps(spec, bounds, extra).into_iter().map(str::to_owned).collect();
     if bounds.faults > 0 {
         names.extend(untested_faults(spec, bounds, extra).map(|hazard| name_of_fault(hazard, spec, file_fault)));
@@ -152,7 +141,8 @@ pub(crate) fn list_untested(file_fault: FileFault, spec: &RunSpec, bounds: &Boun
     if extra.ordinary.runs > 0 {
         names.push("other combinations".to_owned());
     }
-    // If the stated processing time is shorter than the lock on a key, the check trusts that all work ends in time.
+    // A service may lock a key for a limited time while it works on the request. If the contract says that the work is
+    // shorter than the lock, the check trusts the contract.
     if let Some(lock) = ordinary::trusted_lock(spec.settings()) {
         names.push(format!("work that outlasts the lock of {}", lock.human()));
     }
@@ -192,7 +182,8 @@ fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static
     let tried_crash = tried.iter().any(|outcome| matches!(outcome.trigger, Trigger::Crash(_) | Trigger::ServiceCrash))
         || spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.crash.is_some())
         || bounds.kinds.contains(&FaultKind::Crash);
-    // A `drift` lists the arguments that change in a retry. An empty one only carries the flag for a hashed key.
+    // A strategy's `drift` lists the arguments that change in a retry. A scenario can also have a drift without any
+    // arguments, which is its way to mark the key as hashed. That does not count as a rewording.
     let tried_rewording = strategy.drift.as_ref().is_some_and(|drift| !drift.args.is_empty())
         || spec.rewording().is_some()
         || tried.iter().any(|outcome| outcome.trigger == Trigger::Rewording);
@@ -210,8 +201,8 @@ fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static
 fn untested_faults(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> impl Iterator<Item = Hazard> {
     let mut tested = extra.ordinary.hazards.clone();
     for kind in &bounds.kinds {
-        // A `FaultKind` is what a search injects, and a `Hazard` is anything that a plan can state. So convert through
-        // a plan.
+        // The search names its faults by `FaultKind`, but this list uses `Hazard`. To convert a kind, build a plan with
+        // one such fault, and ask which hazards the plan contains.
         let example_plan = single_fault(*kind, Call::new(1), SimDuration::ZERO);
         tested.extend(Hazard::all_in(&example_plan));
     }
@@ -239,6 +230,7 @@ fn untested_circumstance(kind: CircumstanceKind, spec: &RunSpec, extra: &ExtraRu
 
     let settings = spec.settings();
     let agents = 1 + settings.others.len();
+    #[expect(clippy::match_same_arms, reason = "each arm has its own reason")]
     match kind {
         CircumstanceKind::SlowService if settings.contract.processing.is_zero() => Some("a slow service"),
         CircumstanceKind::SlowService => Some("a slower service"),
@@ -251,16 +243,15 @@ fn untested_circumstance(kind: CircumstanceKind, spec: &RunSpec, extra: &ExtraRu
         CircumstanceKind::Rejected => Some("rejections"),
         // A person decides about a record, which only a pinned key has.
         CircumstanceKind::PersonDecides => spec.key().pin().map(|_| "a person's decision"),
-        // The first four describe another client or service, which the check need not cover. The last four are
-        // already listed by `main_gaps`.
+        // These describe a different client or service from the one that is being checked.
         CircumstanceKind::LongerTimeout
         | CircumstanceKind::NoRetry
         | CircumstanceKind::IgnoredKeys
-        | CircumstanceKind::KeyExpiry
-        | CircumstanceKind::Restart
-        | CircumstanceKind::Rewording
-        | CircumstanceKind::ErrorAfterEffect
-        | CircumstanceKind::NoResponses => None,
+        | CircumstanceKind::KeyExpiry => None,
+        // The entries "crashes" and "reworded retries" of `main_gaps` cover these.
+        CircumstanceKind::Restart | CircumstanceKind::Rewording => None,
+        // These inject faults, so the entry "more faults" covers them.
+        CircumstanceKind::ErrorAfterEffect | CircumstanceKind::NoResponses => None,
     }
 }
 
@@ -269,5 +260,20 @@ fn untested_delays(spec: &RunSpec, bounds: &Bounds) -> String {
         // The search has tried every delay that matters up to the `horizon`, for which a run awaits late messages.
         Delays::Critical => format!("delays over {}", spec.settings().horizon.human()),
         Delays::Listed(_) => "other delays".to_owned(),
+    }
+}
+
+// Released forms of the two main texts, for a caller that has not simulated the extra runs.
+impl Bounds {
+    /// Like [`tried`], but names the usual extra runs, even if a given [safety check](super::safety) makes fewer.
+    pub fn tested(&self) -> String {
+        let extra = if self.has_extra_runs() { "; an agent crash; every attempt failing; ordinary events" } else { "" };
+        format!("{}{extra}", describe_search(self))
+    }
+
+    /// The main hazards that the check leaves out for this scenario, as a comma-separated list. A policy that passes
+    /// the check can still fail under any of them.
+    pub fn untested(&self, scenario: &Scenario) -> String {
+        RunSpec::from_scenario(scenario.clone()).untested(self)
     }
 }

@@ -38,8 +38,8 @@ impl Culprit {
     /// the harm disappears when the run is simulated again without it.
     fn of_false_report(run: &Trace, harm: OutcomeKind) -> Option<Self> {
         let spec = run.spec();
-        let outcomes = run.kinds();
-        let (agent, _) = run.agents().zip(outcomes).find(|(_, outcome)| *outcome == harm)?;
+        let outcome_per_agent = run.kinds();
+        let (agent, _) = run.agents().zip(outcome_per_agent).find(|(_, outcome)| *outcome == harm)?;
         if let Some(timeout) = Self::timeout_if_too_short(spec.settings(), agent) {
             return Some(timeout);
         }
@@ -75,6 +75,7 @@ impl Culprit {
                 let stated_agents = 1 + without_circumstances.others.len();
                 one.max(other).index() >= stated_agents
             }
+            // True if the timeout would be long enough without the circumstances.
             Self::Timeout(agent) => round_trip(without_circumstances) <= timeout_of(spec.settings(), agent),
         }
     }

@@ -57,7 +57,7 @@ pub mod mend {
     }
 }
 
-#[deprecated = "use `search::risk`"]
+#[deprecated = "no command uses it; `search::odds` gives probabilities"]
 pub mod turn {
     use crate::model::Scenario;
     use crate::search::Bounds;
@@ -240,6 +240,7 @@ impl Policies {
         let scenario = self.at(key, verify, contract);
         let findings = scenario.check().is_ok().then(|| {
             let mut search = Exploration::new(&scenario, self.bounds.clone(), self.forbid.clone());
+            // `advance` adds this to the number of finished chunks, so leave room for that sum.
             let all_chunks = usize::MAX / 2;
             search.advance(all_chunks, || stop.load(Ordering::Relaxed));
             search.findings().clone()

@@ -56,9 +56,10 @@ pub(super) fn all_in(run: &Trace) -> Vec<Duplicate> {
         // Skip an effect that was in the ledger before the run.
         let (Some(task), Some(request_id)) = (effect.task, effect.request) else { continue };
         let Payload::Request { call, copy_of, .. } = run.message(request_id).payload else { continue };
-        // A copy counts as the request that the agent sent.
+        // A request and its copies share one `call` number. For a copy, use the original request that the agent sent.
         let request = run.message(copy_of.unwrap_or(request_id));
 
+        // Compare this effect with the earlier ones, and remember it for the later ones.
         let is_new_call = applied_calls.insert(call);
         let is_new_key = match effect.key {
             Some(key) => applied_keys.insert((task.index(), run.key_text(key))),

@@ -218,7 +218,7 @@ impl ExtraRuns {
         self.assumptions = assumption::of(spec);
         for (index, assumption) in self.assumptions.iter().enumerate() {
             for witness in assumption.witnesses() {
-                let trigger = witness.report_label;
+                let trigger = witness.listed_as;
                 match witness.run_within(bounds, spec) {
                     Some(Ok(run)) => self.runs.push(ExtraRun { trigger, run, assumption_index: Some(index) }),
                     Some(Err(TooManyEvents)) => self.is_partial = true,

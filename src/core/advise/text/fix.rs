@@ -88,7 +88,7 @@ impl SpecAdvice {
 
         // `coverage` reads the file's fault from the spec, but `fixed_client` comes without it, so put it back.
         let fixed_file = fixed_client.with_fault(self.spec().base_scenario().fault.clone());
-        format!("Not tested: {}.", coverage::list_untested(file_fault, &fixed_file, &bounds, &extra_runs))
+        format!("Not tested: {}.", coverage::untested_given_file_fault(file_fault, &fixed_file, &bounds, &extra_runs))
     }
 
     /// A warning to print above the recipe's four steps, if the step "resend" is unsafe with today's service.

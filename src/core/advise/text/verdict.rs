@@ -79,7 +79,7 @@ impl SpecAdvice {
     /// A sentence that names what the check has left out. The fault in the user's file counts as tested.
     pub fn not_tested(&self) -> String {
         let run = self.run_with_file_fault();
-        let untested = coverage::list_untested(FileFault::Tested, &run, &self.bounds(), self.extra_runs());
+        let untested = coverage::untested_given_file_fault(FileFault::Tested, &run, &self.bounds(), self.extra_runs());
         format!("Not tested: {untested}.")
     }
 

@@ -34,7 +34,7 @@ pub(super) struct Profile {
     ///
     /// A witness injects a fault by number, such as into call 2. Other agents and restarts would add calls, and so
     /// change which call has that number.
-    pub(super) single_agent_spec: RunSpec,
+    pub(super) spec_of_agent_alone: RunSpec,
     pub(super) client: Client,
     pub(super) service: Service,
     pub(super) key_scope: KeyScope,
@@ -122,7 +122,7 @@ impl Profile {
         for profile in spec.agents().map(|agent| Self::of(spec, agent)) {
             if !all
                 .iter()
-                .any(|known| known.single_agent_spec == profile.single_agent_spec && known.crash == profile.crash)
+                .any(|known| known.spec_of_agent_alone == profile.spec_of_agent_alone && known.crash == profile.crash)
             {
                 all.push(profile);
             }
@@ -143,7 +143,7 @@ impl Profile {
         };
         Self {
             spec_with_all_agents: spec.clone(),
-            single_agent_spec: run_of_one_agent(spec, agent),
+            spec_of_agent_alone: run_of_one_agent(spec, agent),
             client: Client::of(strategy, &service, key_scope),
             service,
             key_scope,
@@ -155,7 +155,7 @@ impl Profile {
     }
 
     pub(super) fn key_source(&self) -> &KeySource {
-        self.single_agent_spec.key()
+        self.spec_of_agent_alone.key()
     }
 
     /// Whether the client sends keys, and the service stores them.
@@ -172,7 +172,7 @@ impl Profile {
     }
 
     pub(super) fn latency(&self) -> SimDuration {
-        self.single_agent_spec.settings().network.latency
+        self.spec_of_agent_alone.settings().network.latency
     }
 
     /// Whether changed arguments get another key.
@@ -187,7 +187,9 @@ impl Profile {
 
     /// The file's own rewording, or else one that is generated from the task.
     pub(super) fn rewording_or_default(&self) -> Rewording {
-        self.stated_rewording.clone().unwrap_or_else(|| Rewording::default_for(&self.single_agent_spec.settings().task))
+        self.stated_rewording
+            .clone()
+            .unwrap_or_else(|| Rewording::default_for(&self.spec_of_agent_alone.settings().task))
     }
 
     /// Whether a retry changes an argument that the user has declared material in `pin`. The user may declare any
@@ -206,7 +208,7 @@ impl Profile {
     /// The names of the arguments whose change in a retry `matters`. Each change is judged alone: `matters` gets the
     /// task, and the task's arguments with that one change.
     fn changed_arguments_where(&self, matters: fn(&Task, &Args) -> bool) -> BTreeSet<&String> {
-        let task = &self.single_agent_spec.settings().task;
+        let task = &self.spec_of_agent_alone.settings().task;
         let drifted = self.client.drift.iter().flat_map(|drift| &drift.args);
         let reworded = self.stated_rewording.iter().flat_map(Rewording::retry);
 

@@ -1,7 +1,8 @@
-//! Which values of a strategy and a contract need which assumption. `docs/reference/explore.md` has the same table.
+//! Lists the assumptions under which an agent is safe. `docs/reference/explore.md` shows the same rules as a table.
 //!
-//! Each rule reads the profile of one agent, and returns a row if that agent is safe only under a condition. For
-//! example, an agent without keys needs "the network never delivers a request twice".
+//! A [`Profile`] holds the settings of one agent and its service. Each rule reads the profile, and returns a row if
+//! that agent is safe only under a condition. For example, an agent without keys needs "the network never delivers a
+//! request twice".
 //!
 //! The rules about time and about the service are in this file. Each other subject has a module.
 
@@ -43,6 +44,7 @@ const RULES: [fn(&Profile) -> Option<Row>; 15] = [
     arguments::unique_arguments,
     reports::completed_is_true,
     reports::failed_is_true,
+    // The next two rules concern a pinned key's record, which is *ready* to be sent again after a refused connection.
     ready_record::sdk_resends_are_never_refused,
     ready_record::failed_is_final,
     repeats::one_key_source,

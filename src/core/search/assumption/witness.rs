@@ -4,13 +4,15 @@
 //! `Witness::of(profile).on_call(1, LostResponse)`, which loses the response to call 1.
 //!
 //! The *check* is the safety check of `explore` and `advise`. A duplicate or a false report in a witness makes its
-//! verdict "Not safe". The check skips a far-fetched witness, such as a request that takes an hour. That one only
-//! illustrates why the verdict names the assumption: "Safe, if …".
+//! verdict "Not safe".
+//!
+//! The check skips a far-fetched witness, such as a request that takes an hour. The verdict then states a condition:
+//! "Safe, if no request takes more than 1 h". The skipped witness is only an *illustration* of what could go wrong.
 
 use super::profile::Profile;
 use crate::judgement::caveat;
 use crate::model::circumstance::Circumstance;
-use crate::model::fault::{Call, CallFault, Copies, MessageDelivery, RequestDelivery, ServiceOutcome};
+use crate::model::fault::{Call, CallFault, Copies, LookupFault, MessageDelivery, RequestDelivery, ServiceOutcome};
 use crate::model::spec::{HasSpec as _, RunSpec, rename_changed_presets};
 use crate::model::strategy::Crash;
 use crate::model::{Fault, FaultPlan, SimDuration};
@@ -50,10 +52,10 @@ impl Injection {
             Self::LostRequest => fault.request = RequestDelivery::Once(MessageDelivery::Lost),
             Self::RefusedConnection => fault.request = RequestDelivery::Refused,
             Self::LateRequest(delay) => {
-                fault.request = RequestDelivery::Once(MessageDelivery::Delayed(capped_to_file_limit(delay)));
+                fault.request = RequestDelivery::Once(MessageDelivery::Delayed(capped_to_max_duration(delay)));
             }
             Self::CopyAfter(apart) => {
-                fault.request = RequestDelivery::Copied { copies: Copies::new(2), apart: capped_to_file_limit(apart) }
+                fault.request = RequestDelivery::Copied { copies: Copies::new(2), apart: capped_to_max_duration(apart) }
             }
             Self::ErrorBeforeEffect => fault.service = ServiceOutcome::ErrorBefore,
             Self::ErrorAfterEffect => fault.service = ServiceOutcome::ErrorAfter,
@@ -69,7 +71,7 @@ impl Injection {
 }
 
 /// The time, or the longest that a scenario file can state.
-pub(super) fn capped_to_file_limit(time: SimDuration) -> SimDuration {
+pub(super) fn capped_to_max_duration(time: SimDuration) -> SimDuration {
     time.min(SimDuration::MAX)
 }
 
@@ -79,18 +81,18 @@ pub(in crate::search) struct Witness {
     spec: RunSpec,
     plan: FaultPlan,
     /// The part of the check under which a report lists this run.
-    pub(in crate::search) report_label: Trigger,
+    pub(in crate::search) listed_as: Trigger,
     affects_verdict: bool,
 }
 
 impl Witness {
-    /// A run of this agent alone, without a fault.
+    /// A run of the agent that `profile` describes, without other agents or faults.
     pub(super) fn of(profile: &Profile) -> Self {
-        Self::of_spec(profile.single_agent_spec.clone())
+        Self::of_spec(profile.spec_of_agent_alone.clone())
     }
 
     pub(super) fn of_spec(spec: RunSpec) -> Self {
-        Self { spec, plan: FaultPlan::default(), report_label: Trigger::Witness, affects_verdict: true }
+        Self { spec, plan: FaultPlan::default(), listed_as: Trigger::Witness, affects_verdict: true }
     }
 
     /// Adds a fault to one call.
@@ -112,7 +114,7 @@ impl Witness {
 
     /// Loses the first `LOOKUPS_MAX` lookups, so that they cannot tell the client what has happened.
     pub(super) fn with_lost_lookups(mut self) -> Self {
-        let lost = |lookup| FaultKind::LookupLost.of_lookup(Call::new(lookup), MessageDelivery::Lost);
+        let lost = |lookup| LookupFault { request: MessageDelivery::Lost, ..LookupFault::none(Call::new(lookup)) };
         self.plan.lookups = (1..=LOOKUPS_MAX).map(lost).collect();
         self
     }
@@ -138,8 +140,8 @@ impl Witness {
         self.affects_verdict_if(false)
     }
 
-    pub(super) fn with_report_label(self, report_label: Trigger) -> Self {
-        Self { report_label, ..self }
+    pub(super) fn listed_as(self, listed_as: Trigger) -> Self {
+        Self { listed_as, ..self }
     }
 
     /// Runs the witness for the check of `checked_spec`, with each delay replaced by the nearest one that `bounds`
@@ -164,7 +166,7 @@ impl Witness {
     pub(super) fn run_ignoring_search_limits(mut self) -> Option<JudgedRun> {
         let longest = self.delays_mut().map(|delay| *delay).max().unwrap_or_default();
         let settings = self.spec.settings();
-        self.spec = self.spec.with_horizon_for(capped_to_file_limit(longest + settings.network.latency));
+        self.spec = self.spec.with_horizon_for(capped_to_max_duration(longest + settings.network.latency));
         self.run()?.ok()
     }
 

@@ -1,8 +1,11 @@
 //! Lists the runs that test each assumption of a policy.
 //!
 //! An *assumption* is a condition for safety, such as "a request without a clear response had no effect". A *witness*
-//! is a run in which that condition is false. `Witness::of(profile).on_call(1, LostResponse)` is one: the agent runs
-//! alone, and the response to its first request is lost.
+//! is a run in which that condition is false.
+//!
+//! Witnesses are built from a [`Profile`], which holds the settings of one agent and its service. For example, in
+//! `Witness::of(profile).on_call(1, LostResponse)`, that agent runs alone, and the response to its first request is
+//! lost.
 //!
 //! A witness can fail to expose a weakness, for example if the timeout is shorter than a round trip. So most
 //! assumptions have several, with the simplest first. The modules build them from the pieces at the end of this file.
@@ -20,7 +23,7 @@ use super::witness::Injection::{
     self, CopyAfter, ErrorAfterEffect, ErrorBeforeEffect, LostRequest, LostResponse, RateLimit, RefusedConnection,
     ResetResponse, Unavailable,
 };
-use super::witness::{Witness, capped_to_file_limit};
+use super::witness::{Witness, capped_to_max_duration};
 use crate::model::SimDuration;
 use crate::model::circumstance::Circumstance;
 use crate::model::spec::KeySource;
@@ -37,24 +40,31 @@ const FAULTS_WITHOUT_EFFECT: [Injection; 5] =
 /// The faults after which a call has had an effect that the client cannot know of.
 const FAULTS_THAT_HIDE_AN_EFFECT: [Injection; 3] = [LostResponse, ResetResponse, ErrorAfterEffect];
 
+/// The witnesses that test one assumption of this agent.
 pub(super) fn of(kind: AssumptionKind, profile: &Profile) -> Vec<Witness> {
     match kind {
-        // This is listed only if the service refuses the client anyway, so no fault is needed.
+        // Only a client whose requests are always rejected has this assumption, so no fault is needed to break it.
         AssumptionKind::RequestsAccepted => vec![Witness::of(profile)],
         AssumptionKind::NoHiddenEffect => repeats::hidden_effects(profile),
         AssumptionKind::StartedOnce => repeats::second_starts(profile),
         AssumptionKind::NoCopies => vec![Witness::of(profile).on_call(1, CopyAfter(ONE_SECOND))],
         AssumptionKind::SameArguments => arguments::changed_retries(profile),
-        AssumptionKind::ChangeIntended => arguments::changed_first_effects(profile),
+        // Assumed: a retry that changes an argument such as the amount is meant to do so.
+        AssumptionKind::ChangeIntended => arguments::only_changed_retry_takes_effect(profile),
         AssumptionKind::UniqueArguments => second_operation::all(profile),
         AssumptionKind::CompletedIsTrue => reports::runs_without_effect(profile),
         AssumptionKind::FailedIsTrue => reports::runs_without_confirmation(profile),
-        // These two concern a pinned key's record, which a refused connection leaves *ready* to be sent as if new.
+        // Assumed: if an SDK resends a request on its own, the connection is never refused.
         AssumptionKind::ResendsConnect => ready_record::refused_resends(profile),
+        // Assumed: no other worker runs the operation after a report of "failed".
         AssumptionKind::FailedIsFinal => ready_record::workers_after_failure(profile),
-        AssumptionKind::OneKeySource => repeats::rival_workers(profile),
+        // Assumed: all workers on one operation make their keys in the same way.
+        AssumptionKind::OneKeySource => repeats::workers_with_different_keys(profile),
+        // Assumed: every request has ended before a person decides an unknown outcome.
         AssumptionKind::PersonWaits => repeats::requests_after_person_decides(profile),
+        // Assumed: every request arrives while the service still has its key.
         AssumptionKind::RequestTime | AssumptionKind::KeyRetention => service::expired_keys(profile),
+        // Assumed: the service never processes two requests with one key at the same time.
         AssumptionKind::NoOverlap => vec![slow_service(profile, TWO_SECONDS).on_call(1, CopyAfter(ONE_MS))],
         AssumptionKind::LockHolds => service::expired_locks(profile),
         AssumptionKind::NoServiceCrash => service::service_crashes(profile),
@@ -68,7 +78,8 @@ fn with_restart(run: Witness, profile: &Profile) -> Witness {
 }
 
 fn with_restart_after_downtime(run: Witness, profile: &Profile, downtime: SimDuration) -> Witness {
-    // Only a `per-run` key can be lost. A pinned key is in a database, and a derived key is computed again.
+    // A crash can lose only a `PerRun` key, which is random and held in memory. A pinned key is in a database, and a
+    // hashed key is computed again.
     let key = if *profile.key_source() == KeySource::PerRun { profile.crash.key } else { Survival::Kept };
     let run = run.with_crash(Crash {
         at: time_until_agent_crash(profile),
@@ -76,7 +87,7 @@ fn with_restart_after_downtime(run: Witness, profile: &Profile, downtime: SimDur
         key,
         ..profile.crash.clone()
     });
-    // Without latency, the response could arrive before the crash, so it has to be lost.
+    // Without latency, the response could arrive before the crash. Losing the response keeps the agent waiting.
     if profile.latency().is_zero() { run.on_call(1, LostResponse) } else { run }
 }
 
@@ -87,16 +98,16 @@ fn time_until_agent_crash(profile: &Profile) -> SimDuration {
 
 /// Adds a second worker on the same operation. Not every system has one, so harm here does not make a policy unsafe.
 fn with_second_worker_at(run: Witness, starts_at: SimDuration) -> Witness {
-    run.with(Circumstance::SecondWorker(capped_to_file_limit(starts_at))).for_illustration_only()
+    run.with(Circumstance::SecondWorker(capped_to_max_duration(starts_at))).for_illustration_only()
 }
 
 fn slow_service(profile: &Profile, processing: SimDuration) -> Witness {
-    Witness::of(profile).with(Circumstance::SlowService(capped_to_file_limit(processing)))
+    Witness::of(profile).with(Circumstance::SlowService(capped_to_max_duration(processing)))
 }
 
 /// The processing time of a slow service. It outlasts an attempt unless the contract rules that out.
 fn longest_plausible_processing(profile: &Profile) -> SimDuration {
-    slow_processing(profile.single_agent_spec.settings())
+    slow_processing(profile.spec_of_agent_alone.settings())
 }
 
 /// A processing time during which a copy can arrive, but which ends within an attempt.

@@ -27,7 +27,7 @@ impl<'de> Deserialize<'de> for Probability {
     }
 }
 
-/// The `calls` or `lookups` object of the file.
+/// The `calls` or `lookups` object of the file. The parameter is `OF_CALLS` (false) or `OF_LOOKUPS` (true).
 #[derive(Default)]
 struct FaultTable<const IS_FOR_LOOKUPS: bool>(Vec<(FaultKind, f64)>);
 
@@ -103,6 +103,7 @@ impl<'de> Deserialize<'de> for Lateness {
                 text.parse().map(Lateness::fixed).map_err(E::custom)
             }
 
+            /// Reads a range of delays, such as `{"from": "40s", "to": "2h"}`.
             fn visit_map<A: serde::de::MapAccess<'de>>(self, map: A) -> Result<Lateness, A::Error> {
                 let fields = DelayFields::deserialize(serde::de::value::MapAccessDeserializer::new(map))?;
                 let (from, to) = fields.checked().map_err(serde::de::Error::custom)?;

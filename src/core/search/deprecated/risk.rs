@@ -1,8 +1,10 @@
 //! Duplicate risk along a run: the share of possible continuations that end in a duplicate.
 //!
 //! A fault plan whose run first differs from this run at 30 s is a *continuation* of every moment before 30 s. Only
-//! differences that the client or the service can see count. In-flight messages may still arrive, be lost or be copied.
-//! Each plan counts once; for probabilities see [`odds`](crate::search::odds).
+//! differences that the client or the service can see count. So a message that is in flight at some moment may arrive
+//! in one continuation, and be lost or copied in another.
+//!
+//! Each plan counts once. For probabilities, see [`odds`](crate::search::odds).
 
 use crate::model::{Participants, Scenario, Time};
 use crate::search::bounds::Bounds;
@@ -105,7 +107,8 @@ impl Risk {
     }
 }
 
-/// The observable events, which reveal neither a message's future nor an in-flight copy.
+/// The events as the client or the service sees them. They do not reveal whether a message in flight will be lost,
+/// delayed or copied.
 fn all_observable(events: &[Event]) -> impl Iterator<Item = (Time, Observable)> {
     let mut sent: Vec<Payload> = Vec::new();
     events.iter().filter_map(move |event| {

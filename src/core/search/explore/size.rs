@@ -4,13 +4,15 @@
 //! each *critical delay*: one at which the order of events changes. For example, if one of 3 requests can be lost, or
 //! late by any of 10 critical delays, there are 3 × (1 + 10) plans with a fault.
 //!
-//! [`Bounds::at_most`] does that arithmetic. The number of critical delays is not known in advance, so this module
-//! takes the highest of three estimates: from the length of one run, from a count for the first call, and from the
-//! longer runs that follow a fault. The last one counts a long run as several plans. All ratios and weights are
-//! heuristics.
+//! [`Bounds::at_most`] does that arithmetic, but the number of critical delays is not known in advance. So this module
+//! estimates the plans in three ways, and takes the highest result:
 //!
-//! In [`Bounds`], `faults` is the most faults in a plan, and only the first `calls` calls can get one. The first
-//! `pauses` backoffs with jitter are tried at several lengths.
+//! 1. [`estimate_from_run_length`] simulates one run, and guesses the critical delays from its number of events.
+//! 2. [`estimate_from_first_call`] makes the first call late, and really counts its critical delays.
+//! 3. [`estimate_after_one_fault`] allows for a fault that makes the run much longer, which adds critical delays.
+//!
+//! In [`Bounds`], `faults` is the most faults in a plan, and only the first `calls` calls can get a fault. With jitter,
+//! a backoff has a random length, and `pauses` says how many backoffs are tried at several lengths.
 
 use std::ops::ControlFlow;
 
@@ -26,8 +28,14 @@ use crate::trace::{Event, EventKind};
 /// The size of a typical run. A longer run takes more time, so a plan with 500 events counts as 5 plans.
 const EVENTS_PER_PLAN: u64 = 100;
 
-/// The ratio by which the rough estimate guesses the critical delays from the length of a run.
-const EVENTS_PER_CRITICAL_DELAY: u64 = 4;
+// A run with more events has more critical delays. These three ratios are heuristics, from low to high.
+
+/// For a first, rough guess, which the other two estimates can still raise.
+const ROUGH_EVENTS_PER_DELAY: u64 = 4;
+/// For a run that already has a fault: a late message can arrive between any two events.
+const DELAYS_PER_EVENT_AFTER_FAULT: u64 = 1;
+/// For the worst case: the search tries both ends of each gap between events.
+const DELAYS_PER_EVENT_MAX: u64 = 2;
 
 /// Whether there are at most [`Bounds::PLANS_MAX`] plans within bounds.
 pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
@@ -36,8 +44,8 @@ pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
 
 pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> bool {
     let participants = &spec.participants();
-    // No estimate is needed if even the worst case fits: the longest possible run, with two critical delays per event.
-    let most_critical_delays = 2 * u64::from(EVENTS_MAX);
+    // No estimate is needed if the search is affordable even with the longest possible run.
+    let most_critical_delays = DELAYS_PER_EVENT_MAX * u64::from(EVENTS_MAX);
     plans_at_most(participants, bounds, most_critical_delays) <= Bounds::PLANS_MAX
         || highest_estimate(participants, bounds) <= Bounds::PLANS_MAX
 }
@@ -66,7 +74,7 @@ fn estimate_from_run_length(participants: &Participants<'_>, bounds: &Bounds) ->
     // A run that exceeds the event limit fails, but its events up to that limit still give its length.
     Simulator::default().run_under(participants, &plan, participants.scenario.seed, &mut events).ok();
 
-    let critical_delays = (events.len() as u64 / EVENTS_PER_CRITICAL_DELAY).max(1);
+    let critical_delays = (events.len() as u64 / ROUGH_EVENTS_PER_DELAY).max(1);
     plans_at_most(participants, bounds, critical_delays)
 }
 
@@ -94,13 +102,14 @@ fn estimate_from_first_call(participants: &Participants<'_>, bounds: &Bounds) ->
 
 /// Estimates the number of plans if one fault makes the run much longer.
 ///
-/// For example, a stored error is replayed to every attempt. A policy with a thousand attempts then uses them all, and
-/// another late message can arrive between any two events.
+/// For example, a service may store an error under the key, and replay it to every retry. A policy with a thousand
+/// attempts then uses them all. A second fault that delays a message has many more critical delays in that run.
 fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
     if bounds.faults < 2 {
         return 0;
     }
-    // A late first fault would take a run for each of its delays, and `estimate_from_first_call` deals with those.
+    // Leave out the kinds that delay a message. They need a run for each delay, and `estimate_from_first_call` has
+    // already counted those runs.
     let kinds = bounds.kinds.iter().copied().filter(|kind| !kind.is_late()).collect();
     let first_fault = Bounds { calls: 1, faults: 1, kinds, pauses: 1, ..Bounds::default() };
     let other_faults = Bounds { faults: bounds.faults - 1, ..bounds.clone() };
@@ -108,8 +117,7 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
     let mut highest: u64 = 0;
     every_plan_while(participants, &first_fault, |_, _, events| {
         let event_count = events.len() as u64;
-        // A late message can arrive between any two events.
-        let critical_delays = event_count;
+        let critical_delays = event_count * DELAYS_PER_EVENT_AFTER_FAULT;
         // The first fault was tried on call 1 only, but it could hit any call.
         let plans = plans_at_most(participants, &other_faults, critical_delays)
             .saturating_mul(bounds.calls.into())
@@ -121,8 +129,10 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
     highest
 }
 
-/// A rough factor by which jitter multiplies the plans: two lengths for each backoff after the first. With three
-/// searched backoffs, the factor is 2 × 2.
+/// A rough factor by which jitter multiplies the plans.
+///
+/// The caller already varies the first backoff, with `pauses: 1`. Each further backoff is assumed to need two lengths.
+/// With three searched backoffs, the factor is 2 × 2.
 fn jitter_combinations(scenario: &Scenario, bounds: &Bounds, events: &[Event]) -> u64 {
     if !scenario.has_jitter() {
         return 1;

@@ -128,7 +128,7 @@ impl ExtraRuns {
     }
 
     /// A witness that fails for the same reason as the run under the file's fault.
-    pub(in crate::search) fn witness_for_file_failure(
+    pub(in crate::search) fn failure_with_same_cause_as_scenario(
         &self,
         file_spec: &RunSpec,
         forbid: &[Forbid],

@@ -2,7 +2,8 @@
 //!
 //! The verdict of `explore` names the conditions under which the user's agent is safe: "Safe, if …". Each rule here
 //! returns one such condition as a [`Row`], if this agent needs it.
-//! Only an agent with a pinned key has a record, and `agent.pin()` holds that key's options.
+//!
+//! A [`Profile`] holds the settings of one agent and its service. `agent.pin()` is `None` unless the key is pinned.
 
 use super::Row;
 use crate::model::Text;
@@ -13,20 +14,31 @@ use crate::model::text::truncated_name;
 use crate::search::assumption::AssumptionKind;
 use crate::search::assumption::profile::Profile;
 
+/// The assumption that every retry has exactly the arguments of the first call.
 pub(super) fn same_arguments(agent: &Profile) -> Option<Row> {
     if !agent.uses_keys() {
         return None;
     }
-    // The service refuses the changed retry, and the client takes that for a failure of the whole operation.
-    let trusts_refusal =
-        agent.service.refuses_other_arguments && agent.client.reactions.contains(&(Setback::Refusal, Reaction::Fail));
+    #[expect(clippy::match_same_arms, reason = "each arm has its own reason")]
     let is_needed = match agent.key_source() {
-        // `None` and `PerAttempt` share no key between attempts anyway, and `Pinned` resends the first arguments.
-        KeySource::None | KeySource::PerAttempt | KeySource::Pinned(_) => false,
-        // A `per-intent` key has no record, so the user's real client may compute it from each call's arguments.
-        KeySource::PerIntent | KeySource::Hashed | KeySource::HashedWithId => true,
-        // A changed retry does harm if its old key leads to a false "failed", or if it gets a new key.
-        KeySource::PerRun | KeySource::AfterFirst => trusts_refusal || agent.key_follows_arguments(),
+        // The attempts share no key, so changing the arguments makes nothing worse.
+        KeySource::None | KeySource::PerAttempt => false,
+        // The harness resends the saved arguments, even if the model rewords its call.
+        KeySource::Pinned(_) => false,
+        // Changed arguments give a new key, which charges again.
+        KeySource::Hashed | KeySource::HashedWithId => true,
+        // This client means to send one key on all attempts, but has no record. After a restart, it must compute the
+        // key again. A real client may do that from the arguments, and would then get a new key if they have changed.
+        KeySource::PerIntent => true,
+        // `PerRun` is a random key, made when the agent starts. `AfterFirst` sends no key until attempt 2, and an
+        // option says whether that key is computed from the arguments.
+        KeySource::PerRun | KeySource::AfterFirst => {
+            // Even if the key stays the same, the service may refuse a known key with changed arguments. A client that
+            // then reports "failed" is wrong if its earlier request has charged.
+            let reports_failed_after_change = agent.service.refuses_other_arguments
+                && agent.client.reactions.contains(&(Setback::Refusal, Reaction::Fail));
+            reports_failed_after_change || agent.key_follows_arguments()
+        }
     };
     let clause = "every retry has the first call's exact arguments, also after a restart";
     is_needed.then(|| Row::new(AssumptionKind::SameArguments, clause))
@@ -36,20 +48,25 @@ pub(super) fn same_arguments(agent: &Profile) -> Option<Row> {
 /// the only charge has that other amount.
 pub(super) fn change_intended(agent: &Profile) -> Option<Row> {
     let changed = agent.changes_beyond_wording();
-    let can_send_change = match agent.pin() {
-        // A record sends new arguments only after a material change, once it knows that the first ones had no effect.
-        Some(pin) => agent.changes_material_argument(pin),
-        None => true,
-    };
-    if changed.is_empty() || !can_send_change {
+    if changed.is_empty() {
         return None;
     }
+    // With a pinned key, the user declares which arguments are material. A change to any other argument is never sent,
+    // because the harness resends the saved value.
+    //
+    // A material change does need the assumption. It normally goes to a person, but the harness sends it if all earlier
+    // requests are known to have had no effect.
+    if agent.pin().is_some_and(|pin| !agent.changes_material_argument(pin)) {
+        return None;
+    }
+
     let names: Vec<&str> = changed.into_iter().map(String::as_str).collect();
     let names = truncated_name(&Text::new(&names.join(", ")));
     Some(Row::new(AssumptionKind::ChangeIntended, format!("a retry that changes {names} is meant to do so")))
 }
 
-/// A lookup, a cache or a key that goes by the arguments alone mistakes a second, equal order for a repeat.
+/// The assumption that no other operation has the same arguments. An agent needs it if its lookup, cache or key
+/// identifies an operation by the arguments alone. That agent would mistake a second, equal order for a repeat.
 pub(super) fn unique_arguments(agent: &Profile) -> Option<Row> {
     let key_is_arguments = *agent.key_source() == KeySource::Hashed && agent.uses_keys();
     (agent.client.compares_arguments || key_is_arguments)

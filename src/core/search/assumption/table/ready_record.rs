@@ -1,9 +1,16 @@
 //! What an agent with a pinned key has to assume about refused connections. `explore` states such an assumption in its
 //! verdict: "Safe, if …".
 //!
-//! A refused connection proves that a request had no effect, so the record becomes *ready*: anyone may send the
-//! operation as if it were new. An agent that *sends once*, because its service takes no keys, resends only from a
-//! ready record. That agent also takes a 429 as such proof, so that it can retry after a rate limit.
+//! After an unsuccessful first attempt, the key's record is in one of three states:
+//!
+//! | Result of the attempt | State | Meaning |
+//! |---|---|---|
+//! | A timeout, or an error such as a 500 | *unknown* | The request may have had an effect. |
+//! | The service rejects the key or the arguments | *failed* | It had no effect, and repeating it would not help. |
+//! | The connection is refused | *ready* | It had no effect, and any worker may send it again as if it were new. |
+//!
+//! An agent *sends once* if it knows that its service takes no keys. It cannot retry from an unknown record, so every
+//! rate limit would need a person. To avoid that, this agent also marks the record as ready after a 429.
 //!
 //! Each rule is named after an assumption, and returns it as a [`Row`] if the agent is safe only under that condition.
 
@@ -26,7 +33,8 @@ pub(super) fn failed_is_final(agent: &Profile) -> Option<Row> {
 /// record sees only that last error, and becomes ready although the customer was charged.
 pub(super) fn sdk_resends_are_never_refused(agent: &Profile) -> Option<Row> {
     let pin = agent.pin()?;
-    let is_needed = agent.client.sdk?.may_resend_after_effect && is_harmed_if_wrongly_ready(agent, pin);
+    let sdk = agent.client.sdk?;
+    let is_needed = sdk.may_resend_after_effect && is_harmed_if_wrongly_ready(agent, pin);
 
     let errors = if agent.sends_once() { "a refused connection or a 429" } else { "a refused connection" };
     is_needed.then(|| Row::new(AssumptionKind::ResendsConnect, format!("no resend by the SDK meets {errors}")))
@@ -38,7 +46,8 @@ fn is_harmed_if_wrongly_ready(agent: &Profile, pin: &Pin) -> bool {
     if agent.changes_material_argument(pin) || is_wording_material(agent, pin) {
         return true;
     }
-    // A ready record counts its key's age from zero again. The service does not, so it may forget the key first.
+    // The harness stops resending a key before the service's `retention` of that key ends. But a ready record counts
+    // the key's age from zero again, so the harness may resend a key that the service has forgotten.
     if agent.uses_keys() && agent.service.retention.is_some() {
         return true;
     }
@@ -55,12 +64,22 @@ fn reports_failed_while_ready(agent: &Profile) -> bool {
     if agent.pin().is_none() {
         return false;
     }
+    // A strategy says on which *occasions* the agent reports "failed": after a certain kind of bad result (a
+    // `Setback`), or when no attempts are left. Can the record be ready on any of those occasions?
+    #[expect(clippy::match_same_arms, reason = "each arm has its own reason")]
     occasions_for(agent, Reaction::Fail).any(|occasion| match occasion {
-        // Each of these can be, or follow, a refused connection, which leaves the record ready.
-        Occasion::After(Setback::ConnectionError | Setback::InconclusiveLookup) | Occasion::OutOfAttempts => true,
-        // `Unavailable` includes a 429.
+        // This includes a refused connection.
+        Occasion::After(Setback::ConnectionError) => true,
+        // The agent may look for the effect after a refused connection. An unanswered lookup does not change the
+        // record.
+        Occasion::After(Setback::InconclusiveLookup) => true,
+        // The connection may have been refused in every attempt.
+        Occasion::OutOfAttempts => true,
+        // This includes a 429.
         Occasion::After(Setback::Unavailable) => agent.sends_once(),
-        // None of these leaves the record ready. `Refusal` is the service's response to a bad key or bad arguments.
-        Occasion::After(Setback::Refusal | Setback::Timeout | Setback::ServerError | Setback::Conflict) => false,
+        // Here the connection worked, and the service rejected the request. That never makes a record ready.
+        Occasion::After(Setback::Refusal) => false,
+        // The record becomes unknown.
+        Occasion::After(Setback::Timeout | Setback::ServerError | Setback::Conflict) => false,
     })
 }

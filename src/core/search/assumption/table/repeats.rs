@@ -12,8 +12,11 @@
 //! | `Run` | one worker's attempts | yes | yes | no |
 //! | `Operation` | all workers' attempts | yes | yes | yes |
 //!
+//! `Run` here means one worker's run, even if the simulation has several workers.
+//!
 //! A *retry* is a new attempt by the harness. An SDK below the harness may also *resend* a request within one attempt.
-//! An agent *sends once* if it knows that the service takes no keys, so that its record blocks a retry after a timeout.
+//!
+//! An agent *sends once* if it knows that the service takes no keys. Its record then blocks any retry after a timeout.
 
 use super::Row;
 use crate::search::assumption::AssumptionKind;

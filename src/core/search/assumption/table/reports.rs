@@ -20,7 +20,8 @@ pub(super) fn failed_is_true(agent: &Profile) -> Option<Row> {
     if agent.pin().is_some() {
         return None;
     }
-    // The assumption `SameArguments` covers a false "failed" after the service has refused a retry.
+    // A service may refuse a retry that has the same key but changed arguments. A false "failed" after that refusal is
+    // left out here, because the assumption `SameArguments` covers it.
     let refusal = Occasion::After(Setback::Refusal);
     let occasions = describe_if_any(occasions_for(agent, Reaction::Fail).filter(|occasion| *occasion != refusal))?;
     Some(Row::new(AssumptionKind::FailedIsTrue, format!("nothing has taken effect after {occasions}")))
@@ -29,6 +30,7 @@ pub(super) fn failed_is_true(agent: &Profile) -> Option<Row> {
 /// A moment at which an agent may report a status without having seen a success.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Occasion {
+    /// After a bad result, such as a timeout or a server error.
     After(Setback),
     OutOfAttempts,
 }

@@ -31,27 +31,31 @@ pub(super) fn changed_retries(profile: &Profile) -> Vec<Witness> {
         }
     }
 
-    // A rewording affects the verdict only if it is a known danger: it would change the key, or the scenario has one.
-    let scenario_has_rewording = profile.stated_rewording.is_some();
-    let is_known_danger = profile.key_follows_arguments() || scenario_has_rewording;
-    let label = if profile.key_source().is_hashed() && !scenario_has_rewording {
-        // The report says that the check has added "a reworded retry", and blames any harm on the hashed key.
-        Trigger::Rewording
-    } else {
-        // The report only mentions "tests of its assumptions".
-        Trigger::Witness
-    };
-    all.extend(
-        reworded_retries(profile, &profile.single_agent_spec)
-            .map(|run| run.with_report_label(label).affects_verdict_if(is_known_danger)),
-    );
+    // Any model may reword a retry. But these runs affect the verdict only if the rewording would change the key, or if
+    // the user's scenario says that the model rewords.
+    let is_known_danger = profile.key_follows_arguments() || profile.stated_rewording.is_some();
+    let label = label_for_reworded_runs(profile);
+    for run in reworded_retries(profile, &profile.spec_of_agent_alone) {
+        all.push(run.listed_as(label).affects_verdict_if(is_known_danger));
+    }
 
-    // A scenario does not say whether its `per-intent` key is computed from the arguments. Show what happens if it is.
+    // A `PerIntent` key is meant to be the same on all attempts, but it is not saved in a record. The real client may
+    // therefore compute it from the arguments. Illustrate that risk by repeating the runs with a hashed key.
     if *profile.key_source() == KeySource::PerIntent {
-        let with_hashed_key = profile.single_agent_spec.with(|parts| parts.set_key(KeySource::Hashed));
+        let with_hashed_key = profile.spec_of_agent_alone.with(|parts| parts.set_key(KeySource::Hashed));
         all.extend(reworded_retries(profile, &with_hashed_key).map(Witness::for_illustration_only));
     }
     all
+}
+
+/// Chooses how the output of `explore` lists the reworded runs. `Trigger::Rewording` says that the check has added "a
+/// reworded retry", and blames any harm on a hashed key. `Trigger::Witness` says only "tests of its assumptions".
+fn label_for_reworded_runs(profile: &Profile) -> Trigger {
+    // The rewording is part of the user's scenario, so the check has not added it.
+    if profile.stated_rewording.is_some() {
+        return Trigger::Witness;
+    }
+    if profile.key_source().is_hashed() { Trigger::Rewording } else { Trigger::Witness }
 }
 
 /// The runs in which the model has a reason to repeat its call, and does so in other words.
@@ -73,7 +77,7 @@ fn reworded_retries(profile: &Profile, spec: &RunSpec) -> impl Iterator<Item = W
 
 /// The runs in which only a changed retry takes effect. For example, a request for $49 is lost, and the retry asks for
 /// $99. The customer is charged once, but the wrong amount.
-pub(super) fn changed_first_effects(profile: &Profile) -> Vec<Witness> {
+pub(super) fn only_changed_retry_takes_effect(profile: &Profile) -> Vec<Witness> {
     let mut run = Witness::of(profile);
     if let Some(rewording) = &profile.stated_rewording {
         run = run.with(Circumstance::Rewording(rewording.clone()));
@@ -87,9 +91,11 @@ pub(super) fn changed_first_effects(profile: &Profile) -> Vec<Witness> {
     all
 }
 
-/// How many calls must fail so that the next one has changed arguments. An SDK resends after some faults but not after
-/// others, so both counts are returned. If attempt 3 changes the arguments and the SDK can resend once, they are 2 and
-/// 4.
+/// The possible numbers of calls that must fail before the agent sends changed arguments.
+///
+/// Suppose that attempt 3 changes the arguments, so two attempts must fail first. That takes 2 calls if the SDK does
+/// not resend, and 4 calls if it resends once in each attempt. An SDK resends only after some faults, so both numbers
+/// are returned.
 fn calls_before_change(profile: &Profile) -> Vec<u32> {
     let per_attempt = profile.client.requests_per_attempt();
     let mut counts = Vec::new();

@@ -1,9 +1,14 @@
 //! Can a refused connection mislead an agent with a pinned key?
 //!
-//! A request that cannot connect has had no effect. So the harness marks the record as *ready*: the operation may be
-//! sent as if it were new. That can rest on two assumptions:
+//! A request that cannot connect has had no effect. So the harness marks the record as *ready*, and treats the next
+//! attempt as if it were the first:
 //!
-//! 1. If the agent then reports "failed", no *second worker* (another agent with the same operation and record) carries
+//! - With the same material arguments, the attempt reuses the saved key, however old that key is.
+//! - If a material argument has changed, the attempt gets a new key.
+//!
+//! This is safe under two assumptions:
+//!
+//! 1. If the agent reports "failed", no *second worker* (another agent with the same operation and record) carries
 //!    the operation out later, which would make that report false.
 //! 2. The refused request was not an SDK's resend of a request that had already charged.
 //!
@@ -27,12 +32,12 @@ use crate::search::assumption::witness::Witness;
 
 /// Breaks assumption 1: the agent is refused until it reports "failed", and a second worker then succeeds.
 pub(super) fn workers_after_failure(profile: &Profile) -> Vec<Witness> {
-    // All of the agent's calls must be refused, but not the worker's, which come next. So try each number of calls that
-    // the agent may make:
+    // Calls are numbered across both workers. All of the agent's calls must be refused, and the second worker's call
+    // must succeed. The number of the agent's calls is not known in advance, so try each possibility:
     //
-    //                                     the SDK stops at a refusal    the SDK resends
-    //   it gives up after one attempt     1                             3
-    //   it uses both attempts             2                             6
+    //                                  the SDK stops at a refusal    the SDK resends
+    //   the agent makes 1 attempt      1 call                        3 calls
+    //   the agent makes 2 attempts     2 calls                       2 × 3 = 6 calls
     let counts = [1, profile.client.requests_per_attempt(), profile.client.attempts, calls_in_all_attempts(profile)];
     let mut all = Vec::new();
     for &refusal in proofs_of_no_effect(profile) {
@@ -70,13 +75,13 @@ fn then_false_failure(run: &Witness, refusal: Injection) -> Witness {
     run.clone().on_calls_from(2, refusal).with_lost_lookups()
 }
 
-/// The rest of attempt 1 is refused. If the next call has other arguments, the ready record may give it a new key,
-/// which charges again.
+/// The rest of attempt 1 is refused. If the next attempt changes a material argument, it gets a new key, and charges
+/// again.
 fn then_new_key(run: &Witness, refusal: Injection, rewording: &Circumstance, profile: &Profile) -> Vec<Witness> {
     let mut all = Vec::new();
     // Attempt 1 ends with call 2 if the SDK stops at a refusal, and with call 3 if it resends.
     for last_call in fewest_and_most(2, profile.client.requests_per_attempt()) {
-        // The other arguments have three possible sources. The strategy may change them itself, as with a timestamp.
+        // Some strategies change an argument themselves, such as a timestamp. That needs no further set-up.
         let refused = run.clone().on_calls(2..=last_call, refusal);
         // The model may reword its retry.
         let reworded = refused.clone().with(rewording.clone());
@@ -87,8 +92,8 @@ fn then_new_key(run: &Witness, refusal: Injection, rewording: &Circumstance, pro
     all
 }
 
-/// All attempts end in a refusal, so the record is left ready, and treats its key as unused. A much later worker
-/// therefore sends that key. The service keeps keys only for its `retention`, so it charges again.
+/// All attempts end in a refusal, so the record stays ready. Much later, a second worker reuses the saved key. The
+/// service keeps keys only for its `retention`, so it has forgotten the key, and charges again.
 fn then_expired_key(run: &Witness, refusal: Injection, profile: &Profile) -> Vec<Witness> {
     let Some(retention) = profile.service.retention else { return Vec::new() };
     let after_expiry = retention + profile.client.timeout;
@@ -102,8 +107,10 @@ fn then_expired_key(run: &Witness, refusal: Injection, profile: &Profile) -> Vec
         .collect()
 }
 
-/// The refusals that a pinned key's record takes as proof of no effect. A harness *sends once* if it knows that the
-/// service takes no keys, and then a 429 counts too.
+/// The refusals that make a record ready.
+///
+/// A 429 normally counts as an unclear result. But a harness that *sends once*, because its service takes no keys,
+/// cannot retry after an unclear result. Every rate limit would need a person, so that harness trusts a 429 too.
 fn proofs_of_no_effect(profile: &Profile) -> &'static [Injection] {
     if profile.sends_once() { &[RefusedConnection, RateLimit(ONE_SECOND)] } else { &[RefusedConnection] }
 }

@@ -22,23 +22,20 @@ use crate::search::assumption::witness::Witness;
 use crate::search::extra::Trigger;
 use crate::search::extra::ordinary::usual_delay;
 
-/// The check shortens a witness's delays to its own limit, so this value stands for that limit.
-const LONGEST_SEARCHED_DELAY: SimDuration = SimDuration::MAX;
-
 /// The runs in which a request takes effect, but the client does not learn that in time.
 pub(super) fn hidden_effects(profile: &Profile) -> Vec<Witness> {
     let run = || Witness::of(profile);
 
     // Call 1 gets no clear response, arrives late, or is processed slowly.
     let mut all = Vec::from(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().on_call(1, fault)));
-    all.push(run().on_call(1, LateRequest(usual_delay(profile.single_agent_spec.settings()))));
+    all.push(run().on_call(1, LateRequest(usual_delay(profile.spec_of_agent_alone.settings()))));
     all.push(slow_service(profile, longest_plausible_processing(profile)));
 
     // No call gets a clear response, and a lookup cannot prevent the retry by finding the effect.
     all.extend(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().on_calls_from(1, fault).with_lost_lookups()));
 
-    // Some SDKs leave the key out of their resends. So also let call 1 fail, so that call 2 is such a resend, and then
-    // provoke a repeat of call 2.
+    // Some SDKs leave the key out of their resends. To test that, call 1 fails, which makes call 2 a resend. Call 2
+    // takes effect, and is then repeated: either the client sees no success, or the network copies the request.
     for first_fault in FAULTS_WITHOUT_EFFECT {
         let second_faults = FAULTS_THAT_HIDE_AN_EFFECT.into_iter().chain([CopyAfter(ONE_SECOND)]);
         all.extend(second_faults.map(|second_fault| run().on_call(1, first_fault).on_call(2, second_fault)));
@@ -55,7 +52,7 @@ pub(super) fn second_starts(profile: &Profile) -> Vec<Witness> {
 }
 
 /// The runs with all of the scenario's agents. It is called only if two of them make different keys for one operation.
-pub(super) fn rival_workers(profile: &Profile) -> Vec<Witness> {
+pub(super) fn workers_with_different_keys(profile: &Profile) -> Vec<Witness> {
     let run = Witness::of_spec(profile.spec_with_all_agents.clone());
     vec![run.clone(), run.on_call(1, LostResponse)]
 }
@@ -67,10 +64,12 @@ pub(super) fn requests_after_person_decides(profile: &Profile) -> Vec<Witness> {
     let late_by =
         |delay| Witness::of(profile).with(Circumstance::PersonDecides(wait)).on_calls_from(1, LateRequest(delay));
 
-    // This delay is chosen to outlast the wait, however long that is. Waiting longer would never help, so this run
-    // serves only as an illustration.
+    // Here, the requests always arrive after the person has decided. The delay grows with the person's wait, so no wait
+    // is long enough. That would be an unfair test, so the run is only an illustration.
     let outlasts_any_wait = late_by(longest_run_duration(profile) + wait + ONE_SECOND).for_illustration_only();
-    // This is the fair test: it fails only if the person waits too briefly for the delays that `explore` searches.
-    let within_search = late_by(LONGEST_SEARCHED_DELAY).with_report_label(Trigger::LateRequests);
+
+    // The fair test uses the longest delay that `explore` searches. An illustration keeps its delays, but in a run that
+    // affects the verdict, the check shortens `MAX` to that limit.
+    let within_search = late_by(SimDuration::MAX).listed_as(Trigger::LateRequests);
     vec![outlasts_any_wait, within_search]
 }

@@ -24,9 +24,11 @@ pub(super) fn runs_without_effect(profile: &Profile) -> Vec<Witness> {
         Vec::from(FAULTS_WITHOUT_EFFECT.map(|fault| Witness::of(profile).on_calls_from(1, fault).with_lost_lookups()));
     all.push(Witness::of(profile).with(Circumstance::Rejected));
 
-    // A retry or a copy arrives while call 1 is being processed, and gets a 409. A client may take that for "already
-    // done", but call 1 then fails. In the second run, call 1 has two faults: the error and the copy.
+    // A retry arrives while call 1 is being processed, and gets a 409. A client may take that for "already done", but
+    // call 1 then fails.
     all.push(slow_service(profile, longest_plausible_processing(profile)).on_calls_from(1, ErrorBeforeEffect));
+
+    // The network copies call 1, and the copy gets the 409. Call 1 then fails, and every retry is lost.
     all.push(
         slow_service(profile, processing_within_timeout(profile))
             .on_call(1, ErrorBeforeEffect)

@@ -16,22 +16,26 @@ use crate::model::SimDuration;
 use crate::model::circumstance::Circumstance;
 use crate::search::assumption::profile::Profile;
 use crate::search::assumption::witness::Injection::{self, RateLimit};
-use crate::search::assumption::witness::{Witness, capped_to_file_limit};
+use crate::search::assumption::witness::{Witness, capped_to_max_duration};
 use crate::search::extra::Trigger;
 
 pub(super) fn all(profile: &Profile) -> Vec<Witness> {
     let mut all = Vec::from(without_faults(profile));
     all.extend(FAULTS_WITHOUT_EFFECT.map(|fault| first_operation_fails(profile, fault)));
 
-    // Lookups may lag behind the ledger, so the remaining runs wait until the other operation's effect is visible.
-    // That wait counts as far-fetched if it exceeds the `horizon`, the time for which a run awaits late messages.
+    // A new effect stays invisible to lookups for the service's `lag`. In the remaining runs, one operation's lookup is
+    // put off until the other operation's effect is visible.
     let visible_at = round_trip(profile) + profile.service.lag + ONE_SECOND;
-    let is_soon = visible_at <= profile.single_agent_spec.settings().horizon;
-    // The first operation is made to wait by the `Retry-After` of a 429, and the second by a later start.
-    all.push(first_operation_fails(profile, RateLimit(visible_at)).affects_verdict_if(is_soon));
+    // The `horizon` is the time for which a run awaits late messages. A longer wait counts as far-fetched.
+    let is_plausible = visible_at <= profile.spec_of_agent_alone.settings().horizon;
+
+    // The first operation gets a 429, whose `Retry-After` delays its lookup.
+    all.push(first_operation_fails(profile, RateLimit(visible_at)).affects_verdict_if(is_plausible));
+
+    // The second operation starts only when the first operation's effect is visible.
     all.extend(
         FAULTS_WITHOUT_EFFECT
-            .map(|fault| second_operation_fails(profile, visible_at, fault).affects_verdict_if(is_soon)),
+            .map(|fault| second_operation_fails(profile, visible_at, fault).affects_verdict_if(is_plausible)),
     );
     all
 }
@@ -39,26 +43,40 @@ pub(super) fn all(profile: &Profile) -> Vec<Witness> {
 /// The second operation starts long after the first, right after it, or at the same time. The earlier starts collide
 /// even if the service keeps keys only briefly.
 fn without_faults(profile: &Profile) -> [Witness; 3] {
-    let long_after = profile.client.timeout.scaled(4, 1) + profile.service.processing;
-    // With `SecondOperation`, a report begins its explanation with "the key is hashed".
-    let trigger = if profile.key_source().is_hashed() { Trigger::SecondOperation } else { Trigger::Witness };
-    [long_after, round_trip(profile), SimDuration::ZERO]
-        .map(|at| with_second_operation(profile, at).with_report_label(trigger))
+    // The "What if" screen also starts its second operation after four timeouts.
+    let four_timeouts = profile.client.timeout.scaled(4, 1);
+    let long_after = four_timeouts + profile.service.processing;
+
+    let label = if profile.key_source().is_hashed() {
+        // `explore` lists these runs as "a second operation", and blames any harm on the hashed key.
+        Trigger::SecondOperation
+    } else {
+        // `explore` lists these runs only as "tests of its assumptions".
+        Trigger::Witness
+    };
+    [long_after, round_trip(profile), SimDuration::ZERO].map(|at| with_second_operation(profile, at).listed_as(label))
 }
 
-/// The first operation's attempt fails, and its lookup finds the effect of the second, which is call 2.
+/// The first operation's attempt fails, and its lookup may find the second operation's effect.
+///
+/// - Call 1 belongs to the first operation, and fails.
+/// - Call 2 belongs to the second operation, which starts 1 ms later. It succeeds.
+/// - From call 3 on, the SDK resends call 1. Each resend fails too.
 fn first_operation_fails(profile: &Profile, fault: Injection) -> Witness {
     let resends = profile.client.requests_per_attempt() - 1;
     let resends_of_call_1 = 3..3 + resends;
     with_second_operation(profile, ONE_MS).on_call(1, fault).on_calls(resends_of_call_1, fault)
 }
 
-/// The second operation's attempt fails, and its lookup finds the effect of the first, which is call 1.
+/// The second operation's attempt fails, and its lookup may find the first operation's effect.
+///
+/// - Call 1 belongs to the first operation, and succeeds.
+/// - Call 2 belongs to the second operation. It fails, and so do the SDK's resends.
 fn second_operation_fails(profile: &Profile, starts_at: SimDuration, fault: Injection) -> Witness {
     let calls_of_attempt = 2..2 + profile.client.requests_per_attempt();
     with_second_operation(profile, starts_at).on_calls(calls_of_attempt, fault)
 }
 
 fn with_second_operation(profile: &Profile, starts_at: SimDuration) -> Witness {
-    Witness::of(profile).with(Circumstance::SecondOperation(capped_to_file_limit(starts_at)))
+    Witness::of(profile).with(Circumstance::SecondOperation(capped_to_max_duration(starts_at)))
 }

@@ -11,14 +11,17 @@
 //! offered to the user as illustrations, and do not affect the verdict.
 
 use super::{
-    ONE_MS, ONE_SECOND, TWO_SECONDS, longest_plausible_processing, round_trip, saturating_sub, slow_service,
-    time_until_agent_crash, with_restart, with_restart_after_downtime, with_second_worker_at,
+    ONE_MS, ONE_SECOND, longest_plausible_processing, round_trip, saturating_sub, slow_service, time_until_agent_crash,
+    with_restart, with_restart_after_downtime, with_second_worker_at,
 };
 use crate::model::{AgentId, SimDuration};
 use crate::search::assumption::profile::{Locking, Profile};
 use crate::search::assumption::witness::Injection::{CopyAfter, LateRequest, ServiceCrash};
 use crate::search::assumption::witness::Witness;
 use crate::search::extra::Trigger;
+
+/// How long before its deadline an agent makes the last resend of a pinned key.
+const RESEND_LEAD: SimDuration = SimDuration::secs(2);
 
 /// The runs in which a request arrives after the service has forgotten its key. The service keeps a key for its
 /// *retention*, and the harness resends a pinned key for its *lifetime*.
@@ -31,34 +34,51 @@ pub(super) fn expired_keys(profile: &Profile) -> Vec<Witness> {
     all
 }
 
-/// The agent crashes during call 1, and stays down until the service has forgotten the key. So long a downtime affects
-/// the verdict only if the settings invite it, as with a lifetime of 23 h and a retention of 5 min.
+/// The agent crashes during call 1, and stays down until the service has forgotten the key.
+///
+/// Such a long downtime is normally far-fetched. It affects the verdict only if the lifetime exceeds the retention,
+/// because the harness is then set up to resend a forgotten key.
 fn restarts_after_expiry(profile: &Profile, retention: SimDuration) -> [Witness; 2] {
     let lifetime_exceeds_retention = profile.pin().is_some_and(|pin| pin.key_lifetime > retention);
-    // A downtime of exactly the retention reads best in a report. But the key is already, say, 2 s old at the crash.
-    // After 5 min of downtime, a lifetime of 5 min 1 s has thus ended too, and nothing is resent. To catch that
-    // lifetime, also restart 2 s earlier.
-    let downtime_until_expiry = saturating_sub(retention, time_until_agent_crash(profile));
-    [retention, downtime_until_expiry].map(|downtime| {
+
+    // With this downtime, the resend arrives just as the service forgets the key. That exposes even a lifetime that is
+    // only slightly too long.
+    let shortest_downtime = saturating_sub(retention, time_until_agent_crash(profile));
+    // A round number, such as 24 h, is easier for the user to read, so it is tried first.
+    let round_downtime = retention;
+    [round_downtime, shortest_downtime].map(|downtime| {
         with_restart_after_downtime(Witness::of(profile), profile, downtime)
-            .with_report_label(Trigger::LateRestart(AgentId::default()))
+            .listed_as(Trigger::LateRestart(AgentId::default()))
             .affects_verdict_if(lifetime_exceeds_retention)
     })
 }
 
-/// The agent restarts 2 s before the lifetime ends, and its resend is so slow that the key expires on the way. With a
-/// lifetime of 23 h and a retention of 24 h, the resend takes just over the *margin* of 1 h.
+/// The agent restarts just before the lifetime ends, and its resend is so slow that the key expires on the way. With a
+/// lifetime of 23 h and a retention of 24 h, the *margin* between them is 1 h:
+///
+/// ```text
+/// 0                     The agent sends call 1. The lifetime begins.
+/// latency               The service stores the key. The retention begins. The agent crashes.
+/// 23 h - RESEND_LEAD    The agent restarts, and resends the key as call 2.
+/// 23 h                  The lifetime ends.
+/// 24 h + latency        The retention ends, and call 2 arrives.
+/// ```
 fn expiry_during_last_resend(profile: &Profile, retention: SimDuration) -> Option<Witness> {
     let pin = profile.pin()?;
-    if pin.sends_once() || pin.key_lifetime > retention {
+    // This harness never resends a request that may have had an effect.
+    if pin.sends_once() {
         return None;
     }
-    let downtime = saturating_sub(pin.key_lifetime, time_until_agent_crash(profile) + TWO_SECONDS);
+    // There is no margin. `restarts_after_expiry` tests this case.
+    if pin.key_lifetime > retention {
+        return None;
+    }
+
+    let downtime = saturating_sub(pin.key_lifetime, time_until_agent_crash(profile) + RESEND_LEAD);
     let restart = with_restart_after_downtime(Witness::of(profile), profile, downtime);
 
     let margin = saturating_sub(retention, pin.key_lifetime);
-    // The resend leaves 2 s early, and the retention began only when the first request arrived, so add both.
-    let delay = margin + profile.latency() + TWO_SECONDS;
+    let delay = margin + profile.latency() + RESEND_LEAD;
     // The resend takes about as long as the margin. A request that takes an hour is far-fetched, but one that does not
     // even time out is to be expected.
     let is_plausible = margin < profile.client.timeout;
@@ -79,7 +99,7 @@ pub(super) fn expired_locks(profile: &Profile) -> Vec<Witness> {
 pub(super) fn service_crashes(profile: &Profile) -> Vec<Witness> {
     let crash = || Witness::of(profile).on_call(1, ServiceCrash);
     vec![
-        crash().with_report_label(Trigger::ServiceCrash),
+        crash().listed_as(Trigger::ServiceCrash),
         crash().on_call(1, CopyAfter(profile.service.processing + ONE_SECOND)),
         with_restart(crash(), profile),
         with_second_worker_at(crash(), round_trip(profile) + ONE_MS),
