@@ -7,8 +7,8 @@
 //! request's arrival for 00:02, and sets the agent's timer to its timeout at 00:30. The event loop handles the arrival
 //! next, because it is the earlier of the two.
 //!
-//! A `RunSpec` is a scenario plus any circumstances and pinned or hashed keys. These additions are the run's *rules*,
-//! and a spec without any is a *bare scenario*.
+//! A `RunSpec` is a scenario plus any circumstances and pinned or hashed keys. The simulator follows extra *rules* for
+//! these additions, such as "lose every response". A spec without additions is a *bare scenario*, and has no rules.
 //!
 //! - The client: `harness` sends and retries, `agent` holds its state, and `crashes` interrupts it.
 //! - A pinned key: `pinning` keeps a `record`, which a `person` resolves after a report of unknown.
@@ -133,7 +133,7 @@ pub struct Simulator {
     /// The service's ledger and keys.
     store: Store,
     agents: Vec<Agent>,
-    /// The clients' shared cache of successes.
+    /// The clients' shared cache of successes, for strategies such as `remember-successes`.
     cached_successes: Vec<(TaskId, ArgsId)>,
     jittered_pauses: Vec<JitteredPause>,
     /// The records and other state that outlive an agent's restart. A run without rules does not use them.

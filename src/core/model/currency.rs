@@ -22,8 +22,8 @@ impl Currency {
     /// The currency of a call: dollars, unless it has a `currency` argument.
     pub fn of(args: &Args) -> Self {
         let named = args.map().get("currency").and_then(|value| value.as_str()).map_or("", str::trim);
-        // The name is cut again below, because upper case and the escapes that `Text::new` adds can widen it.
         let code: String = named.chars().take(CODE_COLUMNS).flat_map(char::to_uppercase).collect();
+        // `fit` cuts the name a second time, because upper case and the escapes of `Text::new` can widen it.
         Self(if code.is_empty() { "USD".to_owned() } else { fit(&Text::new(&code), CODE_COLUMNS, "") })
     }
 

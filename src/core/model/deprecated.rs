@@ -19,8 +19,8 @@ use super::{
     number, text,
 };
 
-// rustc ignores a deprecation on `pub use`, so these only show in the documentation. They cannot become type aliases,
-// which would break `use Kind::*` and the constructors of tuple structs.
+// rustc ignores `#[deprecated]` on a `pub use`, so the attributes below only show in the documentation. The re-exports
+// cannot become type aliases, which would break `use Kind::*` and the constructors of tuple structs.
 #[deprecated(note = "renamed")]
 pub use super::contract::{
     KeyRecording as Recorded, PriorCharge as Prior, StoredOutcomes as Stores, UnfinishedKey as Unfinished,

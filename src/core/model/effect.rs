@@ -1,6 +1,7 @@
 //! Vocabulary for a tool's side effect: a charge, an e-mail, or whatever the task defines.
 //!
-//! A *look-alike lookup* searches the ledger for an effect with certain equal arguments, such as customer and amount.
+//! An [`Effect`] also says which arguments identify it, such as customer and amount. A *look-alike lookup* searches the
+//! ledger for an effect with the same values in those arguments.
 
 mod excerpt;
 mod grammar;
@@ -126,7 +127,8 @@ impl Effect {
         if is_usable { prefix } else { "id".to_owned() }
     }
 
-    /// The participle that goes with the noun: a charge is `made`, an e-mail is `sent`.
+    /// The participle that goes with the noun, as in "an e-mail is sent". It differs from [`Effect::done`] only for a
+    /// charge: a customer is `charged`, but a charge is `made`.
     pub fn made(&self) -> &str {
         if self.is_charge() { "made" } else { &self.done }
     }

@@ -214,7 +214,7 @@ impl Preset for Fault {
     const OTHERWISE: &'static str = r#"an array of faults such as {"call": 1, "response": "lose"}"#;
 
     fn known() -> &'static [Self] {
-        /// The summary's four faults come first. The delays are from the paper arXiv 2609.29095 (LIMBO).
+        /// The summary's four faults come first. The delays are from the paper arXiv 2609.29095.
         static PRESETS: LazyLock<Vec<Fault>> =
             LazyLock::new(|| parse_presets(include_str!("../assets/presets/faults.json")));
         &PRESETS
@@ -231,7 +231,7 @@ impl Fault {
 
     /// The summary's four faults: none, lost-ack, late-commit and redelivery. They apply to call 1.
     pub fn presets() -> [Self; 4] {
-        Self::known().first_chunk().expect("more than four").clone()
+        Self::known().first_chunk().expect("at least four presets").clone()
     }
 
     /// Looks up a built-in fault, such as `lost-ack`.

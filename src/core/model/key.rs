@@ -15,6 +15,8 @@
 //! ECMAScript strings and numbers (3.2.2), fields sorted by UTF-16 code units (3.2.3), UTF-8 (3.2.4). Reordering
 //! fields or writing `49.0` for `49` therefore does not change the key.
 //!
+//! This file also recognises the names of headers that carry a key or mark a replayed response.
+//!
 //! [RFC 8785]: https://www.rfc-editor.org/rfc/rfc8785
 
 use serde_json::Value;

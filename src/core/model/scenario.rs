@@ -3,6 +3,9 @@
 //!
 //! Agent 0 has the scenario's own `task` and `strategy`. Agent 1 is `others[0]`, and so on. Text for users counts
 //! agents from 1.
+//!
+//! Saved files omit many fields that have their default value. `schemars(!skip_serializing_if)` makes the JSON Schema
+//! state that default all the same.
 
 use std::collections::BTreeMap;
 
@@ -197,8 +200,10 @@ impl Scenario {
         Self { horizon: self.horizon.max(longest_delay), ..self.clone() }
     }
 
-    /// Parses a scenario file and [validates](Scenario::check) it. This type cannot hold `whatIf`, or the keys `pinned`
-    /// and `hashed`, so it refuses them. `RunSpec::from_json` reads those too.
+    /// Parses a scenario file and [validates](Scenario::check) it.
+    ///
+    /// Refuses a file that lists circumstances (`whatIf`), or whose key is `pinned` or `hashed`, because this type
+    /// cannot hold them. Use `RunSpec::from_json` for such a file.
     pub fn from_json(text: &str) -> Result<Self, json::Errors> {
         json::checked(text, Self::check)
     }

@@ -78,9 +78,8 @@ impl RunSpec {
     }
 
     fn of_parts(mut parts: Parts) -> Self {
-        // A pinned or hashed key is stored beside its strategy, whose own `key` field must say `PerIntent`. An edit may
-        // have replaced the strategy, so set that field again.
-        parts.reapply_keys();
+        // An edit may have replaced a strategy or removed an agent.
+        parts.reconcile_keys_with_scenario();
         // The preset `pinned-intent-key` needs a record once the model rewords, to resend its first arguments.
         parts.upgrade_pinned_intent_key_if_reworded();
         if parts.is_bare_scenario() {
@@ -189,7 +188,7 @@ impl RunSpec {
         }
     }
 
-    /// How long a person waits after a report of unknown, if one decides in this run.
+    /// How long after a report of unknown a person looks in the ledger. `None` if no person takes part.
     pub fn person_waits(&self) -> Option<SimDuration> {
         self.circumstances().iter().find_map(|circumstance| match circumstance {
             Circumstance::PersonDecides(after) => Some(*after),
@@ -233,7 +232,8 @@ pub(crate) fn rename_changed_presets(scenario: &mut Scenario) {
     }
 
     for strategy in scenario.strategies_mut().filter(|strategy| is_changed_preset(&**strategy)) {
-        // A name without hyphens, such as `guard`, equals its title, and so needs a prefix.
+        // The title is the name with spaces for hyphens. That would not change a name such as `guard`, which gets a
+        // prefix instead.
         let title = strategy.title();
         strategy.name = Text::new(&if title == *strategy.name { format!("changed {title}") } else { title });
     }

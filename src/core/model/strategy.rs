@@ -115,7 +115,7 @@ pub struct Strategy {
 impl Strategy {
     /// The summary's four strategies: naive-retry, verify-then-retry, new-key-per-attempt and pinned-intent-key.
     pub fn presets() -> [Self; 4] {
-        Self::known().first_chunk().expect("more than four").clone()
+        Self::known().first_chunk().expect("at least four presets").clone()
     }
 
     /// Looks up a built-in strategy, such as `naive-retry`.

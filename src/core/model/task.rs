@@ -34,10 +34,12 @@ impl Task {
         self.effect.as_ref().unwrap_or_else(|| Effect::default_for(&self.args))
     }
 
-    /// Whether a change to this argument makes a retry another operation. Only a change to text can be a rewording.
+    /// Whether a change to this argument turns a retry into a different operation.
     pub(crate) fn identifies_operation(&self, name: &str) -> bool {
+        // Only text can be reworded. Any other new value, such as another amount, has a new meaning.
         let is_not_text = self.args.map().get(name).is_some_and(|value| !value.is_string());
-        if is_not_text || ["customer", "currency"].contains(&name) {
+        let identifies_payment = ["customer", "currency"].contains(&name);
+        if is_not_text || identifies_payment {
             return true;
         }
         // `alike` names the arguments by which a lookup identifies the effect.

@@ -88,8 +88,8 @@ impl SimDuration {
 
     /// Formats for display without rounding: `250 ms`, `1.25 s`, `30 s`, `2 min`, `24 h`, `31 days`.
     pub fn human(self) -> String {
-        let minutes_from = Self::secs(120);
-        match self.in_largest_unit(minutes_from) {
+        let use_minutes_from = Self::secs(120);
+        match self.in_largest_unit(use_minutes_from) {
             (ms, "ms") if ms >= 1_000 => {
                 let decimals = format!("{:03}", ms % 1_000);
                 format!("{}.{} s", thousands(ms / 1_000), decimals.trim_end_matches('0'))
@@ -117,6 +117,8 @@ impl SimDuration {
     /// The schema of a duration from `min` (0 or 1 ms) to `max`. The pattern has the exact limit for each unit.
     #[cfg(feature = "schema")]
     pub(super) fn schema_of(min: Self, max: Self) -> schemars::Schema {
+        // From 0 to 2 h, the pattern is `^(0*((A)ms|(B)s|(C)m|(D)h)|0+(ms|s|m|h))$`. There, D matches the numbers 1 to
+        // 2, C matches 1 to 120, and so on.
         let mut alternatives = UNITS.map(|(unit, ms)| format!("({}){unit}", regex_from_one_to(max.0 / ms)));
         alternatives.reverse();
         let zero = if min.is_zero() { "|0+(ms|s|m|h)" } else { "" };
@@ -129,10 +131,10 @@ impl SimDuration {
     }
 
     /// The number and the name of the largest unit that divides this duration: `(3, "m")` for 180 s. A duration below
-    /// `minutes_from` is given in seconds or milliseconds.
-    fn in_largest_unit(self, minutes_from: Self) -> (u64, &'static str) {
+    /// `use_minutes_from` is given in seconds or milliseconds.
+    fn in_largest_unit(self, use_minutes_from: Self) -> (u64, &'static str) {
         for (unit, unit_ms) in UNITS {
-            let is_allowed = unit_ms <= 1_000 || self >= minutes_from;
+            let is_allowed = unit_ms <= 1_000 || self >= use_minutes_from;
             if is_allowed && self.0.is_multiple_of(unit_ms) {
                 return (self.0 / unit_ms, unit);
             }
@@ -179,8 +181,8 @@ impl fmt::Display for Time {
 impl fmt::Display for SimDuration {
     /// As in a scenario file: `90s`, `250ms`, `1h`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let minutes_from = Self::secs(60);
-        let (number, unit) = self.in_largest_unit(minutes_from);
+        let use_minutes_from = Self::secs(60);
+        let (number, unit) = self.in_largest_unit(use_minutes_from);
         f.pad(&format!("{number}{unit}"))
     }
 }

@@ -18,8 +18,7 @@ use crate::model::text::{capital, fit, width};
 
 /// An argument holds a message if its name ends with one of these, as `emailBody` does.
 const MESSAGE_NAMES: [&str; 7] = ["body", "text", "message", "content", "comment", "instructions", "prompt"];
-/// An argument holds a heading if its name ends with one of these. Both lists are heuristics, and endings must match
-/// exactly, so `comment` is a message and `comments` a heading. A message can gain a greeting, and a heading a label.
+/// An argument holds a heading if its name ends with one of these. Both lists are heuristics.
 const HEADING_NAMES: [&str; 12] = [
     "title",
     "subject",
@@ -164,8 +163,8 @@ pub(crate) fn is_free_text(name: &str, text: &str) -> bool {
     text.contains(' ') && is_message_or_heading(name)
 }
 
-/// Whether a new value for an argument can mean the same as its old one. Unlike [`is_free_text`], this has two values
-/// to compare, so it also accepts several words under an unknown name, provided that their digits stay the same.
+/// Whether a new value for an argument can mean the same as its old value. Any new text counts for a message or a
+/// heading. For other arguments, the text must look like prose, and its digits must stay the same.
 pub(crate) fn is_rewording(name: &str, old: &Value, new: &Value) -> bool {
     let (Some(old), Some(new)) = (old.as_str(), new.as_str()) else { return false };
     if is_message_or_heading(name) {

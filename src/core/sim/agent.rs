@@ -37,7 +37,8 @@ pub(super) struct Agent {
 pub(super) enum Phase {
     #[default]
     Starting,
-    /// Waiting for the response to this call.
+    /// Waiting for the response to the request with this number. Unlike attempts, requests are numbered across all
+    /// agents.
     Attempting(u32),
     /// The transport is backing off before a resend.
     WaitingToResend,

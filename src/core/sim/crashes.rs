@@ -16,7 +16,7 @@ use crate::trace::{EventKind, Recorder};
 impl<'a, R: Recorder> Run<'a, R> {
     /// The crash that `agent-restarts` adds to the one in the agent's strategy. Either can come first.
     fn circumstance_crash(&self, agent: AgentId) -> Option<&'a Crash> {
-        // A run has `rules` if it has a circumstance, or a pinned or hashed key.
+        // `rules` holds the run's circumstances, and its pinned or hashed keys. It is `None` if there are none.
         self.rules?.for_agent(agent).second_crash
     }
 
@@ -76,7 +76,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         let until = self.now + crash.resume_after;
         self.agent.crashes_at = self.next_crash();
         self.agent.wait(Phase::Down, until);
-        // Only a run with `rules` can be inside an invocation of `once`.
+        // An agent that pins its key may be inside a simulated call of `once`. The crash ends that call.
         if self.rules.is_some() {
             self.end_invocation(StepKind::Restarts);
         }

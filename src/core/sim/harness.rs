@@ -85,13 +85,14 @@ impl<R: Recorder> Run<'_, R> {
         }
     }
 
-    /// The key of the next attempt, unless it is pinned or hashed.
+    /// The key of the next attempt, as the strategy's `key` field describes it. That field cannot describe the keys
+    /// `pinned` and `hashed`, which are made elsewhere.
     #[inline]
     pub(super) fn key_of_strategy(&self) -> Option<Key> {
         let AgentSpec { strategy, args, .. } = *self.agent_spec;
         let agent = &self.agent;
-        // The intent key is a hash of the operation ID, the tool and the original arguments. If the key follows a
-        // drift, this attempt's arguments are hashed instead.
+        // The *intent key* is computed from the operation ID, the tool and the original arguments. With `key_follows`,
+        // it is computed from this attempt's arguments instead.
         let intent = match &strategy.drift {
             Some(drift) if drift.key_follows => Key::Intent(agent.args),
             _ => Key::Intent(args),

@@ -172,7 +172,7 @@ struct ChargeRef<'a> {
 pub struct Live {
     scenario: Scenario,
     faults: Faults,
-    /// The queue, the service's store, and the calls and lookups so far.
+    /// The simulator's state between steps: the queue, the service's store, and the calls and lookups so far.
     state: Simulator,
     /// Gives keys and arguments the numbers by which the simulator knows them. Its `classes` say which arguments the
     /// service treats as equal.
@@ -352,13 +352,7 @@ impl Live {
     }
 
     /// Runs one *step*: lends the simulator's network and service to `action`, and attributes its events to `call`.
-    /// Emits [`Outgoing::Lost`] if no response to the call can arrive any more. For example, if the service needs
-    /// no time and the response is lost:
-    ///
-    /// | Step | The journal notes | Afterwards |
-    /// |---|---|---|
-    /// | The request is sent | no loss | Its arrival is in the queue. |
-    /// | The request arrives | a charge, and the lost response | Nothing is in flight, so `Lost` is emitted. |
+    /// Emits [`Outgoing::Lost`] if no response to the call can arrive any more.
     fn run_step<T>(&mut self, call: u32, action: impl FnOnce(&mut Run<'_, Journal>) -> T) -> T {
         // The journal counts a charge as it happens, so it needs the task in advance. Most steps charge nothing.
         self.run_step_for_task(call, self.task_of_next_charge(call), action)
@@ -378,11 +372,11 @@ impl Live {
         let seed = self.scenario.seed;
         let state = &mut self.state;
         let journal = &mut self.journal;
-        let mut simulator = Run::new(&participants, &self.interner.classes, faults, seed, state, journal);
-        simulator.now = self.now;
-        simulator.message_count = self.message_count;
-        let result = action(&mut simulator);
-        self.message_count = simulator.message_count;
+        let mut run = Run::new(&participants, &self.interner.classes, faults, seed, state, journal);
+        run.now = self.now;
+        run.message_count = self.message_count;
+        let result = action(&mut run);
+        self.message_count = run.message_count;
 
         // If this step charged `acme`, later calls for `acme` must find the same task.
         if self.charges().len() > charges_before {
@@ -395,7 +389,8 @@ impl Live {
         result
     }
 
-    /// After a step, tells the server if a client waits in vain. A lost response is kept in case the client reconnects.
+    /// After a step, tells the server if a client waits in vain. For example, the step has lost the response, and no
+    /// copy of the request is in flight. The lost response is kept in case the client reconnects.
     fn announce_if_call_lost(&mut self, call: u32) {
         let Some(open) = self.open_calls.get_mut(&call) else { return };
         if let Some(lost_in_this_step) = self.journal.step_losses.response {

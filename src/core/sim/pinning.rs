@@ -90,7 +90,7 @@ impl<'a, R: Recorder> Run<'a, R> {
     /// without a record may send that hash too. That match is an artefact of the simulator, so such a run pins an
     /// unused key instead.
     fn first_key(&self) -> Key {
-        let is_taken = self.rules.is_some_and(|rules| rules.is_intent_key_taken);
+        let is_taken = self.rules.is_some_and(|rules| rules.has_unpinned_intent_key);
         if is_taken { self.unused_key() } else { Key::Intent(self.agent.args) }
     }
 

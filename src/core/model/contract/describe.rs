@@ -95,6 +95,7 @@ impl Contract {
                 ),
                 &format!("a known idempotency key {brief_outcome}, or refused if arguments differ"),
             ),
+            // The service does not compare the arguments.
             Mismatch::Answer => clauses.add(
                 &format!("a known idempotency key {outcome}, whatever its arguments"),
                 &format!("a known idempotency key {brief_outcome}, whatever its arguments"),

@@ -65,7 +65,8 @@ fn is_phrase(name: &str, args: &Args) -> bool {
     args.map()[name].is_string() && Effect::truncated_value(name, args, SHOWN_COLUMNS).contains(' ')
 }
 
-/// Whether an argument's value is unclear on its own. A customer never is, nor an amount, which is shown as `$49.00`.
+/// Whether an argument's value is unclear on its own. A customer is always clear. So is an amount, because it is shown
+/// as `$49.00`.
 fn needs_name(name: &str, args: &Args) -> bool {
     match &args.map()[name] {
         Value::Number(_) | Value::Bool(_) | Value::Null => name != "amountCents",

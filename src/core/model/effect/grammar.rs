@@ -17,7 +17,7 @@ pub(super) fn article(noun: &str) -> &'static str {
     if starts_with_vowel_sound { "an" } else { "a" }
 }
 
-/// The base form of a verb in the third person: `copy` for `copies`, and `sign up` for `signs up`.
+/// Turns a third-person verb into its base form: `copies` becomes `copy`, and `signs up` becomes `sign up`.
 pub(super) fn infinitive(phrase: &str) -> String {
     /// Endings and their replacements. The first match applies.
     const ENDINGS: [(&str, &str); 9] = [

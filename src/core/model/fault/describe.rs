@@ -73,11 +73,11 @@ impl Pause {
 
 impl Outage {
     fn describe(&self) -> String {
-        let sees = match self.sees {
+        let behaviour = match self.sees {
             OutageResponse::Unavailable => "returns 503",
             OutageResponse::Nothing => "does not respond",
         };
-        format!("the service is down from {} to {} and {sees}", self.from.human(), self.until.human())
+        format!("the service is down from {} to {} and {behaviour}", self.from.human(), self.until.human())
     }
 }
 

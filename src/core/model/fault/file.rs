@@ -16,9 +16,10 @@ use crate::model::by_name::{Preset, schema};
 use crate::model::json;
 use crate::model::text::Text;
 
-/// One entry, identified by the field that only its variant has: `{"call": 1, …}` is a `Call`. The serde name "by
-/// member" below is a signal to our [`json`] reader to choose the variant in that way, so no other deserializer can
-/// read this.
+/// One entry of a plan. The entry has a member (a JSON field) that names its variant: `{"call": 1, …}` is a `Call`.
+///
+/// Only our own [`json`] reader can choose a variant in that way. It does so for any enum that is renamed to "by
+/// member".
 #[derive(Deserialize)]
 #[serde(rename = "by member", rename_all = "camelCase", deny_unknown_fields)]
 enum Entry {
@@ -29,6 +30,7 @@ enum Entry {
     Down {
         #[serde(deserialize_with = "nonempty_outage")]
         down: Outage,
+        // The next three fields are accepted for older files, and ignored.
         #[serde(default, rename = "request")]
         _request: NoFault,
         #[serde(default, rename = "service")]

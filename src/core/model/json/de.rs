@@ -15,8 +15,11 @@ use serde_json::{Map, Value};
 use super::error::{Error, one_of, quote};
 use super::order::Order;
 
-/// Serde passes an enum's name to the deserializer, so the name can serve as a marker. An enum with
-/// `#[serde(rename = "by member")]` reads `{"call": 1, "response": "lose"}` as its variant `Call`, because of `"call"`.
+/// Marks an enum whose variant is chosen by which field is present. For example, `{"call": 1, "response": "lose"}` is
+/// read as the variant `Call`, because it has the field `"call"`.
+///
+/// An enum opts in with `#[serde(rename = "by member")]`. That works because serde passes the enum's name to the
+/// deserializer.
 const BY_MEMBER: &str = "by member";
 
 /// The deserializer of one value.
@@ -28,7 +31,8 @@ pub(super) struct Strict<'de> {
 }
 
 impl<'de> Strict<'de> {
-    /// Visits fields in the order of their names, instead of the file's order.
+    /// A deserializer that does not know the file's order. It visits fields as `serde_json` stores them: sorted by
+    /// name.
     pub(super) const fn with_sorted_fields(value: &'de Value) -> Self {
         Self { value, order: &Order::Unrecorded }
     }

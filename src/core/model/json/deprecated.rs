@@ -65,6 +65,7 @@ pub struct Member<'a> {
 /// Parses I-JSON (RFC 7493), a strict subset of JSON, into a tree.
 #[deprecated(note = "use `Document::parse`")]
 pub fn parse(text: &str) -> Result<Node<'_>, Error> {
+    // This call only validates the text.
     Document::parse(text)?;
     let text = text.trim_start_matches('\u{feff}');
     Ok(Node::new(text, serde_json::from_str(text).expect(VALIDATED)))
@@ -102,7 +103,7 @@ impl<'a> Node<'a> {
         syntax::line_and_column(self.text, self.offset)
     }
 
-    /// An error that rejects this value.
+    /// An error that rejects this value. `allowed` describes what was expected instead.
     pub fn refused(&self, allowed: impl Display) -> Error {
         Error::found(described(&self.value), allowed).or_position(|| self.place())
     }

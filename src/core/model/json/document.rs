@@ -67,7 +67,7 @@ impl<'a> Document<'a> {
         loop {
             let field = search.field_to_remove(&error);
             search.report(error);
-            let is_whole_value_invalid = !path::is_inside(&field, path);
+            let is_whole_value_invalid = !path::is_strictly_inside(&field, path);
             if is_whole_value_invalid || search.errors.len() >= ERRORS_MAX {
                 break;
             }

@@ -33,10 +33,11 @@ fn invalid_value<E: serde::de::Error>(found: &Value, allowed: impl Display) -> E
     E::custom(Error::found(described(found), allowed).message)
 }
 
-/// Reads a `T` from a preset's name, such as `"naive-retry"`, or from an object, which is read as an `F` first.
+/// Reads a `T` from a preset's name, such as `"naive-retry"`, or from a JSON object. The object is read as the type
+/// `Object`, and then converted.
 ///
 /// `preset` looks up a name. An error lists `names`, followed by `otherwise`, such as "an object".
-pub fn preset_or<'de, D, T, F>(
+pub fn preset_or<'de, D, T, Object>(
     deserializer: D,
     names: &[&str],
     otherwise: &str,
@@ -44,39 +45,40 @@ pub fn preset_or<'de, D, T, F>(
 ) -> Result<T, D::Error>
 where
     D: Deserializer<'de>,
-    F: Deserialize<'de> + TryInto<T, Error: Display>,
+    Object: Deserialize<'de> + TryInto<T, Error: Display>,
 {
     let allowed = one_of(&[names, &[otherwise]].concat());
-    text_or::<D, T, F>(deserializer, &allowed, |name| {
+    text_or::<D, T, Object>(deserializer, &allowed, |name| {
         preset(name).ok_or_else(|| Error::unknown_name(name, names, Some(otherwise)).message)
     })
 }
 
 /// Reads a `T` from a string or an object, as a delay is either `"90s"` or `{"from": "40s", "to": "2h"}`.
 ///
-/// `read` parses a string. An object is read as an `F`, and then converted. `allowed` describes both in errors.
-pub fn text_or<'de, D, T, F>(
+/// `read` parses a string. An object is read as the type `Object`, and then converted. `allowed` describes both forms
+/// in errors.
+pub fn text_or<'de, D, T, Object>(
     deserializer: D,
     allowed: &str,
     read: impl FnOnce(&str) -> Result<T, String>,
 ) -> Result<T, D::Error>
 where
     D: Deserializer<'de>,
-    F: Deserialize<'de> + TryInto<T, Error: Display>,
+    Object: Deserialize<'de> + TryInto<T, Error: Display>,
 {
-    deserializer.deserialize_any(TextOrObjectVisitor { allowed, read, types: PhantomData::<fn() -> (T, F)> })
+    deserializer.deserialize_any(TextOrObjectVisitor { allowed, read, types: PhantomData::<fn() -> (T, Object)> })
 }
 
-struct TextOrObjectVisitor<'a, Parse, T, F> {
+struct TextOrObjectVisitor<'a, Parse, T, Object> {
     allowed: &'a str,
     read: Parse,
-    types: PhantomData<fn() -> (T, F)>,
+    types: PhantomData<fn() -> (T, Object)>,
 }
 
-impl<'de, Parse, T, F> Visitor<'de> for TextOrObjectVisitor<'_, Parse, T, F>
+impl<'de, Parse, T, Object> Visitor<'de> for TextOrObjectVisitor<'_, Parse, T, Object>
 where
     Parse: FnOnce(&str) -> Result<T, String>,
-    F: Deserialize<'de> + TryInto<T, Error: Display>,
+    Object: Deserialize<'de> + TryInto<T, Error: Display>,
 {
     type Value = T;
 
@@ -89,6 +91,6 @@ where
     }
 
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<T, A::Error> {
-        F::deserialize(MapAccessDeserializer::new(map))?.try_into().map_err(A::Error::custom)
+        Object::deserialize(MapAccessDeserializer::new(map))?.try_into().map_err(A::Error::custom)
     }
 }

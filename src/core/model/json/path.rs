@@ -34,7 +34,7 @@ pub(super) fn starts_with(path: &str, outer: &str) -> bool {
 }
 
 /// Whether `path` names a part of the value at `outer`, and not that value itself.
-pub(super) fn is_inside(path: &str, outer: &str) -> bool {
+pub(super) fn is_strictly_inside(path: &str, outer: &str) -> bool {
     strip_segments(path, outer).is_some_and(|rest| !rest.is_empty())
 }
 

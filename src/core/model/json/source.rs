@@ -155,8 +155,9 @@ fn parse_number(written: &str) -> Result<Value, Error> {
         return Ok(whole.into());
     }
 
-    // A large integer is accepted if the double, printed with as many digits, has the digits that were written.
-    // 10000000000000000 passes, but 9007199254740993 comes back as 9.007199254740992e15.
+    // A large integer is accepted only if its digits survive the conversion to a double. To test that, print the double
+    // with the same number of significant digits. 10000000000000000 passes, but 9007199254740993 comes back as
+    // 9.007199254740992e15.
     let is_written_as_integer = written.bytes().all(|b| b == b'-' || b.is_ascii_digit());
     if is_written_as_integer {
         let written_digits = significant_digits(written);

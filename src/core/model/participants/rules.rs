@@ -17,28 +17,30 @@ pub(crate) struct RunRules<'a> {
     agents: Vec<AgentRules<'a>>,
     /// Every set of arguments that a call can have. An [`ArgsId`] is an index into this list.
     args: Vec<(TaskId, Args)>,
-    /// Whether a pinned key must differ from the *intent key*, a hash of the operation ID and the call.
+    /// Whether any agent sends the *intent key* without pinning it. The intent key is computed from the operation ID,
+    /// the tool and the arguments.
     ///
-    /// The simulator normally uses that hash as the value of a pinned key. Suppose that agent 1 pins its key, while
-    /// agent 2 has no record and sends the hash for the same invoice. In reality their keys differ, so the customer
-    /// pays twice. Equal values would hide that duplicate, so in such a run, the simulator pins an unused value.
-    pub(crate) is_intent_key_taken: bool,
+    /// If so, the simulator gives each pinned key a different value, so that the two agents' keys do not match by
+    /// accident.
+    pub(crate) has_unpinned_intent_key: bool,
     /// Every response is lost.
     pub(crate) loses_responses: bool,
     /// The first request that takes effect gets HTTP 500.
     pub(crate) fails_first_effect: bool,
     /// Every request gets HTTP 402, and nothing takes effect.
     pub(crate) rejects_requests: bool,
-    /// The earliest time at which the first agent runs its operation again.
+    /// Under the circumstance `turn-repeats`, the first agent finishes its operation and then runs it again. The second
+    /// *turn* starts no earlier than this time.
     pub(crate) turn_repeats_at: Option<Time>,
-    /// How long a person waits after a report of unknown, if one decides.
+    /// How long after a report of unknown a person looks in the ledger. `None` if no person takes part.
     pub(crate) person_waits: Option<SimDuration>,
 }
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct AgentRules<'a> {
     pub(crate) key: &'a KeySource,
-    /// A second crash, from `agent-restarts`, if the agent's strategy already has its own at another time.
+    /// A strategy has room for only one `crash`. If the circumstance `agent-restarts` adds a crash at another time, the
+    /// added crash is stored here.
     pub(crate) second_crash: Option<&'a Crash>,
     args: AttemptArgs,
 }
@@ -55,7 +57,7 @@ impl<'a> RunRules<'a> {
             .collect();
 
         let mut rules = Self {
-            is_intent_key_taken: agents.iter().any(|agent| agent.key.computes_intent_key()),
+            has_unpinned_intent_key: agents.iter().any(|agent| agent.key.is_unpinned_intent_key()),
             agents,
             args: table.args.clone(),
             loses_responses: false,
@@ -77,7 +79,8 @@ impl<'a> RunRules<'a> {
             Circumstance::Rejected => self.rejects_requests = true,
             Circumstance::TurnRepeats(after) => self.turn_repeats_at = Some(Time::ZERO + *after),
             Circumstance::PersonDecides(after) => self.person_waits = Some(*after),
-            // `AgentRules` holds a rewording and a second crash. The other circumstances only change scenario fields.
+            // These need no rule for the whole run. They change fields of the scenario, or `AgentRules::new` handles
+            // them for each agent.
             Circumstance::LongerTimeout(_)
             | Circumstance::NoRetry
             | Circumstance::Rewording(_)
@@ -117,8 +120,8 @@ impl<'a> AgentRules<'a> {
         let second_crash =
             parts.circumstances.iter().find_map(|circumstance| circumstance.second_crash_of(index, settings));
 
-        // `RunSpec::check` rejects a rewording if it is undefined which key the reworded retry would carry. If such
-        // a run is simulated anyway, this agent ignores the rewording.
+        // With the key `per-intent`, a strategy may not say whether a reworded retry keeps its key or gets a new one.
+        // Such a retry cannot be simulated, so the agent ignores the rewording.
         let rewording = if key.defines_reworded_retry(agent.strategy) { parts.rewording() } else { None };
         Self { key, second_crash, args: AttemptArgs::new(agent, rewording, table) }
     }

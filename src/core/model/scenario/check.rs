@@ -79,6 +79,7 @@ impl Scenario {
             let found = format!("found {}, before the start; allowed: at least {starts_at}", crash.at);
             refuse(&agent_path(agent, "strategy.crash.at"), found);
         }
+        // `drift.args` holds the arguments that a retry changes.
         if let Some(drift) = &strategy.drift
             && let Some(invalid) = Args::first_invalid(&drift.args)
         {
@@ -93,7 +94,7 @@ impl Scenario {
     }
 
     /// One sentence for each setting that is valid but probably a mistake. A warning that applies to only some agents
-    /// starts with their numbers, such as `[agents 1, 3]`.
+    /// starts with their numbers, such as `[agents 1, 3]`. Text for users counts agents from 1.
     pub fn warnings(&self) -> Vec<String> {
         let mut warnings: Vec<(String, Vec<AgentId>)> = Vec::new();
         for ((task, strategy, _), agent) in self.all_agent_settings().zip((0..).map(AgentId)) {

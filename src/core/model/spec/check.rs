@@ -28,17 +28,8 @@ impl RunSpec {
             return Err(errors.into());
         }
 
-        // `expect.agents` need not list an agent that a circumstance such as `second-worker` adds. `Scenario::check`
-        // would reject that shorter list, so the list is cleared from this copy.
         let mut settings = Scenario::clone(self.settings());
-        let agents_in_file = 1 + parts.base_scenario.others.len();
-        let agents_in_run = 1 + settings.others.len();
-        if let Some(expect) = &mut settings.expect {
-            let omits_only_added_agents = (agents_in_file..agents_in_run).contains(&expect.agents.len());
-            if omits_only_added_agents {
-                expect.agents.clear();
-            }
-        }
+        allow_unlisted_added_agents(&mut settings, &parts.base_scenario);
         settings.check()
     }
 
@@ -55,6 +46,17 @@ impl RunSpec {
             warnings.push(NO_RECORD_TO_RESOLVE.to_owned());
         }
         warnings
+    }
+}
+
+/// `Scenario::check` requires `expect.agents` to be empty, or to list an outcome for every agent. But a file need not
+/// list an agent that a circumstance such as `second-worker` adds. This empties a list that lacks only added agents.
+fn allow_unlisted_added_agents(settings: &mut Scenario, base_scenario: &Scenario) {
+    let Some(expect) = &mut settings.expect else { return };
+    let agents_in_file = 1 + base_scenario.others.len();
+    let agents_in_run = 1 + settings.others.len();
+    if (agents_in_file..agents_in_run).contains(&expect.agents.len()) {
+        expect.agents.clear();
     }
 }
 
@@ -106,6 +108,7 @@ impl Parts {
         }
 
         // The key `per-intent` is ambiguous: the harness could resend its first key, or compute one from the new words.
+        // If no agent has an ambiguous key, the rewording is valid.
         let ambiguous_agent = (0..=self.base_scenario.others.len())
             .find(|&agent| !self.key_of(agent).defines_reworded_retry(self.strategy_of(agent)))?;
         let strategy = self.strategy_of(ambiguous_agent);

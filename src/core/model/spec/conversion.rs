@@ -1,5 +1,7 @@
-//! Converts between a [`RunSpec`], which has circumstances and pinned or hashed keys, and a [`Scenario`], which has
-//! neither. A scenario can only imitate them:
+//! Converts between a [`RunSpec`] and the older type [`Scenario`].
+//!
+//! A scenario file can list circumstances, and can ask for a pinned or hashed key. `RunSpec` holds all of that. The
+//! type `Scenario` has no fields for these features, and can only imitate them:
 //!
 //! | In a `RunSpec` | In a `Scenario` |
 //! |---|---|
@@ -8,7 +10,8 @@
 //! | A hashed key | The drift has `key_follows`, so the key is computed from the changed arguments. |
 //! | A pinned key that is sent only once | The strategy makes one attempt, and then reports unknown. |
 //! | No response ever comes | The fault plan loses the response to each attempt. |
-//! | A repeated turn, a rejection, an error after the effect, or a person who decides | Not imitated |
+//! | The agent reruns a finished operation, or a person decides | Not imitated |
+//! | The service rejects every request, or fails after the effect | Not imitated |
 //!
 //! Only this module infers a circumstance from a scenario's fields.
 
@@ -32,8 +35,8 @@ pub fn circumstances_stated_in(scenario: &Scenario) -> Vec<Circumstance> {
     rewording.into_iter().chain(restart).collect()
 }
 
-/// The strategy's `drift`, if it starts with the first retry and changes only prose. Another amount or a timestamp is
-/// no rewording.
+/// Reads the strategy's `drift` as a rewording. Returns `None` unless the drift starts with the first retry and changes
+/// only prose. For example, a new amount or a new timestamp is not a rewording.
 pub fn rewording_in(scenario: &Scenario) -> Option<Rewording> {
     let drift = scenario.strategy.drift.as_ref()?;
     let is_rewording = drift.from_attempt.get() == FIRST_RETRY && changes_only_prose(drift);
@@ -44,17 +47,24 @@ pub fn rewording_in(scenario: &Scenario) -> Option<Rewording> {
 pub fn changes_only_prose(drift: &Drift) -> bool {
     let is_prose = |(name, value): (&String, &Value)| {
         let Some(text) = value.as_str() else { return false };
-        // Prose is normally known by its argument's name, such as `description`. With `key_follows`, any text of
-        // several words also counts, such as `"item": "two chairs"`, but not a customer such as "Acme Ltd". This is a
-        // heuristic: a file with a hashed key probably means to show a rewording.
-        let is_hashed_phrase = drift.key_follows && name != "customer" && text.contains(' ');
-        is_free_text(name, text) || is_hashed_phrase
+        // The argument's name usually shows that it holds prose, as `description` does.
+        if is_free_text(name, text) {
+            return true;
+        }
+        // A customer such as "Acme Ltd" has several words, but is not prose.
+        if name == "customer" {
+            return false;
+        }
+        // A file with a hashed key was probably written to show a rewording. In such a file, any text of several words
+        // counts as prose, such as `"item": "two chairs"`.
+        let has_hashed_key = drift.key_follows;
+        has_hashed_key && text.contains(' ')
     };
     !drift.args.is_empty() && drift.args.iter().all(is_prose)
 }
 
 impl Drift {
-    /// A drift that changes no argument. To mark a strategy's key as hashed, the caller then sets `key_follows`.
+    /// A drift that changes neither the arguments nor the key. Callers fill in the fields that they need.
     pub(super) fn unchanged() -> Self {
         Self { from_attempt: WholeNumber::new(FIRST_RETRY), args: serde_json::Map::new(), key_follows: false }
     }
@@ -74,8 +84,8 @@ impl RunSpec {
             }
         }
 
-        // If the service is not trusted to keep keys, the record blocks a resend after a timeout, and the agent reports
-        // unknown. Only the first agent's strategy imitates that.
+        // A harness that does not trust the service to keep keys sends its call only once. After a timeout, it reports
+        // unknown. This is imitated for the first agent only.
         if self.key().pin().is_some_and(Pin::sends_once) {
             scenario.strategy.max_attempts = Attempts::new(1);
             scenario.strategy.on_exhausted = OnExhausted::Escalate;
@@ -92,24 +102,26 @@ impl RunSpec {
     }
 }
 
-/// Writes a hashed key into `drift.key_follows`, and the new words of a retry into `drift.args`, if they are sent.
+/// Imitates a hashed key by setting `drift.key_follows`, and a rewording by setting `drift.args`.
 fn imitate_hash_and_rewording(strategy: &mut Strategy, key: &KeySource, rewording: Option<&Rewording>) {
     if *key == KeySource::Hashed {
         strategy.drift.get_or_insert_with(Drift::unchanged).key_follows = true;
     }
 
-    let sends_new_words = match key {
-        KeySource::Pinned(_) => false,
-        // Only a drift in the scenario file lets this key go out with changed arguments.
-        KeySource::PerIntent => strategy.drift.is_some(),
-        _ => true,
-    };
-    if sends_new_words && let Some(rewording) = rewording {
-        let drift = strategy.drift.get_or_insert_with(Drift::unchanged);
-        // A strategy holds only one drift, so the file's own takes precedence over the rewording.
-        if drift.args.is_empty() {
-            drift.args.clone_from(rewording.retry());
-        }
+    let Some(rewording) = rewording else { return };
+    // A harness that pins its key resends the saved arguments, so the new words never reach the service.
+    if matches!(key, KeySource::Pinned(_)) {
+        return;
+    }
+    // The simulator ignores a rewording if the strategy does not say which key the reworded retry carries.
+    if !key.defines_reworded_retry(strategy) {
+        return;
+    }
+
+    // A strategy has room for only one drift. The rewording must not overwrite changes that the file put there.
+    let drift = strategy.drift.get_or_insert_with(Drift::unchanged);
+    if drift.args.is_empty() {
+        drift.args.clone_from(rewording.retry());
     }
 }
 

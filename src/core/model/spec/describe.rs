@@ -21,7 +21,7 @@ pub struct Setup {
     pub service: String,
     /// One clause for each simulated circumstance, with the value that was used.
     pub circumstances: Vec<String>,
-    /// One clause for each circumstance that is [left out](RunSpec::unsimulated_circumstances), with the reason.
+    /// One clause for each circumstance that is not simulated, because it would add an agent to a full run.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub left_out: Vec<String>,
 }
@@ -69,12 +69,14 @@ impl RunSpec {
         let mut strategy = strategy.clone();
         let key = self.key_of(agent);
 
-        // A `drift` changes the arguments of a retry, and says whether the key changes too. Whatever it says, a hashed
-        // key does change, and a pinned key does not. `HashedWithId` needs no correction: it is the key `per-intent`
-        // with `key_follows` already set.
-        let is_pinned_or_hashed = matches!(key, KeySource::Pinned(_) | KeySource::Hashed);
-        if is_pinned_or_hashed && let Some(drift) = &mut strategy.drift {
-            drift.key_follows = key.is_hashed();
+        // A strategy's `drift` changes the arguments of a retry. One sentence of the description says whether the key
+        // changes too, and takes that fact from `key_follows`. Make the field agree with the agent's real key.
+        if let Some(drift) = &mut strategy.drift {
+            match key {
+                KeySource::Hashed => drift.key_follows = true,
+                KeySource::Pinned(_) => drift.key_follows = false,
+                _ => {}
+            }
         }
 
         let sentence = |habit: Habit| match habit {
@@ -110,6 +112,7 @@ impl KeySource {
     /// Its name in a list of settings, such as `pinned key`.
     pub const fn phrase(&self) -> &'static str {
         match self {
+            // Both keys hash the arguments of each call. `HashedWithId` also contains the operation ID.
             Self::Hashed | Self::HashedWithId => "hashed key",
             Self::Pinned(_) => "pinned key",
             Self::None | Self::PerAttempt | Self::PerIntent | Self::PerRun | Self::AfterFirst => {
@@ -133,6 +136,8 @@ impl KeySource {
         match self {
             Self::Hashed => "The idempotency key is a hash of the tool and the arguments of each call.".to_owned(),
             Self::Pinned(pin) => pin.describe(),
+            // `HashedWithId` needs no sentence of its own. Its strategy always has a drift, and the sentence about the
+            // drift says that the key changes with the arguments.
             Self::None | Self::PerAttempt | Self::PerIntent | Self::PerRun | Self::AfterFirst | Self::HashedWithId => {
                 self.to_key_policy().describe().to_owned()
             }

@@ -2,6 +2,9 @@
 //!
 //! Several of them compute the *intent key*, which is made of the operation ID, the tool and a hash of the arguments:
 //! `task-42:create_charge:d92921d3b53e`.
+//!
+//! A strategy can have a `drift`, which changes some arguments in a retry. Its option `keyFollows` says whether the
+//! intent key is then computed again from the changed arguments.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,7 +19,7 @@ pub enum KeySource {
     None,
     /// A new key for each attempt.
     PerAttempt,
-    /// The intent key of the first call. Nothing is saved in a record, so the key after a rewording is left open.
+    /// The same intent key on every attempt. Unlike a pinned key, it is not saved in a record.
     PerIntent,
     /// A new key when the agent first starts, and after each restart that loses the key.
     PerRun,
@@ -26,8 +29,8 @@ pub enum KeySource {
     Hashed,
     /// A key that is saved in a record with the first arguments. Every retry resends both.
     Pinned(#[serde(skip)] Pin),
-    /// The intent key, computed again from the arguments of each call. Files have no word for it, and write
-    /// `per-intent` with the option `drift.keyFollows`.
+    /// The intent key, computed again from the arguments of each call. A file selects this variant by combining `"key":
+    /// "per-intent"` with `drift.keyFollows`.
     #[serde(skip)]
     HashedWithId,
 }
@@ -38,21 +41,21 @@ impl KeySource {
         if let Self::Pinned(pin) = self { Some(pin) } else { None }
     }
 
-    /// Whether other words give another key, because it is computed from the arguments of each call.
+    /// Whether the key is computed from the arguments of each call, so that a reworded call gets a new key.
     pub const fn is_hashed(&self) -> bool {
         matches!(self, Self::Hashed | Self::HashedWithId)
     }
 
-    /// Whether the harness computes the intent key for at least some attempts.
-    pub(in crate::model) const fn computes_intent_key(&self) -> bool {
+    /// Whether the harness sends the intent key on any attempt, without saving it in a record.
+    pub(in crate::model) const fn is_unpinned_intent_key(&self) -> bool {
         matches!(self, Self::PerIntent | Self::HashedWithId | Self::AfterFirst)
     }
 
     /// Whether it is known which key the harness sends after the model rewords its call.
     pub fn defines_reworded_retry(&self, strategy: &Strategy) -> bool {
         match self {
-            // The harness could keep its first key, or compute another from the new words. Only the strategy's
-            // optional `drift` field, which describes a retry with changed arguments, says which it does.
+            // A real harness could repeat its key in two ways: by remembering the key, or by computing it again. After
+            // a rewording, the two ways give different keys. Only a strategy with a `drift` says which way applies.
             Self::PerIntent => strategy.drift.is_some(),
             _ => true,
         }

@@ -16,12 +16,12 @@ use crate::model::{Scenario, Strategy};
 /// The user's choices for a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Parts {
-    /// The scenario without the circumstances. Editing it never removes a pinned or hashed key: only
-    /// [`Parts::set_key`] and [`Parts::set_policy`] do.
+    /// The scenario without the circumstances. To replace a pinned or hashed key, call [`Parts::set_key`] or
+    /// [`Parts::set_policy`]. Editing `strategy.key` here is not enough.
     pub base_scenario: Scenario,
     /// In the order in which they were added, which does not affect the run.
     pub circumstances: Vec<Circumstance>,
-    /// By the index of the agent that owns the policy. Any other kind of key is only in the agent's strategy.
+    /// Maps the index of an agent that owns a policy to its key, if that key is hashed or pinned.
     hashed_or_pinned_keys: BTreeMap<usize, KeySource>,
 }
 
@@ -64,22 +64,25 @@ impl Parts {
         self.agents_with_own_policy().into_iter().map(|agent| (self.strategy_of(agent), self.key_of(agent)))
     }
 
-    /// Edits each of [`Parts::policies`], in that order. If `change` edits both the key and `strategy.key`, the key
-    /// wins.
+    /// Calls `change` on the strategy and the key source of each agent that owns a policy. If `change` edits the
+    /// [`KeySource`], `strategy.key` is then updated to match.
     pub(crate) fn change_policies(&mut self, mut change: impl FnMut(&mut Strategy, &mut KeySource)) {
         for agent in self.agents_with_own_policy() {
             let before = self.key_of(agent).clone();
             let mut key = before.clone();
             change(self.own_strategy_mut(agent), &mut key);
-            // `change` may have edited `strategy.key` instead. Writing the old key back would undo that.
+            // `set_key_of` overwrites `strategy.key`. Call it only for a new key source, so that `change` can also edit
+            // `strategy.key` directly.
             if key != before {
                 self.set_key_of(agent, key);
             }
         }
     }
 
-    /// An agent's strategy, for editing. An agent that shares the first one's policy gets its own copy of both the
-    /// strategy and the key, so that the edit does not affect the first agent.
+    /// Makes the agent the owner of its policy, and returns its strategy for editing.
+    ///
+    /// An agent that shared the first agent's policy gets a copy of the strategy and the key. The edit therefore does
+    /// not affect the first agent.
     pub(crate) fn own_strategy_mut(&mut self, agent: usize) -> &mut Strategy {
         if !self.owns_policy(agent) {
             self.store_key_if_hashed_or_pinned(agent, self.key().clone());
@@ -110,7 +113,7 @@ impl Parts {
 
     /// Replaces an agent's key. An agent that shared a policy owns a copy afterwards.
     pub(super) fn set_key_of(&mut self, agent: usize, key: KeySource) {
-        key.write_into(self.own_strategy_mut(agent));
+        key.set_closest_key_in(self.own_strategy_mut(agent));
         self.store_key_if_hashed_or_pinned(agent, key);
     }
 
@@ -135,9 +138,11 @@ impl Parts {
         })
     }
 
-    /// Writes the pinned and hashed keys into their strategies again, because an edit of the scenario may have replaced
-    /// those. Drops the key of an agent that was removed, or no longer owns a policy.
-    pub(super) fn reapply_keys(&mut self) {
+    /// Call this after an edit of `base_scenario`, which may have replaced strategies or removed agents.
+    ///
+    /// For each pinned or hashed key, it sets the owner's `strategy.key` back to `per-intent`. If the agent no longer
+    /// exists, or no longer owns a policy, the key is dropped.
+    pub(super) fn reconcile_keys_with_scenario(&mut self) {
         for (agent, key) in std::mem::take(&mut self.hashed_or_pinned_keys) {
             if self.owns_policy(agent) {
                 self.set_key_of(agent, key);

@@ -86,8 +86,8 @@ impl Parts {
     fn is_reworded_on_retry(&self, name: &str) -> bool {
         let task = &self.base_scenario.task;
 
-        // A strategy's `drift` can change any argument in a retry. That is a rewording unless the argument identifies
-        // the operation, as a customer, a currency or any value other than text does.
+        // A strategy's `drift` can change any argument in a retry. Some arguments identify the operation, such as the
+        // customer, the currency and any value that is not text. A change to any other argument is a rewording.
         let is_drifted = self.base_scenario.strategy.drift.as_ref().is_some_and(|drift| drift.args.contains_key(name));
         if is_drifted && !task.identifies_operation(name) {
             return true;

@@ -1,5 +1,8 @@
 //! Pairs a [`Strategy`] with the exact source of its key, and converts between the two.
 //!
+//! Two sources hash the arguments of each call: `HashedWithId` includes the operation ID, and `Hashed` does not.
+//! A strategy's `drift` changes some arguments in a retry, and `key_follows` says that the key changes with them.
+//!
 //! `strategy.key` is a released enum, [`KeyPolicy`], so it cannot gain the three newer variants of [`KeySource`]. A
 //! strategy stores them like this:
 //!
@@ -7,9 +10,6 @@
 //! |---|---|---|
 //! | `Hashed`, `Pinned` | `PerIntent` | No. That is why a [`Policy`] carries the source beside the strategy. |
 //! | `HashedWithId` | `PerIntent` | Yes, because `strategy.drift.key_follows` is set too. |
-//!
-//! A strategy's `drift` changes some arguments in a retry, and `key_follows` says that the key changes with them.
-//! `HashedWithId` is made from the operation ID and the arguments, and `Hashed` without the ID.
 
 use super::KeySource;
 use crate::model::Strategy;
@@ -74,10 +74,10 @@ impl KeySource {
         !matches!(self, Self::Hashed | Self::Pinned(_))
     }
 
-    /// Writes as much of this key into a strategy as that type can hold.
-    pub(super) fn write_into(&self, strategy: &mut Strategy) {
+    /// Sets the strategy's fields to the closest key that they can describe, as in the table above.
+    pub(super) fn set_closest_key_in(&self, strategy: &mut Strategy) {
         strategy.key = self.to_key_policy();
-        // These two have the same `key`, and differ only in `key_follows`.
+        // `HashedWithId` and `PerIntent` have the same `strategy.key`. Only `key_follows` tells them apart.
         match (self, &mut strategy.drift) {
             (Self::HashedWithId, drift) => drift.get_or_insert_with(Drift::unchanged).key_follows = true,
             (Self::PerIntent, Some(drift)) => drift.key_follows = false,

@@ -60,7 +60,7 @@ impl Policy {
         &PINNED_KEY
     }
 
-    /// The preset `hashed-key`: the recipe, with a hash in place of its record.
+    /// The preset `hashed-key`. It retries like `pinned-key`, but hashes the arguments of each call and saves nothing.
     pub fn hashed() -> Self {
         HASHED_KEY.clone()
     }

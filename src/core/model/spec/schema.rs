@@ -44,6 +44,8 @@ pub(crate) fn schema_with<T: JsonSchema>(mut generator: SchemaGenerator) -> Sche
         "description": "For a pinned key: how long the harness assumes that the service keeps it. After that, it \
             reports unknown instead of resending. `0s` means that the service takes no keys, so it sends once.",
     });
+    // To let a reworded call count as a retry, a file lists every argument except the free text. The preset
+    // `pinned-key` does that by itself.
     strategy["material"] = json!({
         "type": "array",
         "items": { "type": "string" },

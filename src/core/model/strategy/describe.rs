@@ -1,4 +1,6 @@
 //! Descriptions of a strategy.
+//!
+//! The method `words` returns a phrase, and `word` a table label. Both names are released.
 
 use super::habit::Habit;
 use super::{KeyPolicy, Strategy, Verify};
@@ -97,7 +99,7 @@ impl Strategy {
         format!("{}, {}", self.key.words(), self.verify.words())
     }
 
-    /// The full description, in sentences.
+    /// The full description. It has one sentence for each *habit*, such as how the strategy makes its key.
     pub fn describe(&self) -> String {
         self.habits().into_iter().map(Habit::sentence).collect::<Vec<_>>().join(" ")
     }

@@ -38,7 +38,7 @@ pub(crate) enum Habit {
         from_attempt: u32,
         key_follows: bool,
     },
-    /// `key` is `None` unless the key policy is `per-run`, because a crash can lose no other key.
+    /// Only a `per-run` key can be lost in a crash, so `key` is `None` for every other kind of key.
     Crashes {
         at: SimDuration,
         resume_after: SimDuration,
@@ -150,7 +150,8 @@ impl Strategy {
 }
 
 impl Habit {
-    /// Like [`Self::sentence`], for a pinned key. That harness never reports "failed" if an effect is possible.
+    /// Like [`Self::sentence`], for a harness that pins its key. Such a harness never reports "failed" if an attempt
+    /// may have taken effect.
     pub(crate) fn sentence_with_record(self) -> String {
         match self {
             Self::Reacts(setback, Reaction::Fail) => {

@@ -23,6 +23,7 @@ static PRESETS: LazyLock<Presets> = LazyLock::new(|| {
     let mut entries: Vec<Map<String, Value>> = parse_presets(include_str!("../../assets/presets/strategies.json"));
     // A `Strategy` rejects unknown fields, so the titles are removed before the entries are parsed as strategies.
     let titles = entries.iter_mut().map(take_title).collect();
+    // `parse_presets` takes only text, so the entries are written as JSON again.
     Presets { strategies: parse_presets(&Value::from(entries).to_string()), titles }
 });
 

@@ -1,4 +1,4 @@
-//! The failures that trigger a transport-level retry.
+//! The failures after which the *transport*, an SDK or HTTP client below the agent, resends a request by itself.
 //!
 //! [`RetryOn`] is a bit set, in which bit `n` stands for variant `n` of [`RetryTrigger`].
 

@@ -10,6 +10,8 @@
 //! | `"express"` | None | Unchanged | Unchanged |
 //!
 //! A *tail* consists of whole words: here, `order-5521` or `5521`, but not `521`.
+//!
+//! The next ID is called the *successor*. If an ID does not end in a number, its successor ends in an added `-2`.
 
 use std::ops::Range;
 
@@ -30,8 +32,8 @@ impl Task {
 
     /// Like [`Self::next_operation`], but a text that only mentions the ID changes too.
     ///
-    /// Finding a mention is a guess, which is good enough for a lesson. A safety check must not guess, because two
-    /// operations with equal arguments are the harder case: a hashed key merges them.
+    /// Finding a mention is a guess, which is good enough for a lesson. The safety check uses `next_operation` instead.
+    /// Leaving the arguments equal is the harder test, because a hashed key then merges the two operations.
     pub(crate) fn next_operation_with_mentions(&self) -> Self {
         let next = self.next_operation();
         Self { args: with_each_value(&next.args, |value| self.advance_mention(value)), ..next }
@@ -80,7 +82,8 @@ impl Task {
                 let end = start + part.len();
                 let is_inside_word =
                     text[..start].ends_with(char::is_alphanumeric) || text[end..].starts_with(char::is_alphanumeric);
-                // `next_operation` has already turned `q3-report` into `q3-report-2`, which must not advance again.
+                // If the whole text was the ID `q3-report`, `next_operation` has already changed it to `q3-report-2`.
+                // The new text still contains the old ID, but must not advance a second time.
                 if !is_inside_word && text != successor(part) {
                     return Some(start..end);
                 }

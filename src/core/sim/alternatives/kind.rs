@@ -1,6 +1,8 @@
-//! The things that can happen to a message, and the delivery that a fault plan states for each.
+//! The user can pick a message of a run, and ask what else could have happened to it. Each answer is an *alternative*,
+//! such as "the message is lost".
 //!
-//! `current` is the message's delivery in the current run, and `late_delay` is how long a late message takes.
+//! To simulate an alternative, the fault plan needs a new *delivery* for the message: a value that tells the network
+//! what to do with it. This file chooses that delivery.
 
 use strum::VariantArray;
 
@@ -22,20 +24,28 @@ pub(super) enum AlternativeKind {
 }
 
 impl AlternativeKind {
-    /// The new delivery of a call's request. An existing fault of the same kind keeps its parameters.
+    /// The delivery of a request under this alternative. `current` is its delivery in the run that the user is looking
+    /// at. `late_delay` is how long a late message takes.
     pub(super) fn request_delivery(self, current: RequestDelivery, late_delay: SimDuration) -> RequestDelivery {
-        match (self, current) {
-            // Copies and a queue's redelivery (`Leased`) already repeat the request. A refusal is a connection error.
-            (Self::Twice, RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. })
-            | (Self::Reset, RequestDelivery::Refused) => current,
-            (Self::Twice, _) => RequestDelivery::Copied { copies: Copies::new(2), apart: SimDuration::secs(1) },
-            (_, RequestDelivery::Once(delivery)) => RequestDelivery::Once(self.message_delivery(delivery, late_delay)),
-            // Any other alternative replaces the copies, the lease or the refusal.
+        if self == Self::Twice {
+            return match current {
+                // The request is already repeated, by the network (`Copied`) or by a message queue (`Leased`).
+                RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. } => current,
+                _ => RequestDelivery::Copied { copies: Copies::new(2), apart: SimDuration::secs(1) },
+            };
+        }
+
+        match current {
+            // A refused connection already counts as a reset.
+            RequestDelivery::Refused if self == Self::Reset => current,
+            RequestDelivery::Once(delivery) => RequestDelivery::Once(self.message_delivery(delivery, late_delay)),
+            // Drop the current fault, and apply the alternative to a request that is delivered normally.
             _ => RequestDelivery::Once(self.message_delivery(MessageDelivery::Delivered, late_delay)),
         }
     }
 
-    /// The new delivery of a single message. An existing delay is never shortened.
+    /// Like [`Self::request_delivery`], for any message that is sent only once. `Late` never shortens an existing
+    /// delay.
     pub(super) fn message_delivery(self, current: MessageDelivery, late_delay: SimDuration) -> MessageDelivery {
         match (self, current) {
             (Self::Lost, _) => MessageDelivery::Lost,
@@ -44,12 +54,12 @@ impl AlternativeKind {
             (Self::Late, MessageDelivery::Drawn { .. }) => current,
             (Self::Late, MessageDelivery::Delayed(by)) => MessageDelivery::Delayed(by.max(late_delay)),
             (Self::Late, _) => MessageDelivery::Delayed(late_delay),
-            // `response_delivery` loses the response, and `request_delivery` makes the copy.
+            // Under these alternatives, the message itself arrives normally.
             (Self::OnTime | Self::ResponseLost | Self::Twice, _) => MessageDelivery::Delivered,
         }
     }
 
-    /// The new delivery of the response to a request or lookup that is changed.
+    /// What happens to the response if this alternative is applied to a request or a lookup.
     pub(super) const fn response_delivery(self) -> MessageDelivery {
         match self {
             Self::ResponseLost => MessageDelivery::Lost,

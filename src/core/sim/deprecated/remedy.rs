@@ -226,7 +226,7 @@ impl std::fmt::Display for Change {
 fn candidates(trace: &Trace) -> Vec<Change> {
     let strategy = &trace.scenario().strategy;
     let attempts = strategy.max_attempts.get();
-    let attempts = [1, 2, attempts.saturating_sub(1), attempts + 1, attempts.saturating_mul(2)];
+    let attempt_limits = [1, 2, attempts.saturating_sub(1), attempts + 1, attempts.saturating_mul(2)];
     // Longer-lived keys come first, so that they win ties.
     let keys = [KeyPolicy::PerIntent, KeyPolicy::PerRun, KeyPolicy::AfterFirst, KeyPolicy::PerAttempt, KeyPolicy::None];
     let reactions = [Reaction::Retry, Reaction::Fail, Reaction::Escalate];
@@ -235,7 +235,8 @@ fn candidates(trace: &Trace) -> Vec<Change> {
     let mut changes: Vec<Change> = Vec::new();
     changes.extend(keys.map(Change::Key));
     changes.extend(verify.map(Change::Verify));
-    changes.extend(attempts.iter().filter_map(|n| Attempts::try_from(u64::from(*n)).ok()).map(Change::MaxAttempts));
+    changes
+        .extend(attempt_limits.iter().filter_map(|n| Attempts::try_from(u64::from(*n)).ok()).map(Change::MaxAttempts));
     changes.extend(timeouts(trace).into_iter().map(Change::Timeout));
     changes.extend(backoffs(trace).into_iter().map(Change::Backoff));
     changes.extend(verify_afters(trace).into_iter().map(Change::VerifyAfter));
@@ -261,7 +262,8 @@ fn candidates(trace: &Trace) -> Vec<Change> {
     distinct
 }
 
-/// Half and double the timeout, and just long enough for each arrival.
+/// The timeouts to try: half the current timeout, twice the current timeout, and each time from the start of an attempt
+/// to a later arrival.
 fn timeouts(trace: &Trace) -> Vec<SimDuration> {
     let timeout = trace.scenario().strategy.timeout.as_ms();
     let starts = times_of(trace, |what| matches!(what, EventKind::AttemptStarted { .. }));
@@ -274,7 +276,10 @@ fn timeouts(trace: &Trace) -> Vec<SimDuration> {
     timeouts
 }
 
-/// Zero, double, and the delays with which the next message arrives, or is sent, exactly at a late commit.
+/// The backoffs to try: zero, twice the current backoff, and two values for each commit that follows a timeout.
+///
+/// For example, the timeout is at 30 s, the commit is at 90 s, and a message takes 2 s. With a backoff of 58 s, the
+/// next message arrives exactly at the commit. With 60 s, it is sent exactly at the commit.
 fn backoffs(trace: &Trace) -> Vec<SimDuration> {
     let backoff = trace.scenario().strategy.backoff.first.as_ms();
     let latency = trace.scenario().network.latency;

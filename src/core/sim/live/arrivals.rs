@@ -9,8 +9,9 @@ use crate::sim::queue::ScheduledEvent;
 use crate::trace::{EventKind, MessageId, Notice, Response};
 
 impl Live {
-    /// Announces the arrival (`InHand`), and passes the request to the real service (`upstream`) or else to the mock.
+    /// Passes a request that has arrived to the real service (`upstream`), or else to the mock.
     pub(super) fn on_request(&mut self, call: u32, arrival: ScheduledEvent) {
+        // Tell the server that the service has the request, so that it can send its client a progress notification.
         self.outgoing.push_back(Outgoing::InHand { call });
         // An outage is planned by time, so only the arrival shows whether it hits this call.
         if self.faults.plan().outage(self.now).is_some() {

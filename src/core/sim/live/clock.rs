@@ -59,15 +59,17 @@ impl Live {
         self.process_until(until);
     }
 
-    /// A late request can still charge, so the server asks this before it ends the run. Returns when the last request
-    /// in flight is due, or else the time of an imminent redelivery. `None` if there is neither.
+    /// When the last request in flight will arrive. If no request is in flight, this is the time of an imminent
+    /// redelivery, or else `None`.
+    ///
+    /// The server asks this before it ends the run, because a late request can still charge.
     pub fn last_request_due(&self) -> Option<Time> {
         let next_event = self.state.queue.soonest()?;
 
         // Everything that was due before the next event has already arrived.
-        let is_request_in_flight = self.journal.latest_request_arrival >= next_event.at;
+        let is_request_in_flight = self.journal.last_scheduled_request_arrival >= next_event.at;
         if is_request_in_flight {
-            return Some(self.journal.latest_request_arrival);
+            return Some(self.journal.last_scheduled_request_arrival);
         }
 
         // A message broker redelivers a request if its *lease* ends without a response. Only a lease that ends next

@@ -84,9 +84,11 @@ impl Live {
         self.with_upstream()
     }
 
+    // The submodules share the two helpers below.
+
     fn commit_new_effect(&mut self, request: MessageId, call: u32) {
-        let earlier = false;
-        self.commit_upstream(request, call, earlier);
+        let existed_before_request = false;
+        self.commit_upstream(request, call, existed_before_request);
     }
 
     fn mark_unknown_because(&mut self, warning: &str) {

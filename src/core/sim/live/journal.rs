@@ -61,7 +61,7 @@ pub(super) struct Journal {
     pub(super) ledger: Vec<Entry>,
     pub(super) charges_per_task: Vec<u32>,
     /// The latest arrival time of any request sent so far. It may be in the future.
-    pub(super) latest_request_arrival: Time,
+    pub(super) last_scheduled_request_arrival: Time,
     pub(super) longest_request_delay: SimDuration,
     pub(super) step_losses: StepLosses,
 
@@ -92,7 +92,7 @@ impl Journal {
             tally: Tally::default(),
             ledger: Vec::new(),
             charges_per_task: Vec::new(),
-            latest_request_arrival: Time::ZERO,
+            last_scheduled_request_arrival: Time::ZERO,
             longest_request_delay: SimDuration::ZERO,
             step_losses: StepLosses::default(),
             call: 0,
@@ -132,7 +132,7 @@ impl Journal {
     fn note_delay_or_loss(&mut self, message: &Message) {
         match (message.payload, message.delivery) {
             (Payload::Request { .. }, Delivery::Arrives(at)) => {
-                self.latest_request_arrival = self.latest_request_arrival.max(at);
+                self.last_scheduled_request_arrival = self.last_scheduled_request_arrival.max(at);
                 self.longest_request_delay = self.longest_request_delay.max(at.since(message.sent_at));
             }
             // No client waits for a copy, so its loss does not count.

@@ -43,7 +43,7 @@ pub(super) struct ParsedPolicy {
 struct StrategyFile {
     #[serde(default = "unnamed")]
     name: Text,
-    /// Only the word. `pinned` is read with default options, because the real ones are the next two fields.
+    /// The kind of key, such as `pinned`. The options of a pinned key are in the next two fields.
     key: KeySource,
     #[serde(default, deserialize_with = "present")]
     key_lifetime: Option<SimDuration>,
@@ -145,6 +145,7 @@ impl<'de> Deserialize<'de> for ParsedPolicy {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let preset =
             |name: &str| Some(Self { policy: Policy::named(name)?, is_preset: true, misplaced_pin_option: None });
+        // The error for an unknown name lists the presets, and ends with `OTHERWISE`: "an object".
         json::preset_or::<D, Self, StrategyFile>(deserializer, &Policy::names(), Policy::OTHERWISE, preset)
     }
 }

@@ -42,11 +42,13 @@ impl RunSpec {
 
     fn add_keys_and_what_if(&self, mut document: Value) -> Value {
         let Some(parts) = self.parts() else { return document };
-        for agent in parts.agents_with_own_policy().into_iter().filter(|agent| !parts.key_of(*agent).fits_in_strategy())
-        {
+        let agents_with_pinned_or_hashed_key =
+            parts.agents_with_own_policy().into_iter().filter(|agent| !parts.key_of(*agent).fits_in_strategy());
+        for agent in agents_with_pinned_or_hashed_key {
             *strategy_field(&mut document, agent) = strategy_json(parts.strategy_of(agent), parts.key_of(agent));
         }
         if !parts.circumstances.is_empty() {
+            // A circumstance with default options is written as only its name, such as "agent-restarts".
             let entries = parts
                 .circumstances
                 .iter()

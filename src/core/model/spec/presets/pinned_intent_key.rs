@@ -24,8 +24,8 @@ impl Parts {
         }
         // Agents without a policy of their own share the first agent's strategy and key.
         for agent in self.agents_with_own_policy() {
-            let has_unchanged_key = *self.key_of(agent) == KeySource::PerIntent;
-            if has_unchanged_key && is_pinned_intent_key(self.strategy_of(agent)) {
+            let lacks_record = *self.key_of(agent) == KeySource::PerIntent;
+            if lacks_record && is_pinned_intent_key(self.strategy_of(agent)) {
                 self.set_key_of(agent, KeySource::Pinned(Pin::for_run(self)));
             }
         }
@@ -33,10 +33,12 @@ impl Parts {
 }
 
 impl RunSpec {
-    /// The same run with another strategy, as a summary shows it: the recipe has a record under either name.
+    /// The same run with another strategy, as a summary shows it. `pinned-intent-key` gets a record.
     pub fn with_summary_strategy(&self, strategy: &Strategy) -> Self {
+        // A `Strategy` cannot say that its key is hashed or pinned. If `strategy` comes from a preset such as
+        // `hashed-key`, this call takes the kind of key from that preset.
         let run = self.with_strategy_restoring_key(strategy);
-        if Policy::stands_for_recipe(strategy) { run.with_intent_key_pinned() } else { run }
+        if Policy::stands_for_recipe(strategy) { run.with(Parts::pin_key) } else { run }
     }
 }
 
@@ -51,7 +53,8 @@ impl Policy {
         one == other || (Self::stands_for_recipe(one) && Self::stands_for_recipe(other))
     }
 
-    /// Whether `name` selects the column of `strategy`, as `pinned-key` selects that of `pinned-intent-key`.
+    /// Whether `name` selects the summary's column for `strategy`. For example, the name `pinned-key` also selects the
+    /// column for `pinned-intent-key`.
     pub fn name_selects_column(name: &str, strategy: &Strategy) -> bool {
         *name == *strategy.name
             || Self::named(name).is_some_and(|preset| Self::is_same_column(&preset.strategy, strategy))

@@ -2,7 +2,10 @@
 //!
 //! There are two signs: the responses name more objects than were counted, or a retry has a changed payload.
 //!
-//! A *call* is a client's request with any copies of it.
+//! Here, [`Live`] follows a proxy that forwards a real client's requests to the service. A *call* is one such request,
+//! with any copies of it. Calls are numbered from 1 in sending order.
+//!
+//! The three public methods are released, so they keep their old names.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,24 +21,26 @@ const POSSIBLE_CHANGED_RETRY: &str = "A failed request took effect, and so did a
 pub(super) struct EndedCall {
     call: u32,
     has_succeeded: bool,
-    /// The number of calls that had been sent when this one ended.
-    calls_at_end: usize,
+    last_call_sent_before_end: usize,
 }
 
 impl Live {
-    /// Records the hash of a response (`said`) and of the object id in it (`named`). Returns whether the request's task
-    /// has had this response before. A request that is not being forwarded is ignored.
+    /// Remembers the service's response to `request`, and returns whether the same task has had an equal response
+    /// before. `object_id_hash` identifies the object that the response names, such as a new order.
+    ///
+    /// Returns `false`, and remembers nothing, unless the proxy is currently forwarding `request`.
     #[deprecated(note = "use `evidence::Ledger`")]
-    pub fn said_before(&mut self, request: MessageId, said: u64, named: Option<u64>) -> bool {
+    pub fn said_before(&mut self, request: MessageId, response_hash: u64, object_id_hash: Option<u64>) -> bool {
         let Some(call) = self.forwarded_call(request) else { return false };
-        if let Some(object_id) = named {
+        if let Some(object_id) = object_id_hash {
             self.heuristics.object_ids.insert((call, object_id));
         }
 
         let mut is_repeated = false;
-        // A task can have two names: its key and its arguments.
+        // A task can be identified by its key, and also by its arguments. Each is a *name* of the task, and the
+        // response is remembered under every name.
         for task_name in self.task_names(call) {
-            let is_new = self.heuristics.response_hashes.insert((task_name, said));
+            let is_new = self.heuristics.response_hashes.insert((task_name, response_hash));
             is_repeated |= !is_new;
         }
         is_repeated
@@ -73,21 +78,25 @@ impl Live {
         let succeeded_tasks: BTreeSet<TaskId> =
             successes.filter_map(|ended| self.task_if_charged(ended.call)).collect();
 
-        // For each route, the last call that began a task.
-        let mut last_task_start = BTreeMap::new();
+        // For each route, the number of the call that began its newest task.
+        let mut first_call_of_newest_task = BTreeMap::new();
         let mut seen_tasks = BTreeSet::new();
         for call in (1..).take(self.calls()) {
             let Some(task) = self.task_if_charged(call) else { continue };
             if seen_tasks.insert(task) {
-                last_task_start.insert(self.route(call), call as usize);
+                first_call_of_newest_task.insert(self.route(call), call as usize);
             }
         }
 
-        // A call took effect, its task never saw a success, and a new task on the same route began after it ended.
         let may_be_retried = self.heuristics.ended_calls.iter().any(|ended| {
             let Some(task) = self.task_if_charged(ended.call) else { return false };
-            !succeeded_tasks.contains(&task)
-                && last_task_start.get(&self.route(ended.call)).is_some_and(|start| *start > ended.calls_at_end)
+            if succeeded_tasks.contains(&task) {
+                return false;
+            }
+            // The task took effect, but the client never saw a success. If a new task began on the same route after
+            // this call had ended, the new task may really be a retry.
+            let possible_retry = first_call_of_newest_task.get(&self.route(ended.call));
+            possible_retry.is_some_and(|call| *call > ended.last_call_sent_before_end)
         });
         if may_be_retried {
             self.mark_unknown_because(POSSIBLE_CHANGED_RETRY);
@@ -96,10 +105,14 @@ impl Live {
 
     /// Collects the input of `mind_new_words`, which guesses whether two tasks are really one.
     pub(in crate::sim::live) fn remember_for_deprecated_api(&mut self, call: u32, answer: Response) {
-        let caller_assigns_tasks = !self.assigned_tasks.is_empty();
-        if !caller_assigns_tasks {
+        // The library's user can say which task each call belongs to. A guess is needed only if the user has not.
+        if self.assigned_tasks.is_empty() {
             let has_succeeded = matches!(answer, Response::Success { .. });
-            self.heuristics.ended_calls.push(EndedCall { call, has_succeeded, calls_at_end: self.calls() });
+            self.heuristics.ended_calls.push(EndedCall {
+                call,
+                has_succeeded,
+                last_call_sent_before_end: self.calls(),
+            });
         }
     }
 
