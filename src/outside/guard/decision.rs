@@ -10,11 +10,17 @@
 //! | has an unknown outcome | `Refuse` | `Withhold` |
 //! | has succeeded, and a retry has already got the result | `Forward` | `Forward` |
 //!
-//! Two calls are the *same operation* if their arguments are equal, apart from the idempotency key. With `--identity`,
-//! the user names the arguments that count, and says that each operation may run only once.
+//! To *withhold* a call is to answer it with a *warning* instead of sending it. A warning is an error that describes
+//! the earlier call to the model. If the model then tries again, its call is normally sent.
 //!
-//! Several clients share the journal of calls. A call that was made with other environment variables is *foreign*: it
-//! may be for another account.
+//! Two calls are the *same operation* if their arguments are equal, apart from the idempotency key. With `--identity`,
+//! the user names the arguments to compare, and says that each operation may run only once.
+//!
+//! All guards of a user share one journal of calls, so an earlier call may come from another client. Two clients can
+//! differ in two independent ways:
+//!
+//! - In their working *directory*. A call from another directory may belong to another project.
+//! - In their *environment* variables. A call with other variables is *foreign*, and may be for another account.
 
 mod doubt;
 mod forward;
@@ -27,14 +33,48 @@ pub(super) use self::doubt::{WithheldUntil, WithholdReason};
 pub(super) use self::sharing::AnswerDigests;
 use super::record::{CallId, Client, REPLAY_PERIOD, Record, State, Timestamp};
 
+/// What the new call has in common with an earlier one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Relation {
+    /// The same operation, from the same working directory.
+    SameOperation,
+    /// The same operation, from another working directory.
+    SameOperationElsewhere,
+    /// Other arguments, which may be a rewording, from the same working directory.
+    OtherArguments,
+}
+
+impl Relation {
+    pub(super) const fn is_repeat(self) -> bool {
+        matches!(self, Self::SameOperation | Self::SameOperationElsewhere)
+    }
+}
+
+/// Whether a repeat may receive the earlier call's result as its own.
+///
+/// Suppose that `create(a)` times out, and the client then sends `delete(a)` and `create(a)` again. The first call's
+/// "created" may no longer be true, so sharing is denied. The guard still finds out how the first call ends, and tells
+/// the model in a warning.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Sharing {
+    Allowed,
+    Denied,
+}
+
+impl Sharing {
+    const fn allowed_if(is_allowed: bool) -> Self {
+        if is_allowed { Self::Allowed } else { Self::Denied }
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Decision {
     /// Send the call as a new write. Usually both fields are `None`.
     Forward {
         /// An earlier call of the same operation that had no effect. The new call inherits its key.
         call_without_effect: Option<CallId>,
-        /// An earlier call of the same operation that returned a result such as "Still running". The model is polling,
-        /// so the new call inherits the record of its warnings, and further polls need none.
+        /// An earlier call of the same operation that returned a result such as "Still running", so the model is
+        /// polling. If the model has been warned at an earlier poll, it is not warned again.
         previous_poll: Option<CallId>,
     },
     /// Send the earlier call's arguments again, under its key.
@@ -43,10 +83,9 @@ pub(super) enum Decision {
     Join(CallId, Sharing),
     /// Return the stored result.
     Replay(CallId),
-    /// Answer that this call of the same operation has an unknown outcome, which a person must resolve.
+    /// Answer that the earlier call has an unknown outcome, and that a person must check whether it took effect.
     Refuse(CallId),
-    /// Do not send the call, but answer with a *warning* that describes these earlier calls to the model. Normally the
-    /// next try is then sent.
+    /// Answer with a warning about these earlier calls.
     Withhold(Vec<WithholdReason>),
     /// Decide again later.
     Wait,
@@ -60,7 +99,8 @@ pub(super) struct Case<'a> {
     pub(super) policy: Policy,
     /// Whether there is time to wait for the end of another call.
     pub(super) can_wait: bool,
-    /// The earlier call that this request has been waiting for, if it is decided a second time.
+    /// Normally `None`. If the new call has waited for an earlier call and could not use its result, the guard decides
+    /// a second time. This is then the id of that earlier call.
     pub(super) awaited_call: Option<CallId>,
 }
 
@@ -83,8 +123,8 @@ impl Case<'_> {
         let mut reasons = Vec::new();
         for earlier in earlier_calls {
             let Some(reason) = self.reason_to_withhold(earlier) else { continue };
-            // The running call's result may remove the doubt, or the warning can quote it. A result from another
-            // directory is never quoted.
+            // It helps to wait for a running call: its result may make the warning unnecessary, or the warning can
+            // quote the result. The exception is a call from another directory, whose result is never quoted.
             let is_worth_waiting =
                 earlier.state == State::Running && reason.relation != Relation::SameOperationElsewhere;
             if self.can_wait && is_worth_waiting {
@@ -102,8 +142,8 @@ impl Case<'_> {
     /// Returns `None` if the new call cannot be a retry of `earlier`.
     fn relation(&self, earlier: &EarlierCall) -> Option<Relation> {
         let record = &earlier.record;
-        // If a client in another environment still waits for its call or its background task, the new call is
-        // not its retry.
+        // A client in another environment that is still waiting for its result has no reason to retry, so the new call
+        // is someone else's. But with `--identity`, not even someone else may run the operation again.
         let is_in_progress = earlier.is_awaited && matches!(earlier.state, State::Running | State::BackgroundTask);
         if is_in_progress && !self.call.may_run_only_once() && self.is_foreign(record) {
             return None;
@@ -148,9 +188,10 @@ pub(super) struct NewCall {
     pub(super) operation: String,
     /// The digest of the `--identity` arguments.
     pub(super) identity: Option<String>,
-    /// The answers to the server's requests for input, as encoded [`AnswerDigests`].
+    /// A server can ask the user a question, such as "Confirm the payment?". The client then calls again with the
+    /// answer. This field holds any such answers, as encoded [`AnswerDigests`].
     pub(super) inputs: Option<String>,
-    /// The client's key or else `generated_key`, as JSON. `None` if the tool takes no key.
+    /// The idempotency key, as JSON. If the client gave none, this is `generated_key`. `None` if the tool takes no key.
     pub(super) key: Option<String>,
     /// A fresh key that the guard has generated.
     pub(super) generated_key: Option<String>,
@@ -193,44 +234,14 @@ impl EarlierCall {
     fn is_server_still_working(&self, now: Timestamp) -> bool {
         match self.state {
             State::Running => true,
-            // The guard learns only from the client's polls that a task has ended. So a task counts as running only
-            // while the client polls it, or while it is recent.
+            // The server has started a background job, and the client polls for its result. If the client stops
+            // polling, the guard never learns that the job has ended. So a job that nobody polls counts as running only
+            // for its first 10 minutes (`REPLAY_PERIOD`).
             State::BackgroundTask => {
                 let is_polled_or_recent = self.is_awaited || now < self.record.started_at + REPLAY_PERIOD;
                 is_polled_or_recent && !self.record.has_dead_background_task(now)
             }
             _ => false,
         }
-    }
-}
-
-/// Whether a call that joins or resends an earlier one may get its result. That is denied if, for example, another
-/// write may have undone the earlier call. The new call then still waits, but gets a warning.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Sharing {
-    Allowed,
-    Denied,
-}
-
-impl Sharing {
-    const fn allowed_if(is_allowed: bool) -> Self {
-        if is_allowed { Self::Allowed } else { Self::Denied }
-    }
-}
-
-/// What the new call has in common with an earlier one.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Relation {
-    /// The same operation, from the same working directory.
-    SameOperation,
-    /// The same operation, from another working directory.
-    SameOperationElsewhere,
-    /// Other arguments, which may be a rewording, from the same working directory.
-    OtherArguments,
-}
-
-impl Relation {
-    pub(super) const fn is_repeat(self) -> bool {
-        matches!(self, Self::SameOperation | Self::SameOperationElsewhere)
     }
 }

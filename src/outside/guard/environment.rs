@@ -28,8 +28,8 @@ impl Environment {
         variables.sort();
         let mut hasher = Sha256::new();
         for text in variables.iter().flat_map(|(name, value)| [name, value]) {
-            // Neither a name nor a value can contain this separator.
             hasher.update(text.as_encoded_bytes());
+            // A NUL byte is a safe separator, because neither a name nor a value can contain one.
             hasher.update([0]);
         }
         let digest = hasher.finalize().into();

@@ -131,19 +131,19 @@ impl Journal {
         Ok(())
     }
 
-    /// Deletes the expired records, and this guard's finished calls that had only one request.
+    /// Deletes the expired records, and this guard's finished calls that were never retried.
     ///
-    /// A finished call normally stays for [`BRIEF_RETENTION`], in case its client cancels late or a second request
-    /// waits for it. Neither can happen to these calls once this guard exits.
+    /// A finished call normally stays for [`BRIEF_RETENTION`], in case its client cancels late, or a retry through
+    /// another guard has yet to read the result. Neither can happen to an unretried call once its guard exits.
     pub(super) fn close(mut self) {
         if let Some(process) = self.process
             && self.open.is_some()
         {
             _ = self.access(Durability::SurvivesProcessCrash, |calls| {
                 calls.delete_expired(now())?;
-                // This spares the calls that are kept longer, such as one whose result the client has not seen.
+                // The cutoff spares the calls that are kept longer, such as one whose result the client has not seen.
                 let expiring_by = now() + BRIEF_RETENTION;
-                calls.delete_single_request_calls(process, expiring_by)
+                calls.delete_unretried_calls(process, expiring_by)
             });
         }
     }

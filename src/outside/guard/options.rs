@@ -1,4 +1,17 @@
-//! The options of a running guard.
+//! The command-line options of `retryscope guard`, a proxy that keeps an MCP client from repeating a tool call by
+//! accident. The doc comments in [`Options`] are the text of `--help`, and rely on these rules:
+//!
+//! - If the client has *seen* a call's result, an identical call is a new write. Otherwise it may be a retry.
+//! - Once a call has taken longer than `--client-timeout`, the guard expects a retry. If the result then arrives after
+//!   all, the guard assumes by default that the client sees it.
+//! - The guard *withholds* a call that may be a reworded retry: it replies with a warning, and sends the call only if
+//!   the client tries again. With `--strict`, a person must first check whether the earlier call took effect.
+//! - A call's outcome is *unknown* if nothing shows whether it took effect. Identical calls are then refused until a
+//!   person has checked.
+//! - A call is *stopped* if a person cancels it in the client.
+//!
+//! With `--identity create_issue=repo,title`, calls to `create_issue` with the same repository and title are one
+//! operation, which may run only once. If the tool returns an error, that operation's outcome counts as unknown.
 
 use std::ffi::OsString;
 
@@ -11,7 +24,7 @@ use super::decision::Policy;
 use super::error::{Error, ErrorKind};
 use super::record::{Client, SECOND};
 
-/// In microseconds, like all times in the guard.
+/// The guard measures time in microseconds, so this is 1,000.
 const MILLISECOND: i64 = SECOND / 1_000;
 /// Just under the TypeScript SDK's timeout of 60 s.
 const DEFAULT_CLIENT_TIMEOUT: i64 = 59 * SECOND;
@@ -89,7 +102,8 @@ impl Options {
             client,
             policy: Policy { trust_keys: self.trust_keys, is_strict: self.strict },
             client_timeout,
-            // The default timeout is only a guess, so the client may well read a reply that comes later.
+            // The default timeout is only a guess, so the client may well read a reply that comes later. The guard
+            // relies on that unless the user has stated the real timeout, or has passed `--strict`.
             trusts_late_replies: self.client_timeout.is_none() && !self.strict,
         }
     }

@@ -69,10 +69,12 @@ pub(super) fn revise_if_sdk_may_throw(outcome: Outcome, response: &Message, sche
     }
 }
 
-/// Predicts whether the TypeScript and Python SDKs accept the result, throw on it (`WrongShape`), or may do either
-/// (`SdkMayThrow`).
+/// Predicts whether the TypeScript and Python SDKs accept the result.
+///
+/// `WrongShape` means that the content lacks a field or a type that the tool's own schema promises. Every other flaw,
+/// including a violation of MCP's message format, is `SdkMayThrow`.
 fn conformance(result: &Value, schema: Option<&OutputSchema>) -> Conformance {
-    // This breaks MCP's own format. `WrongShape` is only for content that breaks the tool's schema.
+    // MCP requires a result to be an object.
     if !result.is_object() {
         return Conformance::SdkMayThrow;
     }
@@ -110,6 +112,10 @@ pub(super) fn is_unknown_task(response: &Message) -> bool {
 }
 
 /// Classifies the `reason` member of a `notifications/cancelled` message.
+///
+/// After a `Timeout`, the guard lets the call run on, so that a retry can get its result. `NoResult` and `Other` both
+/// suggest that a person has stopped the call. They differ if the guard has just replied: `NoResult` then shows that
+/// the client has discarded the reply, and `Other` does not.
 pub(super) fn cancellation_reason(reason: &Value) -> CancellationReason {
     let text = reason.as_str().unwrap_or_default().trim();
     let rule = reader::read(Input::ClientError(text), Call::default()).rule;

@@ -1,4 +1,5 @@
-//! The inputs and outputs of the coordinator, which takes each guarded request from its arrival to its reply.
+//! The types that two parts of the guard exchange. The *proxy* reads and writes the messages of the MCP client and
+//! server. The *coordinator* decides what to do with each request, and records that in a database, the *journal*.
 //!
 //! The client's *request* and its retries belong to one *call* in the journal, which numbers them as *attempts*. Each
 //! message to the server is a *send*.
@@ -7,13 +8,8 @@
 //! 2. The proxy passes the server's response back with that id, and gets an [`Action::Reply`].
 //! 3. The proxy writes the [`Answer`] to the client, and returns the [`Receipt`], which marks the result as seen.
 //!
-//! A *warning* is an error reply that tells the client that its request was not sent, because it may repeat an earlier
-//! call. A [`WithholdReason`] names that call, and its `withheld_until` says what would let the request through:
-//!
-//! - `Warned`: the client has read the warning. `WarnedAgain`: it has read a second one, as the first came too late.
-//! - `CallEnds`: the earlier call has ended.
-//! - `Resolved`: a person has said whether the earlier call took effect.
-//! - `Forever`: nothing, because the operation may run only once, and has run.
+//! If a request may be the retry of an earlier call, the guard can answer it with a *warning* instead of sending it. A
+//! warning is an error reply that describes the earlier call. Normally the client gets through if it tries again.
 
 use crate::guard::decision::{EarlierCall, Policy, Relation, WithheldUntil, WithholdReason};
 use crate::guard::record::{CallId, Change, Client, NEVER, Outcome, SECOND, State, Timestamp};
@@ -32,7 +28,8 @@ pub(in crate::guard) struct Settings {
     pub(in crate::guard) policy: Policy,
     /// In microseconds.
     pub(in crate::guard) client_timeout: i64,
-    /// Whether a reply after that timeout counts as seen, unless the client cancels it.
+    /// Whether to assume that the client still reads a reply that comes after `client_timeout`, as long as it has not
+    /// cancelled the request.
     pub(in crate::guard) trusts_late_replies: bool,
 }
 
@@ -66,20 +63,21 @@ pub(in crate::guard) struct TaskEnd {
     pub(in crate::guard) response: String,
 }
 
-/// The reason that a client gives for a cancellation. After the client's presumed timeout, all count as `Timeout`.
+/// The reason that a client gives when it cancels a request.
 ///
-/// | Reason | Before the guard's reply, it means | Just after the reply, it means |
-/// |---|---|---|
-/// | `Timeout` | The client gave up | The reply was dropped |
-/// | `NoResult` | A person pressed Stop | The reply was dropped |
-/// | `Other` | A person pressed Stop | Nothing |
+/// If the request has no reply yet, the guard uses the reason to tell a timeout from a person who has pressed Stop. If
+/// the guard has just replied, it uses the reason to tell whether the client has discarded that reply.
+///
+/// Some clients word a timeout like a Stop. So once `client_timeout` has passed, every reason counts as a timeout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::guard) enum CancellationReason {
-    /// The reason names a timeout or a broken connection.
+    /// The reason names a timeout or a broken connection. The client has given up, and has discarded any reply.
     Timeout,
-    /// The reason is missing, or is one that an SDK sends only if its caller got no result, such as "caller cancelled".
+    /// The reason is missing, or is a text such as "caller cancelled", which an SDK sends only if its caller got no
+    /// result. The guard assumes that a person has pressed Stop, and that the client has discarded any reply.
     NoResult,
-    /// Any other reason, such as `AbortError`.
+    /// Any other reason, such as `AbortError`. Before the reply, the guard assumes that a person has pressed Stop. Just
+    /// after the reply, it ignores the cancellation, because some clients cancel even a request whose reply they read.
     Other,
 }
 
@@ -105,8 +103,8 @@ pub(in crate::guard) struct Obstacle {
     /// How the two calls are related, and what must happen before the new one is sent.
     pub(in crate::guard) reason: WithholdReason,
     pub(in crate::guard) earlier: EarlierCall,
-    /// Whether the call was made with other environment variables, or by a version that did not record them. It may
-    /// then belong to another account, so its response is not quoted.
+    /// Whether the earlier call may have been made with other environment variables. The call may then belong to
+    /// another account, so the warning does not quote its response.
     pub(in crate::guard) is_from_other_environment: bool,
     /// The call's arguments and response. Each is empty unless the reply may quote it.
     pub(in crate::guard) payload: Payload,
@@ -114,10 +112,11 @@ pub(in crate::guard) struct Obstacle {
 
 impl Obstacle {
     /// Whether the guard can ask "Did this call take effect?" about the earlier call.
-    fn can_be_put_to_person(&self) -> bool {
+    fn can_ask_person(&self) -> bool {
         let needs_person =
             self.reason.withheld_until == WithheldUntil::Resolved && self.earlier.state == State::Unknown;
-        // The question quotes the call, and a call from another working directory is never quoted.
+        // The question would show the call's arguments. A call from another working directory may belong to another
+        // project, so its arguments are never shown.
         needs_person && self.reason.relation != Relation::SameOperationElsewhere
     }
 }
@@ -127,16 +126,18 @@ impl Obstacle {
 pub(in crate::guard) enum Answer {
     /// The server's response to this request.
     Response(String),
-    /// The server's response to the running call that this request joined.
+    /// The request waited for an identical call that was already running. This is the server's response to that call.
     Joined(CallLabel, String),
-    /// The stored response. A call that a person resolved has none.
+    /// The stored response to an identical earlier call. `None` if there is no response to replay, and a person has
+    /// confirmed that the call took effect.
     Replay(CallLabel, Option<String>),
     /// The request was sent, and no response will come.
     NoResponse(CallLabel),
-    /// The request was not sent, because it repeats a call whose outcome is unknown.
+    /// The request is certainly a repeat of a call whose outcome is unknown, and was not sent. A person must first
+    /// *resolve* that call, by saying whether it took effect.
     Refused(Box<Obstacle>),
-    /// The request gets a warning and is not sent, because it may repeat these calls. The latest call comes first.
-    /// Unlike a refusal, this needs a person only under `--strict` or `--identity`.
+    /// The request is possibly a retry of one of these calls, so it gets a warning, and was not sent. The latest call
+    /// comes first.
     Withheld(Vec<Obstacle>),
     /// The call that this request waited for was deleted from the journal before this process saw its result.
     Expired,
@@ -149,7 +150,7 @@ impl Answer {
     pub(in crate::guard) fn call_to_ask_about(&self) -> Option<&Obstacle> {
         match self {
             Self::Refused(obstacle) => Some(obstacle),
-            Self::Withheld(obstacles) => obstacles.iter().find(|obstacle| obstacle.can_be_put_to_person()),
+            Self::Withheld(obstacles) => obstacles.iter().find(|obstacle| obstacle.can_ask_person()),
             _ => None,
         }
     }
@@ -168,9 +169,14 @@ pub(in crate::guard) struct Receipt {
 pub(super) enum ClientLearns {
     /// The reply says nothing that the journal tracks. A refusal is an example.
     NothingToRecord,
-    /// The reply says that the call `target` ended in `state`. `attempt` is `None` for the latest. `target` names the
-    /// call by its id, or by that of its background task.
-    Result { target: Target, attempt: Option<u32>, state: State },
+    /// The reply says that a call has ended in `state`.
+    Result {
+        /// The call.
+        target: Target,
+        /// The number of the attempt that the reply answers. `None` selects the call's latest attempt.
+        attempt: Option<u32>,
+        state: State,
+    },
     /// The reply warns about these earlier calls.
     Warning(Vec<WithholdReason>),
 }
@@ -200,11 +206,13 @@ impl Receipt {
         }
     }
 
-    /// The journal update that marks a result as not seen. A warning is never taken back in this way: a client that
-    /// sends a cancellation after every reply would then be warned for ever.
+    /// The journal update for a reply that the client has discarded. It marks the result as not seen.
+    ///
+    /// A warning needs no update, and still counts as read. Some clients send a cancellation after every reply, and
+    /// they would otherwise be warned for ever.
     pub(super) fn update_if_lost(&self) -> Option<Update> {
         let ClientLearns::Result { target, attempt, .. } = &self.client_learns else { return None };
-        // `NEVER` leaves the overdue time unchanged.
+        // The server has already responded, so there is no need to set a time limit for its response.
         Some(Update::new(target.clone(), Change::ClientGaveUp { attempt: *attempt, overdue_at: NEVER }))
     }
 }

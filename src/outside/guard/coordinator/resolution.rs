@@ -26,7 +26,8 @@ impl<M: Clone> Coordinator<M> {
         subject: SendId,
         now: Timestamp,
     ) -> QuestionStatus {
-        // Even a read first commits any queued updates to the journal (`store`), so it must be durable.
+        // This only reads the journal (`store`). But every transaction first commits any updates that failed earlier,
+        // and those updates may need to survive a power loss.
         let status =
             self.transaction(store, Durability::SurvivesPowerLoss, |table| subject_status(table, subject, now));
         // If the journal cannot be read, the question stays open.
@@ -44,14 +45,14 @@ impl<M: Clone> Coordinator<M> {
         resolution: Resolution,
         now: Timestamp,
     ) -> Result<(), Answer> {
-        let status = self.transaction(store, Durability::SurvivesPowerLoss, |table| {
+        let status_before = self.transaction(store, Durability::SurvivesPowerLoss, |table| {
             let status = subject_status(table, subject, now)?;
             if status == QuestionStatus::Open {
                 table.update(&Update::of_call(subject.call, Change::Resolved(resolution)))?;
             }
             Ok(status)
         });
-        match status {
+        match status_before {
             Ok(QuestionStatus::Open | QuestionStatus::Settled) => Ok(()),
             Ok(QuestionStatus::CallDeleted) => Err(Answer::Expired),
             Err(error) => Err(Answer::Unavailable(error.to_string())),

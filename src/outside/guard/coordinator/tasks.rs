@@ -1,14 +1,20 @@
-//! Records what the client's own requests show about a call that returned a task handle.
+//! Records the progress of MCP's background jobs, as the client polls or cancels them.
 //!
-//! A *task* here is MCP's background job: the server returns its id (the handle), and the client polls for the result.
-//! While the journal of calls (`store`) fails, updates are queued in a *backlog*, except for polls, which are safe to
-//! drop.
+//! MCP calls such a job a *task*. The server answers a tool call with the task's id, and the client then polls for the
+//! result. The guard watches those polls, and updates the call's entry in its journal (`store`).
+//!
+//! If the journal cannot be written, as on a full disk, updates wait in a queue, the *backlog*.
 
 use std::mem::discriminant;
 
 use super::{ClientLearns, Coordinator, Receipt, TaskEnd};
 use crate::guard::record::{Change, Timestamp};
 use crate::guard::store::{Durability, Store, Target, Update};
+
+/// A call numbers the client's requests for it. This value selects the latest request, whatever its number.
+const LATEST_ATTEMPT: Option<u32> = None;
+/// A call also numbers the guard's messages to the server. This value selects the latest message.
+const LATEST_SEND: Option<u32> = None;
 
 impl<M: Clone> Coordinator<M> {
     /// Records that the client asked about a task, which is still running. `lifetime_micros` is how long the server
@@ -22,12 +28,14 @@ impl<M: Clone> Coordinator<M> {
     ) {
         let process = self.settings.client.process;
         let change = Change::TaskPolled { process, deadline: now + self.settings.client_timeout, lifetime_micros };
+        // Polls are frequent, and would flood the backlog. Dropping this update only makes the guard more cautious.
         self.commit_unless_backlogged(store, Update::new(self.task_target(task_id), change));
     }
 
     /// Records that the client no longer waits for a task.
     pub(in crate::guard) fn note_task_abandoned(&mut self, store: &mut impl Store, task_id: String, now: Timestamp) {
-        let change = Change::ClientGaveUp { attempt: None, overdue_at: self.settings.overdue_at(now) };
+        // If the task has no result by `overdue_at`, the call's outcome becomes unknown.
+        let change = Change::ClientGaveUp { attempt: LATEST_ATTEMPT, overdue_at: self.settings.overdue_at(now) };
         self.commit_or_queue_once(store, Update::new(self.task_target(task_id), change));
     }
 
@@ -53,11 +61,12 @@ impl<M: Clone> Coordinator<M> {
         arrived_at: Timestamp,
     ) -> Receipt {
         let target = self.task_target(task_id);
-        // `None` means the call's latest request from the client (`attempt`), or message to the server (`send`).
-        let client_learns = ClientLearns::Result { target: target.clone(), attempt: None, state: end.outcome.state() };
-        let change = Change::SendEnded { send: None, outcome: end.outcome };
+        let client_learns =
+            ClientLearns::Result { target: target.clone(), attempt: LATEST_ATTEMPT, state: end.outcome.state() };
+        let change = Change::SendEnded { send: LATEST_SEND, outcome: end.outcome };
         let update = Update { target, change, response: Some(end.response) };
-        // The client is about to get this result. A power loss would only make the call unknown, which is safe.
+        // There is no need to wait for the disk, because the client is about to get this result. If a power loss erased
+        // the update, the call's outcome would count as unknown, which cannot cause a duplicate.
         self.commit_or_queue(store, Durability::SurvivesProcessCrash, [update]);
         Receipt { request_id, deadline: arrived_at + self.settings.client_timeout, client_learns }
     }

@@ -26,8 +26,7 @@ pub(in crate::guard) struct WithholdReason {
 pub(in crate::guard) enum WithheldUntil {
     /// The client has had one warning.
     Warned,
-    /// The client has had a second warning. When the reply is prepared, this replaces `Warned` if the client has
-    /// presumably timed out, and so may not read the first.
+    /// The client has presumably timed out, and may never read this warning. So it must get a second warning first.
     WarnedAgain,
     /// The earlier call has ended.
     CallEnds,
@@ -53,12 +52,13 @@ impl Case<'_> {
         let record = &earlier.record;
         let is_confirmed_by_person = earlier.state == State::Applied;
 
-        // With `--identity`, a repeat is sent only if a person finds that the earlier call had no effect.
+        // With `--identity`, the user has said that each operation may run only once. A repeat is then sent only if a
+        // person finds that the earlier call had no effect.
         if relation.is_repeat() && self.call.may_run_only_once() {
             return Some(if is_confirmed_by_person { WithheldUntil::Forever } else { WithheldUntil::Resolved });
         }
 
-        // `--strict` replaces the warning with a person's check. After that check, the ordinary rules apply.
+        // With `--strict`, a warning is not enough: a person must check a call whose outcome is in doubt.
         let is_in_doubt = self.is_outcome_in_doubt(earlier, relation);
         if self.policy.is_strict && is_in_doubt && !is_confirmed_by_person {
             return Some(WithheldUntil::Resolved);
@@ -84,29 +84,38 @@ impl Case<'_> {
             return true;
         }
 
-        // "Error executing tool send" may hide a timeout, so a repeat is suspect however late it comes. Calls with
-        // other arguments are suspect only until the warning period is over.
+        // A vague reply, such as "Error executing tool send", may hide a timeout.
         if earlier.state.may_hide_timeout() {
-            let has_no_time_limit = record.warn_until.is_none();
-            return relation.is_repeat() || has_no_time_limit || self.is_in_warning_period(record);
+            // A repeat may be a retry, however late it comes.
+            if relation.is_repeat() {
+                return true;
+            }
+            // Other arguments count as a possible rewording only until the warning period ends. The period does not
+            // start until the reply has reached the client.
+            let has_period_started = record.warn_until.is_some();
+            return !has_period_started || self.is_in_warning_period(record);
         }
 
-        match record.seen_at {
-            // Without a result, the call is in doubt if the client ever gave up, or if no other request still waits.
-            None => record.client_may_have_given_up || !self.is_awaited_by_other_request(earlier),
-            // The client has the result now, but may have given up and made the new call before that.
-            Some(seen_at) => record.client_may_have_given_up && self.call.arrived_at < seen_at,
+        if let Some(seen_at) = record.seen_at {
+            // The client has the result now. But it may have given up, and made the new call, before the result came.
+            return record.client_may_have_given_up && self.call.arrived_at < seen_at;
         }
+        if record.client_may_have_given_up {
+            return true;
+        }
+        // The client has no result yet. That is normal while an earlier request is still waiting for it. If none is,
+        // as after a guard's crash, nobody is left to receive the result.
+        !self.is_awaited_by_other_request(earlier)
     }
 
     /// Whether a repeat needs a warning, even if the earlier call's outcome is not in doubt.
     fn repeat_needs_warning(&self, earlier: &Record) -> bool {
         if self.saw_result_before_new_call(earlier) {
-            self.is_in_warning_period(earlier)
-        } else {
-            // The result was still on its way, so the repeat may be a retry. But a client with other environment
-            // variables is taken to be someone else, who means a write of their own.
-            !self.is_foreign(earlier)
+            return self.is_in_warning_period(earlier);
         }
+        // The repeat came while the first request was still waiting for its result, so it may be an early retry.
+        // The exception is a *foreign* call, which was made with other environment variables. The guard then assumes
+        // two different clients, each of which wants its own write.
+        !self.is_foreign(earlier)
     }
 }

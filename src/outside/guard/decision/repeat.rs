@@ -1,14 +1,20 @@
-//! Decides on a *repeat*: a new call of the same operation as an earlier one, from the same working directory.
+//! Decides on a *repeat*: a new call of the same operation as an earlier one, from the same working directory. The
+//! first row that fits applies:
 //!
 //! | The earlier call | The repeat |
 //! |---|---|
 //! | has an unknown outcome, or runs with nobody waiting | is *resent* under the first key, with `--trust-keys` only |
-//! | has an unknown outcome, or is overdue | is *refused* until a person has checked |
+//! | has an unknown outcome, or its response is overdue | is *refused* until a person has checked |
 //! | is still running | *joins* it, and waits for its end |
+//! | has a result that is being delivered right now | *waits* until the delivery is recorded |
 //! | has a result that the client has not seen | gets a *replay* of that result |
 //!
-//! A *foreign* call was made with other environment variables, and so perhaps for another account. It can cause a
-//! refusal here, or a warning later, but is never joined, replayed or resent.
+//! To *share* is to give the earlier call's result to the repeat. That is not always allowed. After `create(a)` and
+//! `delete(a)`, the first "created" must not answer another `create(a)`. If sharing is denied, there is no replay. The
+//! repeat still joins or resends the call, but then gets a *warning*: an error that says how the earlier call ended.
+//!
+//! A *foreign* call was made with other environment variables, and so perhaps for another account. Only the row about
+//! refusal applies to a foreign call.
 
 use super::sharing::may_share;
 use super::{Case, Decision, EarlierCall, Sharing};
@@ -19,9 +25,6 @@ impl Case<'_> {
     /// then still need a warning.
     pub(super) fn decide_repeat(&self, earlier: &EarlierCall) -> Option<Decision> {
         let record = &earlier.record;
-        // To *share* is to give the earlier call's result to the repeat. That is forbidden if, for example, a later
-        // write may have undone the call, or if the call is foreign. A repeat that joins without sharing gets a warning
-        // at the call's end.
         let may_share = may_share(self.call, &self.client, earlier);
         let is_foreign = self.is_foreign(record);
 
@@ -30,7 +33,8 @@ impl Case<'_> {
         let is_running_unawaited = earlier.state == State::Running && !earlier.is_awaited;
         let can_resend = self.policy.trust_keys && !is_foreign && record.key.is_some() && self.call.key.is_some();
         if can_resend && (is_unknown || is_running_unawaited) {
-            // A client that repeats the key itself asks for the first call's result, and would get it without a guard.
+            // The two calls often have different keys, because the model or the guard makes up a new key each time. If
+            // the client has reused the first key, it is asking for the first result, so sharing is always allowed.
             let has_same_key = self.call.key == record.key;
             return Some(Decision::Resend(record.id, Sharing::allowed_if(may_share || has_same_key)));
         }
@@ -56,8 +60,8 @@ impl Case<'_> {
             return Some(Decision::Replay(record.id));
         }
 
-        // A client that has read a result, such as "email sent", and asks again wants a second write, unless
-        // `--identity` forbids one.
+        // A client that has read a result, such as "email sent", and asks again wants a second write. The exception is
+        // `--identity`, with which the user says that each operation may run only once.
         let means_new_write = self.saw_result_before_new_call(record) && !self.call.may_run_only_once();
         if !earlier.state.has_result() || means_new_write {
             return None;

@@ -1,8 +1,11 @@
-//! Decides whether the guard may *share* a result: answer a repeated tool call with the result of the earlier call.
+//! Decides whether the guard may *share* a result: reply to a repeated tool call with the result of the earlier call.
 //!
 //! A shared result tells the client that its write has happened, although the server has not run it for this call. If
 //! the client meant a new write, that write is lost without a sign. For example, "set on" times out but succeeds, and
 //! the client then sends "set off" and "set on". With the first call's result, it believes that the value is on.
+//!
+//! A server can also ask the user a question, such as "Confirm?". The client then repeats its call with the user's
+//! *answer*. A call that answers "no" must not get the result of a call that answered "yes".
 
 use super::{EarlierCall, NewCall};
 use crate::guard::record::{Client, Record};
@@ -16,7 +19,7 @@ pub(super) fn may_share(call: &NewCall, client: &Client, earlier: &EarlierCall) 
     if !is_same_request {
         return false;
     }
-    // The handle of a cancelled or expired task (MCP's background job) is of no use to the client.
+    // The result may be only the id of a background job. That id is of no use if the job was cancelled or has expired.
     if record.has_dead_background_task(call.arrived_at) {
         return false;
     }
@@ -24,31 +27,16 @@ pub(super) fn may_share(call: &NewCall, client: &Client, earlier: &EarlierCall) 
     if call.may_run_only_once() {
         return true;
     }
-    // The guard has already stopped one possible retry, and replied with a warning that quoted this result. A client
-    // that calls again despite that warning wants a new write.
+    // The client has already been shown this result, in the guard's warning about a possible retry. A client that calls
+    // again despite that warning wants a new write.
     if record.was_shown_in_warning {
         return false;
     }
 
-    match record.replay_until {
-        // Another write, such as "set off", may have undone the earlier call, so its result is outdated.
-        None => false,
-        // The result must be recent. Yesterday's backup must not answer today's request.
-        Some(until) => earlier.is_server_still_working(call.arrived_at) || call.arrived_at < until,
-    }
-}
-
-/// Whether the user's answers allow sharing. A call that answers "no" must not get the result of a "yes".
-fn has_no_conflicting_answers(call: &NewCall, record: &Record) -> bool {
-    let Some(new) = call.inputs.as_deref().map(AnswerDigests::parse) else {
-        // SDKs start a retry without the answers, and expect to be asked again.
-        return true;
-    };
-    let Some(earlier) = record.inputs.as_deref().map(AnswerDigests::parse) else { return false };
-
-    // With `--trust-keys`, the guard may have sent the earlier call a second time. The server then asks its question
-    // again with a new `requestState`, so equal answers are enough.
-    new.with_state == earlier.with_state || (record.is_resent && new.without_state == earlier.without_state)
+    // The guard clears `replay_until` when another write, such as "set off", may have undone the earlier call.
+    let Some(replay_until) = record.replay_until else { return false };
+    // The result must be recent, or still to come. Yesterday's backup must not stand in for today's.
+    earlier.is_server_still_working(call.arrived_at) || call.arrived_at < replay_until
 }
 
 /// The digests of a client's answers to a server's questions, such as "yes" to "Confirm?".
@@ -72,4 +60,20 @@ impl<'a> AnswerDigests<'a> {
         let (with_state, without_state) = encoded.split_once(' ').unwrap_or((encoded, ""));
         Self { with_state, without_state }
     }
+}
+
+/// Whether the user's answers in the two calls allow sharing.
+fn has_no_conflicting_answers(call: &NewCall, record: &Record) -> bool {
+    let Some(new) = call.inputs.as_deref().map(AnswerDigests::parse) else {
+        // SDKs start a retry without the answers, and expect to be asked again.
+        return true;
+    };
+    let Some(earlier) = record.inputs.as_deref().map(AnswerDigests::parse) else { return false };
+
+    if new.with_state == earlier.with_state {
+        return true;
+    }
+    // If the guard has sent the earlier call a second time, the server has asked its question again, with a new
+    // `requestState`. In that case, only the answers themselves must be equal.
+    record.is_resent && new.without_state == earlier.without_state
 }

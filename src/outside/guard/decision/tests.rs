@@ -45,6 +45,7 @@ fn client_of(database: &str) -> Client {
     }
 }
 
+/// The client that made call 7.
 fn client() -> Client {
     client_of("staging")
 }
@@ -71,7 +72,8 @@ fn seen(state: State) -> EarlierCall {
     with(unseen(state), |record| record.seen_at = Some(50))
 }
 
-/// A seen call whose reply invites a retry, as an error or a late success does. For a while, a repeat needs a warning.
+/// A call whose client has just seen a reply that invites a retry, such as an error. Such a reply starts a *warning
+/// period*, in which a repeat gets a warning.
 fn in_warning_period(state: State) -> EarlierCall {
     with(seen(state), |record| record.warn_until = Some(NOW + 1))
 }
@@ -150,7 +152,9 @@ fn a_seen_result_or_a_rejection_withholds_nothing() {
     expected.assert_after(&seen(State::Succeeded));
     expected.assert_after(&unseen(State::Rejected));
     expected.assert_after(&after_warning_period(State::Failed));
-    expected.assert_after(&seen(State::Failed));
+    // A later successful write removes an error's warning period, because it may have fixed the cause.
+    let error_without_warning_period = seen(State::Failed);
+    expected.assert_after(&error_without_warning_period);
 }
 
 #[test]
@@ -210,9 +214,9 @@ fn an_unseen_result_is_replayed() {
     };
     expected.assert_after(&unseen(State::Succeeded));
     expected.assert_after(&unseen(State::Failed));
-    // The result of a background task is its handle.
+    // The server has started a background job, which MCP calls a task. The result to replay is the job's id.
     expected.assert_after(&unseen(State::BackgroundTask));
-    // `inputs` are answers to the server's questions, which a retry may omit.
+    // In call 7, the user answered "yes" to a question from the server. A retry need not repeat that answer.
     expected.assert_after(&with(unseen(State::Succeeded), |it| it.inputs = Some("yes".into())));
 }
 
@@ -230,17 +234,18 @@ fn a_result_that_cannot_be_replayed_causes_a_warning() {
     expected.assert_after(&followed_by_write(State::Failed));
     expected.assert_after(&followed_by_write(State::Applied));
 
-    let expired_task = with(unseen(State::BackgroundTask), |it| it.task_expires_at = Some(NOW));
-    expected.assert_after(&expired_task);
-    let old_abandoned_task = with(too_old(State::BackgroundTask), |it| it.started_at = NOW - REPLAY_PERIOD);
-    expected.assert_after(&old_abandoned_task);
-    // A client that has read the result in a warning, and still calls again, means a new write.
+    let expired_job = with(unseen(State::BackgroundTask), |it| it.task_expires_at = Some(NOW));
+    expected.assert_after(&expired_job);
+    // A job that nobody polls counts as running for `REPLAY_PERIOD` after its start. This job is past that limit.
+    let old_abandoned_job = with(too_old(State::BackgroundTask), |it| it.started_at = NOW - REPLAY_PERIOD);
+    expected.assert_after(&old_abandoned_job);
+    // A result that a warning has quoted is never replayed. But this repeat has not had a warning of its own yet.
     let already_shown = with(unseen(State::Succeeded), |it| it.was_shown_in_warning = true);
     expected.assert_after(&already_shown);
 }
 
 #[test]
-fn a_repeat_of_an_outdated_task_is_withheld_until_the_task_ends() {
+fn a_repeat_of_an_outdated_background_job_is_withheld_until_the_job_ends() {
     let expected = Expected {
         repeat: withhold_until_end(),
         repeat_with_trusted_keys: withhold_until_end(),
@@ -275,8 +280,6 @@ fn after_its_warning_period_an_error_without_a_cause_affects_only_repeats() {
     expected.assert_after(&with(unseen(State::ErrorWithoutCause), |it| it.warn_until = Some(NOW)));
 }
 
-/// In the second case, both calls have the key "2". A client that repeats the key asks for the first result, so it gets
-/// even an outdated one.
 #[test]
 fn a_repeat_of_an_unknown_call_is_refused_or_resent() {
     let expected = Expected {
@@ -286,6 +289,7 @@ fn a_repeat_of_an_unknown_call_is_refused_or_resent() {
         repeat_elsewhere: warn_elsewhere(),
     };
     expected.assert_after(&unseen(State::Unknown));
+    // Here both calls have the key "2". A client that reuses its key is asking for the first result, even if outdated.
     expected.assert_after(&with(followed_by_write(State::Unknown), |it| it.key = Some("2".into())));
 }
 
@@ -327,11 +331,16 @@ fn another_environment_gets_every_refusal_and_warning_but_no_result() {
     }
 }
 
-/// A past warning about call 7, which its own client got for the operation "other".
-const WARNING: Warning =
-    Warning { process: FIRST_GUARD, directory: Some(1), is_repeat: false, has_other_environment: false, at: 50 };
-/// The same for the operation "same".
-const REPEAT_WARNING: Warning = Warning { is_repeat: true, ..WARNING };
+/// The note that `recipient` has requested `operation` in the past, and got a warning about call 7.
+fn warning_to(recipient: Client, operation: &str) -> Warning {
+    Warning {
+        process: recipient.process,
+        directory: Some(recipient.directory),
+        is_repeat: operation == "same",
+        has_other_environment: recipient.environment != client().environment,
+        at: 50,
+    }
+}
 
 /// Whether the new call is sent, after a person has stopped call 7 and the guard has given this warning.
 fn is_sent_after(warning: Warning, operation: &str, client: Client, policy: Policy) -> bool {
@@ -341,41 +350,44 @@ fn is_sent_after(warning: Warning, operation: &str, client: Client, policy: Poli
 
 #[test]
 fn a_warning_lets_later_calls_through_unless_the_guard_is_strict() {
-    assert!(is_sent_after(WARNING, "other", client(), DEFAULT));
-    assert!(!is_sent_after(WARNING, "other", client(), STRICT));
-    let after_new_call = Warning { at: NOW + 1, ..WARNING };
+    assert!(is_sent_after(warning_to(client(), "other"), "other", client(), DEFAULT));
+    assert!(!is_sent_after(warning_to(client(), "other"), "other", client(), STRICT));
+    let after_new_call = Warning { at: NOW + 1, ..warning_to(client(), "other") };
     assert!(!is_sent_after(after_new_call, "other", client(), DEFAULT));
 }
 
 #[test]
 fn a_repeat_needs_its_own_warning_which_lets_other_calls_through_too() {
-    assert!(!is_sent_after(WARNING, "same", client(), DEFAULT));
-    assert!(is_sent_after(REPEAT_WARNING, "same", client(), DEFAULT));
-    assert!(is_sent_after(REPEAT_WARNING, "other", client(), DEFAULT));
+    assert!(!is_sent_after(warning_to(client(), "other"), "same", client(), DEFAULT));
+    assert!(is_sent_after(warning_to(client(), "same"), "same", client(), DEFAULT));
+    assert!(is_sent_after(warning_to(client(), "same"), "other", client(), DEFAULT));
 }
 
 #[test]
 fn a_warned_client_is_recognised_by_its_guard_or_after_a_restart_by_its_directory() {
-    // Call 7's own guard is still running, so its client needs a warning from that guard.
-    let to_other_client = Warning { process: OTHER_GUARD, ..WARNING };
+    // The new call comes through the guard that sent call 7. A warning from any other guard went to someone else.
+    let to_other_client = warning_to(Client { process: OTHER_GUARD, ..client() }, "other");
     assert!(!is_sent_after(to_other_client, "other", client(), DEFAULT));
 
-    // Any other guard may be a restart, so its client is recognised by its directory.
+    // The new call comes through a new guard, so the client may have restarted. A warning then counts if it was given
+    // in the same working directory.
     let restarted = Client { process: RESTARTED_GUARD, ..client() };
-    assert!(is_sent_after(WARNING, "other", restarted, DEFAULT));
-    let to_other_directory = Warning { process: OTHER_GUARD, directory: Some(2), ..REPEAT_WARNING };
+    assert!(is_sent_after(warning_to(client(), "other"), "other", restarted, DEFAULT));
+    let to_other_directory = warning_to(Client { process: OTHER_GUARD, directory: 2, ..client() }, "same");
     assert!(!is_sent_after(to_other_directory, "same", restarted, DEFAULT));
 }
 
 #[test]
 fn a_warning_in_another_environment_counts_only_if_the_clients_environment_has_changed() {
-    let to_other_environment = Warning { process: OTHER_GUARD, has_other_environment: true, ..REPEAT_WARNING };
-    let in_first_environment = Client { process: RESTARTED_GUARD, ..client() };
-    assert!(!is_sent_after(to_other_environment, "same", in_first_environment, DEFAULT));
+    // Call 7 and the new call are both for staging, so a warning in production went to someone else.
+    let to_production = warning_to(Client { process: OTHER_GUARD, ..client_of("production") }, "same");
+    let in_staging = Client { process: RESTARTED_GUARD, ..client() };
+    assert!(!is_sent_after(to_production, "same", in_staging, DEFAULT));
 
-    // Some clients change a variable at each start, and would otherwise never get through.
+    // Some clients change a variable at each start. Call 7, the warning and the new call then have three different
+    // environments. The warning must count, or such a client would never get through.
     let in_third_environment = Client { process: RESTARTED_GUARD, ..client_of("changed again") };
-    assert!(is_sent_after(to_other_environment, "same", in_third_environment, DEFAULT));
+    assert!(is_sent_after(to_production, "same", in_third_environment, DEFAULT));
 }
 
 #[test]

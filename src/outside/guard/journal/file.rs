@@ -21,7 +21,7 @@ const UPGRADES: [(i64, &str); 3] = [
     (2, include_str!("upgrade-to-3.sql")),
     (3, include_str!("upgrade-to-4.sql")),
 ];
-/// `SQLite` would take some files that are shorter than its header for empty databases.
+/// The size of a database's header. `SQLite` may mistake a shorter file for an empty database.
 const HEADER_BYTES: u64 = 100;
 /// Saving a record uses a different `UPDATE` statement for each set of changed columns, so the cache must be large.
 const CACHED_STATEMENTS_MAX: usize = 64;

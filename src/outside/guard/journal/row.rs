@@ -6,15 +6,14 @@ use rusqlite::types::{FromSqlError, Value};
 use crate::guard::environment::Fingerprint;
 use crate::guard::record::{Record, Timestamp};
 
-/// The columns that [`values`] fills and [`read`] reads, in order. A query selects the id after them. Some have other
-/// names than their fields, such as `held_until` for `warn_until`, and `send` for `latest_send`.
+/// The columns that [`values`] fills and [`read`] reads, in order. A query selects the id after them.
 pub(super) const COLUMNS: &str = "tool, operation, identity, key, directory, state, is_strict, started_at, task, \
     sender, send, is_resent, overdue_at, waiter, attempt, deadline, was_abandoned, seen_at, held_until, replay_until, \
     warnings, environment_salt, environment_hash, inputs, has_failed_key, task_expires_at, was_shown, relevant_until, \
     expires_at";
 pub(super) const COLUMN_COUNT: usize = 29;
 
-/// The row of a record that is saved at `now`.
+/// The row of a record that is saved at `now`. A comment gives the column's name if it differs from the field's.
 pub(super) fn values(record: &Record, now: Timestamp) -> [Value; COLUMN_COUNT] {
     [
         record.tool.clone().into(),
@@ -25,26 +24,26 @@ pub(super) fn values(record: &Record, now: Timestamp) -> [Value; COLUMN_COUNT] {
         <&str>::from(record.state).to_owned().into(),
         record.is_strict.into(),
         record.started_at.into(),
-        record.task_id.clone().into(),
+        record.task_id.clone().into(), // task
         record.sender.into(),
-        record.latest_send.into(),
+        record.latest_send.into(), // send
         record.is_resent.into(),
         record.overdue_at.into(),
-        record.latest_attempt_process.into(),
-        record.latest_attempt.into(),
-        record.request_deadline.into(),
-        record.client_may_have_given_up.into(),
+        record.latest_attempt_process.into(),   // waiter
+        record.latest_attempt.into(),           // attempt
+        record.request_deadline.into(),         // deadline
+        record.client_may_have_given_up.into(), // was_abandoned
         record.seen_at.into(),
-        record.warn_until.into(),
+        record.warn_until.into(), // held_until
         record.replay_until.into(),
         serde_json::json!(record.warnings).to_string().into(),
         record.environment.map(|it| it.salt).into(),
         record.environment.map(|it| it.hash).into(),
         record.inputs.clone().into(),
-        record.has_key_failed_before.into(),
+        record.has_key_failed_before.into(), // has_failed_key
         record.task_expires_at.into(),
-        record.was_shown_in_warning.into(),
-        record.ignored_from().into(),
+        record.was_shown_in_warning.into(), // was_shown
+        record.ignored_from().into(),       // relevant_until
         record.expires_at(now).into(),
     ]
 }

@@ -84,8 +84,10 @@ fn is_path(command: &[String], index: usize) -> bool {
         return true;
     }
 
-    // A script may lack an extension, as in `node bin/server`. Later words are not looked up on the disk, because the
-    // server may create a file that one of them names, and must keep its identity afterwards.
+    // A script may lack an extension, as in `node bin/server`, so look for the first operand on the disk.
+    //
+    // Later words are not looked up. A word such as `data/cache` may name a file that the server creates. The word
+    // would then become a path after the first run, and the server's hash would change.
     is_first_operand && path.components().count() > 1 && path.exists()
 }
 
@@ -115,13 +117,13 @@ fn display_name(command: &[String]) -> String {
     // In `npx -y server`, the package follows `-y`.
     let mut parts = command.iter().map(String::as_str).filter(|word| *word != "-y");
     let program = parts.next();
-    let script = parts.next().filter(|word| is_safe_to_show(word) && !may_be_credential(word, command));
+    let script = parts.next().filter(|word| is_spelled_like_path_or_package(word) && !may_be_credential(word, command));
     let names = program.into_iter().chain(script).filter_map(|word| word.rsplit(['/', '\\']).next());
     names.collect::<Vec<_>>().join(" ")
 }
 
 /// Accepts a path or a package name, but not an option or a URL such as `postgres://me:s3cret@db`.
-fn is_safe_to_show(word: &str) -> bool {
+fn is_spelled_like_path_or_package(word: &str) -> bool {
     !word.starts_with('-') && word.chars().all(|c| c.is_alphanumeric() || "@/\\._- ".contains(c))
 }
 
@@ -166,7 +168,7 @@ mod tests {
         }
     }
 
-    /// The digest is stored, so it is part of the format.
+    /// Journals store the digest, so it must not change between releases.
     #[test]
     fn a_server_is_its_command_line_with_local_files_made_absolute() {
         for line in [

@@ -3,8 +3,9 @@
 //! A row holds a [`Record`], the server that it belongs to, and a [`Payload`]: the arguments and the response, which
 //! can be large and are loaded separately. [`Table`] documents most of the methods, and [`Record`] the columns.
 //!
-//! The column `held_until` stores [`Record::warn_until`], and `task` the ID of an MCP background job. Two columns are
-//! computed at each save: new calls ignore the row from `relevant_until`, and it is deleted at `expires_at`.
+//! The column `held_until` stores [`Record::warn_until`], and `task` stores the ID of an MCP background job. Two
+//! columns are computed at each save. After `relevant_until`, new calls ignore the row. At `expires_at`, the row is
+//! deleted.
 
 use rusqlite::types::{ToSql, Value, ValueRef};
 use rusqlite::{Connection, OptionalExtension as _, Params, Row, params, params_from_iter};
@@ -38,10 +39,11 @@ impl CallsTable<'_> {
         Ok(self.connection.execute("DELETE FROM calls WHERE expires_at <= ?", [now])?)
     }
 
-    /// Cleans up when the guard `process` exits. Deletes the calls that expire by `limit` anyway, and whose only
-    /// request came through that process (`waiter`), so that no other guard needs them.
-    pub(super) fn delete_single_request_calls(&self, process: ProcessId, limit: Timestamp) -> Result<()> {
-        self.execute("DELETE FROM calls WHERE expires_at <= ? AND waiter = ? AND attempt = 1", [limit, process])
+    /// Cleans up when the guard `process` exits. Deletes its calls that were never retried, and so are of no use to
+    /// other guards, if they are about to expire anyway. `expiring_by` is a few seconds from now.
+    pub(super) fn delete_unretried_calls(&self, process: ProcessId, expiring_by: Timestamp) -> Result<()> {
+        // `attempt` counts the client's requests for a call, and `waiter` is the guard that got the latest request.
+        self.execute("DELETE FROM calls WHERE expires_at <= ? AND waiter = ? AND attempt = 1", [expiring_by, process])
     }
 
     fn execute(&self, statement: &str, parameters: impl Params) -> Result<()> {

@@ -25,6 +25,8 @@ const SOURCE_BYTES_MAX: usize = 1024;
 const COMPILED_SIZE_LIMITS: [usize; 2] = [256 * 1024, 2 * 1024 * 1024];
 const NOT_ASCII: &str = r"[^\x00-\x7F]";
 
+struct NotPortable;
+
 /// A portable pattern.
 ///
 /// Our validator has no lookaheads, but those at the start, as in Zod's pattern for an email address, can be checked
@@ -96,15 +98,15 @@ impl Pattern {
     /// Parses a part without lookaheads, and notes the text that it disputes. `None` if it is not portable.
     fn parse_part(&mut self, source: &str) -> Option<Ast> {
         let tree = Parser::new().parse(source).ok()?;
-        self.check_node(&tree, source)?;
+        self.check_node(&tree, source).ok()?;
         Some(tree)
     }
 
-    /// Returns `None` if the node is not portable. Otherwise adds the text that it disputes to `self.disputed`.
-    fn check_node(&mut self, node: &Ast, source: &str) -> Option<()> {
+    /// Checks the node's syntax, and notes in `self.disputed` the strings on which the engines may disagree.
+    fn check_node(&mut self, node: &Ast, source: &str) -> Result<(), NotPortable> {
         match node {
             Ast::Empty(_) => {}
-            Ast::Flags(_) | Ast::ClassUnicode(_) => return None,
+            Ast::Flags(_) | Ast::ClassUnicode(_) => return Err(NotPortable),
             Ast::Literal(literal) => check_literal(literal)?,
             // `.` matches these line breaks in Python, but not in JavaScript.
             Ast::Dot(_) => self.dispute_text_matching(r"[\r\u2028\u2029]"),
@@ -114,14 +116,14 @@ impl Pattern {
                 // In Python, `$` also matches before a final newline.
                 AssertionKind::EndLine => self.dispute_text_matching(r"\n$"),
                 AssertionKind::WordBoundary => self.dispute_text_matching(NOT_ASCII),
-                _ => return None,
+                _ => return Err(NotPortable),
             },
             Ast::ClassBracketed(class) => {
-                let ClassSet::Item(item) = &class.kind else { return None };
+                let ClassSet::Item(item) = &class.kind else { return Err(NotPortable) };
                 let text = text_at(source, class.span);
                 // `--` can be a set difference in Rust. A leading `]` ends the class in JavaScript, but not in Python.
                 if text.contains("--") || text.starts_with("[]") || text.starts_with("[^]") {
-                    return None;
+                    return Err(NotPortable);
                 }
                 self.check_class_item(item)?;
             }
@@ -129,7 +131,7 @@ impl Pattern {
                 let has_space = text_at(source, repetition.op.span).contains(char::is_whitespace);
                 // `a{1, 2}` is a repetition only in Rust, and JavaScript rejects `a++` and `^*`.
                 if has_space || matches!(*repetition.ast, Ast::Repetition(_) | Ast::Assertion(_)) {
-                    return None;
+                    return Err(NotPortable);
                 }
                 self.check_node(&repetition.ast, source)?;
             }
@@ -137,28 +139,28 @@ impl Pattern {
                 let has_flags = group.flags().is_some_and(|flags| !flags.items.is_empty());
                 // Support for flags varies. A named group is `(?P<a>x)` in Python, but `(?<a>x)` in JavaScript.
                 if has_flags || matches!(group.kind, GroupKind::CaptureName { .. }) {
-                    return None;
+                    return Err(NotPortable);
                 }
                 self.check_node(&group.ast, source)?;
             }
             Ast::Alternation(choice) => choice.asts.iter().try_for_each(|part| self.check_node(part, source))?,
             Ast::Concat(sequence) => sequence.asts.iter().try_for_each(|part| self.check_node(part, source))?,
         }
-        Some(())
+        Ok(())
     }
 
-    /// `None` if this part of a `[...]` class is not portable.
-    fn check_class_item(&mut self, item: &ClassSetItem) -> Option<()> {
+    /// Checks one part of a `[...]` class.
+    fn check_class_item(&mut self, item: &ClassSetItem) -> Result<(), NotPortable> {
         match item {
             ClassSetItem::Literal(literal) => check_literal(literal)?,
             ClassSetItem::Range(range) => check_literal(&range.start).and(check_literal(&range.end))?,
             ClassSetItem::Perl(class) => self.dispute_perl_class(class),
             ClassSetItem::Union(union) => union.items.iter().try_for_each(|item| self.check_class_item(item))?,
             ClassSetItem::Empty(_) | ClassSetItem::Ascii(_) | ClassSetItem::Unicode(_) | ClassSetItem::Bracketed(_) => {
-                return None;
+                return Err(NotPortable);
             }
         }
-        Some(())
+        Ok(())
     }
 
     /// Disputes the characters that `\d`, `\s` or `\w` may match in only some engines.
@@ -184,11 +186,11 @@ fn compiled_bytes(expression: &str) -> Option<usize> {
     COMPILED_SIZE_LIMITS.into_iter().find(|bytes| RegexBuilder::new(&expression).size_limit(*bytes).build().is_ok())
 }
 
-/// `None` for an escape that Python or JavaScript lacks, such as `\u{E9}`.
-const fn check_literal(literal: &Literal) -> Option<()> {
+/// Rejects an escape that Python or JavaScript lacks, such as `\u{E9}`.
+const fn check_literal(literal: &Literal) -> Result<(), NotPortable> {
     match literal.kind {
-        LiteralKind::HexBrace(_) | LiteralKind::HexFixed(HexLiteralKind::UnicodeLong) => None,
-        _ => Some(()),
+        LiteralKind::HexBrace(_) | LiteralKind::HexFixed(HexLiteralKind::UnicodeLong) => Err(NotPortable),
+        _ => Ok(()),
     }
 }
 

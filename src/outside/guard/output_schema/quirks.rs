@@ -1,4 +1,5 @@
-//! Finds the cases in which the guard cannot predict whether a client accepts a tool's result.
+//! Finds the cases in which the guard cannot predict whether a client accepts a tool's result. The prediction matters
+//! because a model whose client rejects a result may retry a call that has succeeded.
 //!
 //! The client's MCP SDK checks the result against the tool's JSON Schema. The guard predicts that check with its own
 //! validator, but the two can disagree. For example, 2⁵³ + 1 exceeds a `maximum` of 2⁵³, yet JavaScript rounds it down
@@ -7,7 +8,7 @@
 use serde_json::{Value, json};
 
 use super::dialect::{Dialect, Draft};
-use super::validator::{LARGE_NUMBER, NO_WHOLE_FLOAT, SMALL_NUMBERS, has_large_number};
+use super::validator::{NO_WHOLE_FLOAT, SMALL_NUMBERS, TWO_TO_THE_53, has_large_number};
 
 /// The members of JavaScript's `Object.prototype`. Ajv, the TypeScript SDK's validator, finds them in every object.
 const INHERITED_MEMBERS: &str = "constructor hasOwnProperty isPrototypeOf propertyIsEnumerable toLocaleString toString \
@@ -31,7 +32,7 @@ pub(super) fn predictable_values(dialect: Dialect, keyword: &str, keyword_value:
             Some(json!({ "format": SMALL_NUMBERS }))
         }
         (_, "multipleOf") => {
-            let limit = LARGE_NUMBER.min(keyword_value.as_f64()? * QUOTIENT_MAX);
+            let limit = TWO_TO_THE_53.min(keyword_value.as_f64()? * QUOTIENT_MAX);
             Some(json!({ "exclusiveMinimum": -limit, "exclusiveMaximum": limit }))
         }
         // If the schema names `constructor`, the check is predictable only if the value has its own such member.

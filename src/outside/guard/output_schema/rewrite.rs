@@ -4,19 +4,24 @@
 //! says, in draft 2020-12, what the source means in one [`Dialect`]. Besides the SDKs' dialects there is the lenient
 //! *shape*, which keeps only the required fields and the types.
 //!
-//! The copy follows two rules:
+//! The source's own `$ref`s could make a validator loop for ever, so none of them survives. There are two rules:
 //!
-//! 1. Each `$ref` of the source is replaced with a copy of its target. A root that is only `{"$ref": "#"}` would make a
-//!    validator loop on one value. Here it reaches [`DEPTH_MAX`], and the rewrite fails.
-//! 2. A *child*, the schema of a member or an item, is copied only once, into a numbered definition. A cycle through a
-//!    child therefore works. It is safe, because each round goes one level deeper into a finite value.
+//! 1. A `$ref` in the source is replaced with `{"allOf": [a copy of its target]}`. For a schema that is only `{"$ref":
+//!    "#"}`, the copying would never end, so the rewrite fails at [`DEPTH_MAX`].
+//! 2. A *child* is the schema of an object's member or of an array's item. Each child is copied only once, into a
+//!    numbered definition, and its parent gets a new `$ref` to that definition. These new references may form a cycle.
+//!    That is safe, because each one takes the validator a level deeper into a finite value.
 //!
 //! For example, the linked list `{"properties": {"next": {"$ref": "#"}}}` becomes, in essence:
 //!
-//! | Definition | Source | Copy |
-//! |---|---|---|
-//! | 0 | The root | `{"properties": {"next": {"$ref": "#/$defs/1"}}}`, by rule 2 |
-//! | 1 | The child `next` | The same again, inside an `allOf`, by rule 1 |
+//! ```text
+//! "$defs": {
+//!     "0": {"properties": {"next": {"$ref": "#/$defs/1"}}},
+//!     "1": {"allOf": [{"properties": {"next": {"$ref": "#/$defs/1"}}}]}
+//! }
+//! ```
+//!
+//! Definition 0 is the root. Definition 1 is the child `next`, in which a copy of the root has replaced `"$ref": "#"`.
 
 mod keywords;
 mod schema_copy;
@@ -32,11 +37,11 @@ use super::validator::BoundedSchema;
 
 /// The validator's compile time grows with the square of the number of subschemas.
 const SUBSCHEMAS_MAX: usize = 4_000;
-/// For all copied names and literals, such as the values of an `enum`.
+/// The limit on the total size of the copied names and literals, such as the values of an `enum`.
 const TEXT_BYTES_MAX: usize = 1024 * 1024;
-/// How many schemas may be nested that apply to the same value.
+/// How deeply keywords such as `allOf` and `$ref` may be nested. The count starts again at each child.
 const DEPTH_MAX: usize = 16;
-/// For all compiled patterns. It allows 128 of the usual size.
+/// The limit on the total memory of the compiled regular expressions. It allows 128 of the usual size.
 const PATTERN_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// `None` if the schema exceeds a limit, or has a reference or a pattern that the dialect needs and we cannot use.
@@ -60,8 +65,8 @@ pub(super) fn rewrite(root: &Value, dialect: Dialect) -> Option<BoundedSchema> {
 struct Rewriter<'a> {
     root: &'a Value,
     dialect: Dialect,
-    /// Whether the failure of a copied part can make the whole valid, as under `not` or `oneOf`. The validator fails a
-    /// part that it cannot decide, and must know whether that is the cautious choice.
+    /// Whether the schema has a keyword such as `not`. If the validator cannot predict an SDK's verdict on a part, it
+    /// treats that part as invalid. Under `not`, this guess would make the whole valid, so a pass cannot be trusted.
     has_negation: bool,
 
     /// The root and the children found so far. The copy of the schema at index 1 is `#/$defs/1`.
@@ -124,7 +129,8 @@ impl<'a> Rewriter<'a> {
             }
         }
 
-        // The shape drops `patternProperties`. `additionalProperties` would then wrongly apply to the matching members.
+        // `additionalProperties` applies to the members that neither `properties` nor `patternProperties` covers. The
+        // shape dialect drops `patternProperties`, so `additionalProperties` would apply to too many members.
         if source.contains_key("patternProperties") && !copy.keywords.contains_key("patternProperties") {
             copy.keywords.remove("additionalProperties");
         }

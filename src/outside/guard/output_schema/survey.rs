@@ -28,8 +28,10 @@ const UNSUPPORTED_KEYWORDS: [&str; 7] = [
 
 pub(super) fn is_supported(schema: &Value, draft: Draft) -> bool {
     let mut survey = Survey { draft, subschema_count: 0, has_reference: false, has_inner_id: false };
+    // The validator `boon` checks the schema against its metaschema below, and would reject a `pattern` with a
+    // lookahead. So the survey checks each pattern itself, and removes it.
     let mut without_patterns = schema.clone();
-    if survey.check_and_strip_patterns(&mut without_patterns, 0).is_none() {
+    if survey.check_and_strip_patterns(&mut without_patterns, 0).is_err() {
         return false;
     }
 
@@ -37,6 +39,8 @@ pub(super) fn is_supported(schema: &Value, draft: Draft) -> bool {
     let has_moved_targets = survey.has_reference && survey.has_inner_id;
     !has_moved_targets && fits_metaschema(&without_patterns, draft)
 }
+
+struct Unsupported;
 
 struct Survey {
     draft: Draft,
@@ -47,15 +51,15 @@ struct Survey {
 }
 
 impl Survey {
-    /// Takes a schema or a list of schemas. `None` if a part is not supported.
-    fn check_and_strip_patterns(&mut self, schema: &mut Value, depth: usize) -> Option<()> {
+    /// Takes a schema or a list of schemas.
+    fn check_and_strip_patterns(&mut self, schema: &mut Value, depth: usize) -> Result<(), Unsupported> {
         self.subschema_count += 1;
         if depth > DEPTH_MAX || self.subschema_count > SUBSCHEMAS_MAX {
-            return None;
+            return Err(Unsupported);
         }
         let switches_draft = schema.get("$schema").is_some() && Draft::chosen_by_python(schema) != Some(self.draft);
         if switches_draft {
-            return None;
+            return Err(Unsupported);
         }
 
         match schema {
@@ -63,25 +67,24 @@ impl Survey {
                 schemas.iter_mut().try_for_each(|schema| self.check_and_strip_patterns(schema, depth))
             }
             Value::Object(keywords) => self.check_keywords(keywords, depth),
-            _ => Some(()),
+            _ => Ok(()),
         }
     }
 
-    fn check_keywords(&mut self, keywords: &mut Map<String, Value>, depth: usize) -> Option<()> {
+    fn check_keywords(&mut self, keywords: &mut Map<String, Value>, depth: usize) -> Result<(), Unsupported> {
         if UNSUPPORTED_KEYWORDS.iter().any(|keyword| keywords.contains_key(*keyword)) {
-            return None;
+            return Err(Unsupported);
         }
         self.has_reference |= keywords.contains_key("$ref");
         self.has_inner_id |= depth > 0 && (keywords.contains_key("$id") || keywords.contains_key("id"));
 
-        // `Pattern::parse` fails on syntax that the SDKs do not share. The pattern is removed, because the validator
-        // `boon` would reject its lookaheads when it checks the metaschema.
+        // `Pattern::parse` fails on syntax that the SDKs do not share.
         if let Some(pattern) = keywords.remove("pattern") {
-            Pattern::parse(pattern.as_str()?)?;
+            pattern.as_str().and_then(Pattern::parse).ok_or(Unsupported)?;
         }
         if let Some(members) = keywords.get("patternProperties") {
-            for pattern in members.as_object()?.keys() {
-                Pattern::parse(pattern)?;
+            for pattern in members.as_object().ok_or(Unsupported)?.keys() {
+                Pattern::parse(pattern).ok_or(Unsupported)?;
             }
         }
 
@@ -94,13 +97,13 @@ impl Survey {
                 }
                 // Schemas by name, as under `properties`.
                 Some(KeywordKind::Dependencies | KeywordKind::NamedChildSchemas) => {
-                    for member in value.as_object_mut()?.values_mut() {
+                    for member in value.as_object_mut().ok_or(Unsupported)?.values_mut() {
                         self.check_and_strip_patterns(member, depth + 1)?;
                     }
                 }
             }
         }
-        Some(())
+        Ok(())
     }
 }
 

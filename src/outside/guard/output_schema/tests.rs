@@ -1,3 +1,5 @@
+//! Tests the guard's prediction of whether a client accepts the content of a result, given the tool's output schema.
+//!
 //! Content is `BothSdksAccept` if neither MCP's TypeScript SDK nor its Python SDK throws on it, `WrongShape` if it
 //! lacks a required field or has a wrong type, and `SdkMayThrow` if an SDK may throw for another reason.
 
@@ -103,8 +105,8 @@ fn a_value_is_accepted_only_if_both_sdks_accept_it() {
         [{ "format": "byte" }, "YWI=", "a-b_"],
         [{ "format": "currency", "maxLength": 3 }, "EUR", "EURO"],
         [{ "anyOf": [{ "format": "date" }, { "format": "time" }] }, "10:00:00Z", "noon"],
-        // Formats do not apply to a number, so 1 fits only the second. Python ignores formats, so a string fits both,
-        // and `oneOf` allows only one.
+        // `oneOf` needs exactly one branch to fit. The number 1 fits only the second branch, since formats do not apply
+        // to numbers. The string fits both branches in Python, which ignores formats.
         [{ "oneOf": [{ "type": "string", "format": "date" }, { "format": "time" }] }, 1, "10:00:00Z"],
         [{ "$schema": DRAFT_7, "pattern": r"^(?!\.)(?=.*a)[a-z.]+$" }, "b.a", ".a"],
         // `\w` matches `é` only in Python.
@@ -126,6 +128,7 @@ fn a_value_is_accepted_only_if_both_sdks_accept_it() {
 
 #[test]
 fn a_schema_with_an_unusable_part_accepts_nothing_but_still_finds_a_wrong_shape() {
+    // The schemas refer to this listener's address, so that the test can prove that nothing is fetched.
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     listener.set_nonblocking(true).unwrap();
     let remote = format!("http://{}/schema.json", listener.local_addr().unwrap());

@@ -1,14 +1,17 @@
 //! Runs the JSON Schema validator `boon`, to predict whether an MCP SDK will accept a tool's result.
 //!
-//! `boon` lacks two things that this needs. Both are added as custom formats, because a format is the only place in
-//! which `boon` calls our code:
+//! `boon` never gets the tool's own schema. The module `rewrite` first makes a copy, and inserts the custom formats
+//! that this file defines. A format is the only place in which `boon` calls our code, so formats supply two features
+//! that `boon` lacks:
 //!
-//! - A deadline. Subschemas are wrapped in `{"if": {"format": "time-check"}, "then": ...}`, so they are skipped once
-//!   the time is up.
-//! - A third answer besides valid and invalid. For example, only some SDKs match `é` with `\w`, so the schema applies
-//!   [`undecidable`] to that string. The string fails, and a flag notes that this failure was a guess.
+//! - A deadline. The copy wraps its subschemas in `{"if": {"format": "time-check"}, "then": ...}`, so they are skipped
+//!   once the time is up.
+//! - A third answer besides valid and invalid. For example, only some SDKs match `é` with the pattern `\w`. So the copy
+//!   says "if the string is not ASCII, apply [`undecidable`]". That schema always fails, and sets a flag to note that
+//!   the failure was a guess.
 //!
-//! Three more formats are conditions that tell such values from the predictable ones.
+//! Three more formats detect values on which the SDKs may disagree: large numbers, whole numbers that are written like
+//! `1.0`, and some regular expressions.
 
 use std::cell::Cell;
 use std::error::Error;
@@ -24,19 +27,18 @@ pub(super) const TIME_CHECK: &str = "time-check";
 /// Fails for a value that [contains a large number](has_large_number).
 pub(super) const SMALL_NUMBERS: &str = "small-numbers";
 /// Fails for a whole number that is written like `1.0`.
-pub(super) const NO_WHOLE_FLOAT: &str = "plain-integer";
+pub(super) const NO_WHOLE_FLOAT: &str = "no-whole-float";
 /// Fails for a string that JavaScript may not accept as a regular expression.
 pub(super) const PORTABLE_PATTERN_FORMAT: &str = "portable-pattern";
 /// Always fails, and sets [`HAS_UNDECIDABLE_VALUE`].
-const UNDECIDABLE: &str = "doubt";
+const UNDECIDABLE: &str = "undecidable";
 
 /// From 2⁵³ on, JavaScript rounds integers, and Python does not.
-pub(super) const LARGE_NUMBER: f64 = 9_007_199_254_740_992.0;
-/// For one pass over the content. A result takes at most three: for the TypeScript SDK, for the Python SDK, and for
-/// fields and types.
+pub(super) const TWO_TO_THE_53: f64 = 9_007_199_254_740_992.0;
+/// The time limit of one call to [`Validator::validate`].
 const TIME_MAX: Duration = Duration::from_secs(1);
 
-// A format is a plain function pointer, so the state of the current pass has to live here.
+// A format is a plain function pointer, so the state of the current validation has to live here.
 thread_local! {
     static DEADLINE: Cell<Option<Instant>> = const { Cell::new(None) };
     static HAS_TIMED_OUT: Cell<bool> = const { Cell::new(false) };
@@ -144,7 +146,7 @@ pub(super) fn has_large_number(value: &Value) -> bool {
     match value {
         Value::Array(items) => items.iter().any(has_large_number),
         Value::Object(members) => members.values().any(has_large_number),
-        other => other.as_f64().is_some_and(|number| number.abs() >= LARGE_NUMBER),
+        other => other.as_f64().is_some_and(|number| number.abs() >= TWO_TO_THE_53),
     }
 }
 

@@ -1,10 +1,19 @@
-//! One state of the guard's model checker, and how each [`Event`] changes it.
+//! The guard's model checker is a test that tries every order of a few events. This file holds one state of that
+//! search, and applies an [`Event`] to it.
 //!
 //! A [`World`] plays the clients, the server and the person around real [`Coordinator`]s, which make the guards'
 //! decisions. It reports everything to an [`Observer`], which returns an error if a guard breaks a promise.
 //!
-//! For example, `Event::Request` makes *request* 0, a message from a client. The guard sends it, and the server runs
-//! the tool, which is *write* 0. The sent message is *flight* 0, until `Event::Respond` ends it.
+//! Five things are numbered. For example, a client asks for an email, times out and retries. Its guard runs with
+//! `--trust-keys`, and so passes the retry to the server under the first idempotency key:
+//!
+//! | Term | Meaning | The first try | The retry |
+//! |---|---|---|---|
+//! | Request | A message from a client to its guard | Request 0 | Request 1 |
+//! | Call | An entry in the journal, the guards' shared database | A new call | The same call |
+//! | Send | A message from a guard to the server | Send 1 of that call | Send 2 of that call |
+//! | Flight | A send that has no response yet | `flights[0]` | `flights[1]` |
+//! | Write | One execution of the tool | Write 0 | Still write 0, as the server knows the key |
 //!
 //! Some tests plant a bug, a [`Defect`], or give the guards the wrong options, to prove that the checker notices.
 
@@ -23,7 +32,8 @@ use crate::guard::record::{Change, Client, NEVER, Outcome, ProcessId, Resolution
 use crate::guard::store::{Table as _, Update};
 
 const CLIENT_TIMEOUT: i64 = 20 * SECOND;
-/// The guards start with the process ids 0 and 1, and a restart adds this number. So the second guard's id is odd.
+/// The guards start with the process ids 0 and 1, and a restart adds this number to the id. So `id % GUARD_COUNT` is
+/// always the guard's index.
 const GUARD_COUNT: ProcessId = 2;
 const ARGUMENTS: [&str; 2] = ["first", "reworded"];
 
@@ -45,9 +55,10 @@ struct Flight {
     is_resend: bool,
 }
 
-/// A request that cannot be sent until a person says whether an earlier write took effect.
+/// A form in which a guard asks a person, "Did the earlier call take effect?".
 #[derive(Clone, Hash)]
 struct Question {
+    /// The request that is blocked until the person answers.
     request: usize,
     /// The earlier send, and its write, about which the person is asked.
     subject: SendId,
@@ -79,7 +90,7 @@ impl Setup {
 }
 
 impl World {
-    /// The guards follow `actual`, and are held to the promises of `promised`.
+    /// The guards run with the options of `actual`, and the observer judges them by the options of `promised`.
     pub(super) fn new(promised: Setup, actual: Setup) -> Self {
         let journal = MemoryJournal { live_processes: [0, 1], defect: actual.defect, ..MemoryJournal::default() };
         let guards = journal.live_processes.map(|process| actual.start_guard(process));
@@ -107,7 +118,7 @@ impl World {
                 self.observer.stop(request);
                 self.cancel(request, CancellationReason::Other);
             }
-            // Enough time passes that a request stops waiting for the end of another.
+            // A guard delays a possible retry for a few seconds, in case the earlier call ends. That time is now up.
             Event::ReachWaitLimit => {
                 self.has_reached_wait_limit = true;
                 self.now += self.guards[0].settings.wait_max();
@@ -142,7 +153,8 @@ impl World {
             Event::ResolveInForm { request, resolution } => self.resolve_in_form(request, resolution)?,
         }
 
-        // `guard list` would ask a person to resolve every unknown call.
+        // A call with an unknown outcome needs a person's check. The observer fails the test if nothing, such as a
+        // timeout or a crash, justifies that work.
         let mut records = self.journal.calls.values().map(|stored| stored.record.clone());
         if records.any(|record| self.journal.with_current_state(record, self.now).state == State::Unknown) {
             self.observer.check_person_may_be_needed()?;
@@ -152,16 +164,19 @@ impl World {
 
     /// Clears what can no longer matter, so that more orders of events reach the same state.
     pub(super) fn normalise(&mut self) {
-        // No exploration lasts as long as the replay period, so it only matters whether a result may be replayed.
+        // A stored result may be replayed to a retry until `replay_until`. The simulated clock never gets that far, so
+        // the exact time makes no difference.
         for StoredCall { record, .. } in self.journal.calls.values_mut() {
             record.replay_until = record.replay_until.map(|_| NEVER);
         }
+        // A guard remembers an ended request only in case the client cancels it afterwards.
         for (index, request) in self.observer.requests.iter().enumerate() {
             if !request.status.can_be_cancelled() {
                 self.guards[request.guard].forget_ended_request(&index.to_string());
             }
         }
-        // After the last request, what the client knew matters only for the requests that still await a decision.
+        // The observer remembers what each client had been told before each request, in order to judge the guard's
+        // decision on it. Once all requests are made, those notes matter only for the requests that are undecided.
         if self.observer.requests.len() == self.setup.requests {
             let pending = self.guards.iter().flat_map(|guard| &guard.pending).map(|pending| pending.message);
             let undecided: Vec<_> = pending.chain(self.question.iter().map(|question| question.request)).collect();
@@ -170,8 +185,8 @@ impl World {
     }
 
     fn make_request(&mut self, guard: usize, arguments: usize) -> Checked {
-        // Responses, polls and crashes take no time, so that orders with the same result reach the same state.
-        // The request's own time lies strictly between the earlier events and the later ones.
+        // Advance the clock before and after the request, so that no other event has the same time. The guard compares
+        // times to tell whether a reply came before the request or after it.
         let made_at = self.now + 1;
         self.now = made_at + 1;
         let must_forward = self.observer.must_forward_at_once(guard, arguments);
@@ -185,7 +200,7 @@ impl World {
 
     fn submit(&mut self, index: usize) -> Option<Action<RequestIndex>> {
         let request = &self.observer.requests[index];
-        // The model writes a new key each time.
+        // Each request has its own idempotency key, as if a language model had made one up each time.
         let key = Some(index.to_string());
         let operation = ARGUMENTS[request.arguments].into();
         let call = NewCall { operation, key, arrived_at: request.made_at, ..NewCall::default() };
@@ -224,7 +239,7 @@ impl World {
             Response::AmbiguousError => Outcome::Unknown,
         };
         let text = self.observer.respond(write, response);
-        // `Defect::IgnoresEndedWrites` acts only while this flag is set.
+        // One of the planted bugs acts only while the journal records a response. This flag tells it when.
         self.journal.is_recording_response = true;
         let actions = self.guards[guard].finish_send(&mut self.journal, send_id, outcome, Some(&text), self.now);
         self.journal.is_recording_response = false;
@@ -249,18 +264,18 @@ impl World {
         for action in actions {
             match action {
                 Action::Send { message: request, send_id, key, .. } => {
-                    let earlier_writes = self.observer.writes.len();
+                    let write_count_before = self.observer.writes.len();
                     let write = self.observer.execute(request, send_id.call, key)?;
-                    self.flights.push(Flight { guard, send_id, write, is_resend: write < earlier_writes });
+                    self.flights.push(Flight { guard, send_id, write, is_resend: write < write_count_before });
                 }
                 Action::Reply { message: request, answer, mut receipt } => {
                     self.observer.reply(request, &answer)?;
-                    // The receipt says what the client learns from the reply. The guard records that once the receipt
-                    // is handed back through `note_reply_written`.
                     if self.setup.defect == Some(Defect::CountsLateWarning) && matches!(answer, Answer::Withheld(_)) {
-                        // Without a deadline, even a warning after the client's timeout seems to be in time.
+                        // The planted bug: the guard believes that the client has read this reply, even if the client
+                        // had already timed out.
                         receipt.deadline = NEVER;
                     }
+                    // Returning the receipt tells the guard that its reply has been written to the client.
                     self.guards[guard].note_reply_written(&mut self.journal, receipt, self.now);
                     self.check_repeat_gets_through(request, &answer)?;
                     self.ask_person_if_needed(request, &answer);
@@ -277,6 +292,8 @@ impl World {
         {
             let record = &obstacle.earlier.record;
             let subject = SendId { call: record.id, send_number: record.latest_send };
+            // If a person finds that a write had no effect, the guard reuses its call for the next identical request. A
+            // call can therefore have several writes, and the question is about the latest.
             let write = self.observer.writes.iter().rposition(|write| write.call == subject.call).unwrap();
             self.question = Some(Question { request, subject, write });
         }

@@ -3,15 +3,23 @@
 //! way, its [`Dialect`]. So the guard makes a copy that says in draft 2020-12 what the schema means to that SDK. This
 //! file copies the keywords, one at a time.
 //!
-//! Most keywords are copied as they are. These examples, for the TypeScript SDK, show the copy's three parts:
+//! For some values, the guard cannot predict the SDK's verdict. Such a value is *undecidable*. An example is a number
+//! above 2⁵³ under `multipleOf`, because JavaScript rounds it.
 //!
-//! | Source | Copy | Part of [`SchemaCopy`] |
+//! The copy, a [`SchemaCopy`], has three parts:
+//!
+//! - `keywords` holds ordinary keywords. Most are copied unchanged.
+//! - `all_of` holds further schemas that a value must fit.
+//! - `decidable_if` holds conditions. A value that fails one of them is undecidable.
+//!
+//! For example, for the TypeScript SDK:
+//!
+//! | Source | Part | What is added to that part |
 //! |---|---|---|
-//! | `"type": "string"` with `"nullable": true` | `"type": ["string", "null"]` | Its own keywords |
-//! | `"$ref": "#/$defs/id"` | The schema that it points to | `all_of`: further schemas that a value must fit |
-//! | `"multipleOf": 5` | The same, but only for numbers below 2⁵³, as JavaScript rounds larger ones | The limit goes into `decidable_if` |
-//!
-//! A value that fails `decidable_if` is *undecidable*: the guard cannot predict the SDK's verdict.
+//! | `"type": "string", "nullable": true` | `keywords` | `"type": ["string", "null"]` |
+//! | `"$ref": "#/$defs/id"` | `all_of` | A copy of the schema `id` |
+//! | `"multipleOf": 5` | `keywords` | `"multipleOf": 5` |
+//! | | `decidable_if` | `{"exclusiveMinimum": -2⁵³, "exclusiveMaximum": 2⁵³}` |
 //!
 //! [`Dialect::Shape`] belongs to no SDK. It finds plainly wrong results, by checking only required fields and types.
 
@@ -42,7 +50,8 @@ impl<'a> Rewriter<'a> {
         // OpenAPI's `nullable` is not part of JSON Schema, and the Python SDK ignores it.
         let is_nullable = schema["nullable"] == true && !matches!(self.dialect, Dialect::Python(_));
 
-        // The validator must know whether the schema has a keyword like `not`.
+        // The validator counts an undecidable value as failing, to be cautious. But under a keyword such as `not`, that
+        // failure can make the whole schema pass. `has_negation` tells the validator to distrust such a pass.
         self.has_negation |= can_pass_because_part_fails(keyword);
         // This adds limits such as the one for `multipleOf` in the table above.
         copy.decidable_if.extend(quirks::predictable_values(self.dialect, keyword, value));
@@ -50,7 +59,7 @@ impl<'a> Rewriter<'a> {
         match keyword {
             "$ref" | "$dynamicRef" | "$recursiveRef" => match self.resolve_reference(value) {
                 Some(target) => copy.all_of.push(self.copy_schema(target, depth + 1)?),
-                // The rest of the shape can still show a missing field or a wrong type.
+                // `Shape` skips a broken reference, because the other keywords can still reveal a wrong result.
                 None if is_shape => {}
                 None => return None,
             },
@@ -93,11 +102,12 @@ impl<'a> Rewriter<'a> {
         self.root.pointer(&pointer)
     }
 
-    /// The guard knows only the usual values of a format. The SDK may accept more, so any other value is undecidable. A
-    /// format that the SDK does not check is left out.
+    /// Copies a `format`, such as `email`. A format that the SDK does not check is left out.
     fn copy_format(&mut self, name: &str, copy: &mut SchemaCopy) {
         if let Some(accepted) = formats::accepted_values(name) {
-            // This has the purpose of `decidable_if`, but all uses of the format share one definition.
+            // The guard knows only the usual values of the format, and the SDK may accept more. So this definition
+            // passes the usual values, and reports any other as undecidable. It is stored under the format's name, so
+            // that it is compiled only once, however often the schema uses the format.
             self.named_definitions.insert(name.to_owned(), undecidable_unless(&accepted));
             copy.all_of.push(reference(name));
         }
@@ -123,8 +133,6 @@ impl<'a> Rewriter<'a> {
 }
 
 /// Whether the keyword can act as a negation. For example, `oneOf` passes only because all alternatives but one fail.
-/// The validator counts an undecidable part as failing, which is normally the cautious guess. Under these keywords that
-/// guess can cause a pass, so `has_negation` tells the validator to distrust such a pass.
 fn can_pass_because_part_fails(keyword: &str) -> bool {
     matches!(keyword, "not" | "oneOf" | "if" | "maxContains")
 }

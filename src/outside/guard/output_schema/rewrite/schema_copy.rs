@@ -1,11 +1,11 @@
 //! To predict whether a client's SDK accepts a tool's result, the guard validates the result against a copy of the
 //! tool's JSON schema. This file assembles that copy, with two additions that signal to our validator.
 //!
-//! - [`undecidable`] marks a value for which an SDK's verdict cannot be predicted.
+//! - [`undecidable`] is a schema that no value fits. It is applied if an SDK's verdict on a value cannot be predicted.
 //! - [`TIME_CHECK`] stops a slow validation. It is a custom format that fits every value until the validator's
 //!   deadline, and none afterwards.
 //!
-//! When a value fails either of them, a flag is set. The validator then reports `Undecided` if its verdict cannot be
+//! The validator notices if either addition rejects a value. It then reports `Undecided` if its verdict cannot be
 //! trusted.
 
 use serde_json::{Map, Value, json};

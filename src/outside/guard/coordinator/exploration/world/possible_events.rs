@@ -36,6 +36,8 @@ impl World {
             // 1. "Light on" times out, and "light off" follows.
             // 2. With `--trust-keys`, the guard takes a second "light on" for a retry, and sends the first one's key.
             // 3. The server replays its success, with the light still off. The guard must not pass that on.
+            //
+            // So the only further events to try are successful responses to such resends.
             let resends = (0..self.flights.len()).filter(|flight| self.flights[*flight].is_resend);
             events.extend(resends.map(|flight| Event::Respond { flight, response: Response::Success }));
         }
@@ -71,6 +73,7 @@ impl World {
     fn add_cancellations_and_timeouts(&self, events: &mut Vec<Event>) {
         let requests = &self.observer.requests;
         for request in (0..requests.len()).filter(|request| requests[*request].status.can_be_cancelled()) {
+            // Either the client cancels the request at its timeout, or its user does so by pressing Stop.
             events.extend([Event::CancelOnTimeout { request }, Event::PersonStops { request }]);
         }
         if self.now < CLIENT_TIMEOUT && requests.iter().any(|request| request.status == Status::Waiting) {

@@ -1,7 +1,12 @@
 //! The model checker's test that a warning does not block a client for ever.
 //!
-//! A guard *withholds* a possible retry, and answers with a warning that names earlier calls, its *obstacles*. Each
-//! obstacle says what must happen before the request is sent. If that is only `Warned`, trying again must be enough.
+//! If a request may be a retry, a guard *withholds* it: the client gets a warning, and nothing is sent to the server.
+//! The warning names earlier calls, its *obstacles*. Each obstacle says when a repeat of the request will be sent:
+//!
+//! | The obstacle says | Situation | First repeat | Second repeat |
+//! |---|---|---|---|
+//! | `WithheldUntil::Warned` | The warning came in time | Is sent | |
+//! | `WithheldUntil::WarnedAgain` | The client had timed out, and may have missed the warning | Is warned too | Is sent |
 
 use super::{ARGUMENTS, World};
 use crate::guard::coordinator::exploration::observer::Checked;
@@ -9,8 +14,7 @@ use crate::guard::coordinator::{Action, Answer};
 use crate::guard::decision::{NewCall, WithheldUntil};
 
 impl World {
-    /// A client that reads a warning and repeats its call gets through. A warning after the client's timeout may
-    /// have gone unread (`WarnedAgain`), so the first repeat is then warned too, and the second must get through.
+    /// If `answer` is a warning, repeats the request, and checks that the guard follows the table above.
     pub(super) fn check_repeat_gets_through(&self, request_index: usize, answer: &Answer) -> Checked {
         let Answer::Withheld(obstacles) = answer else { return Ok(()) };
         let all_withheld_until = |event| obstacles.iter().all(|obstacle| obstacle.reason.withheld_until == event);
@@ -19,7 +23,7 @@ impl World {
         } else if all_withheld_until(WithheldUntil::WarnedAgain) {
             2
         } else {
-            // Some obstacle needs a person, or the end of a call. One reply never mixes the two kinds above.
+            // Repeating is not enough here. A person must check an earlier call, or that call must end first.
             return Ok(());
         };
 
@@ -31,18 +35,21 @@ impl World {
             NewCall { operation: ARGUMENTS[request.arguments].into(), arrived_at: self.now, ..NewCall::default() };
         let mut still_blocking: Vec<_> = obstacles.iter().map(|obstacle| obstacle.reason.call).collect();
         for repeat in 1..=repeats_needed {
-            let Some(Action::Reply { answer: Answer::Withheld(again), receipt, .. }) =
-                guard.submit(&mut journal, "repeat".into(), request_index, call.clone(), self.now)
+            let request_id = "repeat".to_owned();
+            let Some(Action::Reply { answer: Answer::Withheld(new_obstacles), receipt, .. }) =
+                guard.submit(&mut journal, request_id, request_index, call.clone(), self.now)
             else {
                 // The repeat was not withheld.
                 return Ok(());
             };
-            // A call that was made while the first request waited may be a new reason for a warning. So only the calls
-            // that every warning so far has named count against the guard.
-            still_blocking.retain(|id| again.iter().any(|obstacle| obstacle.reason.call == *id));
+            // Suppose that the first warning named call 1, and that call 2 has been made since the original request. A
+            // warning about call 2 is news to the client, and is fine. Endless warnings about call 1 are the bug. So
+            // keep only the calls that every warning has named.
+            still_blocking.retain(|id| new_obstacles.iter().any(|obstacle| obstacle.reason.call == *id));
             if repeat == repeats_needed && !still_blocking.is_empty() {
                 return Err("a client was withheld again after it had read the warning");
             }
+            // Tell the guard that this warning has reached the client.
             guard.note_reply_written(&mut journal, receipt, self.now);
         }
         Ok(())
