@@ -52,7 +52,8 @@ pub fn run(program: &mut impl Program, choice: ThemeChoice) -> Result<u8, termin
 /// Like [`run`], for the walkthrough. Each new page redraws even the unchanged cells, and headlines are in double size
 /// if the terminal supports that.
 pub fn run_walkthrough(runtime: &mut Runtime, choice: ThemeChoice) -> Result<u8, terminal::Error> {
-    // If the user's strategy crashes or rewords its retry, the preset strategies do too.
+    // If the user's strategy crashes or rewords its retry, the preset strategies do too, so that the comparison is
+    // fair.
     runtime.app_mut().share_crash_and_rewording();
     runtime.app_mut().start_motion();
     terminal::run_with(runtime, choice, &Runtime::EXTENSIONS)
@@ -67,7 +68,7 @@ pub fn with_watched_spec(runtime: Runtime, file: &Path, read: fn(&Path) -> Resul
     runtime.with_file_reader(file, FileReader::Spec(read))
 }
 
-/// Plays the opening page and the moves of a game, as in a terminal.
+/// Turns on animation, so that the first page and the moves of a game play by themselves.
 pub fn start_motion(app: &mut App) {
     app.start_motion();
 }

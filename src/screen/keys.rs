@@ -119,8 +119,8 @@ pub(crate) fn digit(event: &KeyEvent) -> Option<char> {
 /// so that Caps Lock does no harm.
 fn table_name(event: &KeyEvent) -> Option<String> {
     let name = digit(event).map(String::from).or_else(|| pressed_name(event))?;
-    if let Some((replaced, _)) = GLOBAL_ALIASES.iter().find(|(_, alias)| *alias == name) {
-        return Some((*replaced).to_owned());
+    if let Some((main_key, _)) = GLOBAL_ALIASES.iter().find(|(_, alias)| *alias == name) {
+        return Some((*main_key).to_owned());
     }
     Some(match name.as_bytes() {
         [b'1'..=b'9'] => DIGITS.to_owned(),
@@ -131,7 +131,7 @@ fn table_name(event: &KeyEvent) -> Option<String> {
 
 /// The alias that a key has on every screen, for keyboards that lack the key, such as Ctrl-A for Home.
 fn global_alias(key: &str) -> Option<&'static str> {
-    GLOBAL_ALIASES.iter().find(|(replaced, _)| *replaced == key).map(|(_, alias)| *alias)
+    GLOBAL_ALIASES.iter().find(|(main_key, _)| *main_key == key).map(|(_, alias)| *alias)
 }
 
 /// The name of the pressed key on a Latin layout.
@@ -219,8 +219,8 @@ pub(crate) fn display_name(event: &KeyEvent, ascii: bool) -> Option<String> {
     }
 }
 
-/// A hint for a character key that is not bound in this context, naming a screen on which it does work. For example: `X
-/// does nothing here; on the Map tab: next x-axis parameter`.
+/// A hint for a character key that is not bound in this context. The hint names a screen on which the key works:
+/// `X does nothing here; on the Map tab: next x-axis parameter`.
 pub(crate) fn unbound_key_hint(context: Context, event: &KeyEvent) -> Option<String> {
     let KeyCode::Char(_) = event.code else { return None };
     let table_name = table_name(event)?;

@@ -171,14 +171,14 @@ impl App {
         self.lesson_or_quiz.go_to_first_page();
         let risk = Risk::ClearsVotes;
         self.prompt = Some(Prompt { command: Command::RestartLesson, confirmation: self.confirmation_for(risk) });
-        if self.lesson_or_quiz.has_answers() {
+        if self.lesson_or_quiz.has_any_vote() {
             self.show_hint(risk.question("Press Home again"));
         }
     }
 
     /// Clears all answers, which cannot be undone, and returns to the first page.
     pub(super) fn restart_lesson(&mut self) {
-        if self.lesson_or_quiz.has_answers() {
+        if self.lesson_or_quiz.has_any_vote() {
             self.show_hint("All answers cleared.");
         }
         self.lesson_or_quiz.restart();

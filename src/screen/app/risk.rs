@@ -1,7 +1,9 @@
 //! What a command could give away or discard. The app asks before it runs such a command.
 //!
-//! For example, Esc on an edited run shows "Press Esc again to leave and discard your edits." A *place* is an entry in
-//! the stack of open screens.
+//! For example, Esc on an edited run shows "Press Esc again to leave and discard your edits."
+//!
+//! The open screens form a stack, whose entries are called *places*. A quiz has three phases: the audience votes on
+//! every question, a results page shows the score, and only then are the right answers shown.
 
 use super::command::Command;
 use super::gate::Confirmation;
@@ -13,20 +15,20 @@ use crate::screens::reply::Target;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Risk {
-    /// It takes an open question off the screen, or shows more about it.
+    /// The command leaves a question that is still unanswered, or shows more about its run.
     RevealsRightAnswer,
-    /// It leaves a workshop's quiz, which keeps its votes.
+    /// The command leaves a workshop's quiz. The quiz keeps its votes.
     LeavesQuiz,
-    /// It leads from a quiz's results back to its questions.
+    /// The command leads from a quiz's results back to its questions.
     ReopensVote,
-    /// It closes a quiz outside a workshop, whose votes are kept nowhere else.
+    /// The command closes a quiz that is not part of a workshop. Such a quiz loses its votes.
     DiscardsQuiz,
     DiscardsEdits,
     DiscardsWorkshop,
     ClearsVotes,
     /// Autoplay restarts the lesson after its last page, which clears the votes.
     AutoplayClearsVotes,
-    /// It quits, and this is the warning.
+    /// The command quits the program. The text is the warning to show.
     Quits(&'static str),
 }
 
@@ -66,33 +68,34 @@ impl App {
         }
 
         let lesson = self.lesson_if_on_page()?;
-        if command.action() == Some(Action::Autoplay) && self.has_voting_audience() && lesson.has_answers() {
+        if command.action() == Some(Action::Autoplay) && self.has_voting_audience() && lesson.has_any_vote() {
             return Some(Risk::AutoplayClearsVotes);
         }
-        // A quiz shows its questions, its results, and only then the right answers. So the results page hides them too.
-        let hides_answer = lesson.is_taking_quiz() || (self.has_voting_audience() && lesson.has_open_question());
-        if hides_answer { self.risk_to_hidden_answer(lesson, command) } else { None }
+        // `is_taking_quiz` is true in the first two phases of a quiz: on the questions and on the results page.
+        let hides_right_answer = lesson.is_taking_quiz() || (self.has_voting_audience() && lesson.has_open_question());
+        if hides_right_answer { self.risk_to_hidden_answer(lesson, command) } else { None }
     }
 
     fn risk_of_closing_quiz(&self, command: Command) -> Option<Risk> {
         let quiz = &self.lesson_or_quiz;
         if quiz.workshop_quiz.is_none() {
-            let has_shown_every_answer = !quiz.is_taking_quiz() && quiz.is_at_end();
-            return (quiz.has_answers() && !has_shown_every_answer).then_some(Risk::DiscardsQuiz);
+            let has_shown_every_right_answer = !quiz.is_taking_quiz() && quiz.is_at_end();
+            return (quiz.has_any_vote() && !has_shown_every_right_answer).then_some(Risk::DiscardsQuiz);
         }
 
-        // A workshop's quiz keeps its votes, so ask only if leaving may be an accident. A choice from the menu is
-        // deliberate. Esc may come from a presenter's remote control, which has no key that reopens the quiz.
+        // A workshop's quiz keeps its votes, so ask only if leaving may be an accident.
         let may_be_accident = match command {
+            // A choice from the menu is deliberate.
             Command::Choose(_) => false,
+            // Esc may come from a presenter's remote control, which has no key that reopens the quiz.
             Command::Act(Action::Close) => true,
             _ => quiz.has_open_question(),
         };
         may_be_accident.then_some(Risk::LeavesQuiz)
     }
 
-    /// Every action is assumed to reveal the answer unless it is listed as safe, so that a newly added action asks
-    /// first.
+    /// The risk of a command while the right answer is still hidden. An action counts as risky unless it is listed as
+    /// safe, so a newly added action cannot reveal the answer by oversight.
     fn risk_to_hidden_answer(&self, lesson: &LessonState, command: Command) -> Option<Risk> {
         let action = match command {
             Command::Act(action) | Command::Choose(Target::Screen(action)) => action,
@@ -101,25 +104,30 @@ impl App {
         };
 
         let is_on_results = lesson.page().kind == PageKind::Results;
+        let are_notes_shown = self.notes;
         let is_safe = match action {
             Action::PageBack | Action::Chapter(Back) if is_on_results && self.has_voting_audience() => {
                 return Some(Risk::ReopensVote);
             }
-            // Turning the page is the intended way on. A quiz opens over the question, and returns to it afterwards.
+            // Turning the page is how the speaker reveals the answer on purpose.
+            // A quiz opens over the question, and returns to it afterwards.
             Action::PageForward | Action::PageBack | Action::Quiz | Action::QuizBefore | Action::QuizAfter => true,
-            // These are safe only while a quiz is being taken, because it has no answer pages to jump to yet.
+            // In a lesson, a jump may land after the answer. A quiz has no answer pages to land on yet.
             Action::Chapter(Forward | Back) | Action::FirstPage | Action::End => lesson.is_taking_quiz(),
             // The key that opens the lesson is safe if the lesson is already open.
             Action::Lesson => self.is_on_screen_of(action),
-            // The speaker's note may state the answer. Hiding it is safe, and so is a page without one.
-            Action::Notes => self.notes || lesson.note().is_none(),
+            // This action shows or hides the speaker's note, which may state the answer.
+            Action::Notes => are_notes_shown || lesson.note().is_none(),
             _ => action.keeps_answer_hidden(),
         };
         if is_safe { None } else { Some(Risk::RevealsRightAnswer) }
     }
 
-    /// Which second press confirms the prompt: any press, any but the repeat of a held key, or only one after a pause
-    /// for reading. Only a press that would disturb the vote of an audience needs the pause.
+    /// How the user must press the key again in order to confirm:
+    ///
+    /// - `AnyPress`: in any way, even by holding the key down.
+    /// - `DoublePressOrPause`: with a separate press. Holding the key down does not count.
+    /// - `AfterPause`: only after enough time to read the prompt. This protects the vote of an audience.
     pub(super) fn confirmation_for(&self, risk: Risk) -> Confirmation {
         match risk {
             Risk::RevealsRightAnswer | Risk::LeavesQuiz | Risk::ReopensVote if self.has_voting_audience() => {

@@ -1,4 +1,4 @@
-//! The app's part in a room of seats.
+//! Whether this app runs alone, hosts a workshop, or is a player's seat.
 //!
 //! A *seat* is one browser's own instance of the app. It runs on the computer of the *host*, who presents.
 

@@ -1,4 +1,4 @@
-//! Connects each screen's module to the app. A [`View`] names a screen, and a new one needs an arm in each match here.
+//! Connects each screen's module to the app. A [`View`] names a screen. A new screen needs an arm in each match here.
 //!
 //! For example, the user presses `↓` on the Why screen, which is `View::Why`:
 //!
@@ -14,8 +14,8 @@
 //! | `analysis` | A field for each of several screens, such as `why`, or `cases` for the list of incidents |
 //! | `evidence` | The state of the Search screen and its Map tab |
 //!
-//! The last two names fit badly, but are released. So is `analysis.what_if`, which is set only while the What if screen
-//! lists the faults of one message instead of its questions.
+//! The "What if" screen has two modes. It normally lists questions, such as "What if the agent restarts?" The user can
+//! switch it to a list of the faults that one message could have. `analysis.what_if` is set only in that second mode.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -51,10 +51,11 @@ impl App {
         }
     }
 
-    /// Gives an action to a screen. Returns `None` if its state is missing, which happens only if a caller of the
-    /// library has set `App::screen` without that state.
+    /// Gives an action to a screen. Returns `None` if the screen's state is missing. That happens only if a caller of
+    /// the library switches screens by assigning to `App::screen`.
     pub(super) fn reply_of_view(&mut self, view: View, action: Action) -> Option<Reply> {
         let terminal_size = self.terminal_size_if_known();
+        // The open screens form a stack. `place_below` is the screen from which the current screen was opened.
         let clock_of_previous_screen = self.place_below().unwrap_or(&self.place).at;
         let Analysis { cases, why, what_if: message_faults, compare, edit, challenges, advising, .. } =
             &mut self.analysis;
@@ -117,11 +118,13 @@ impl App {
     /// The number of items that the digit keys select from.
     pub fn selectable_count(&self) -> usize {
         let Analysis { why, what_if: message_faults, compare, .. } = &self.analysis;
-        // Unlike `context_of_view`, this also tells apart popups, and the lesson's title page (`FirstPage`).
+        // Use the same key bindings as the hints in the footer. They belong to the open popup, or else to the screen.
         let listed = match self.context_for_hints() {
             Context::Question => Some(self.lesson_or_quiz.poll().option_count()),
+            // The digits pick a strategy. `FirstPage` is the lesson's title page.
             Context::Run | Context::Summary | Context::FirstPage => Some(self.place.grid.strategies.len()),
-            // Each advanced chapter of the lesson is one prepared answer.
+            // This popup lists the answers that the speaker has prepared for questions from the audience. The lesson
+            // stores each answer as an extra chapter, which it calls *advanced*.
             Context::PreparedAnswers => Some(self.lesson_or_quiz.advanced_chapters().len()),
             Context::Search | Context::Map => Some(Tab::SHOWN.len()),
             Context::Why => why.as_ref().map(|why| why.links.len()),
@@ -132,7 +135,8 @@ impl App {
             Context::Compare => compare.as_ref().map(|compare| compare.runs.rows.len()),
             Context::Incidents => Some(self.analysis.cases.listed().count()),
             Context::Challenges => Some(self.challenges().iter_with_status().len()),
-            // A move always has the same digit, so the digits on offer may have gaps. All nine therefore count.
+            // Each kind of move has a fixed digit, and only some moves are possible at a time. The number of possible
+            // moves therefore does not limit the digit.
             Context::Game => Some(9),
             Context::Advice => self.advice_state().map(|advising| advising.questions.len()),
             _ => None,

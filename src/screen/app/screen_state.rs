@@ -1,7 +1,7 @@
 //! The state of the screens, and the questions that other modules ask about it.
 //!
-//! `place` is the open screen, and `view()` names it. `drawn_view()` differs on a lesson page, where it says what the
-//! page shows. `context()` names the key bindings in force. `evidence` is the state of Search and Map.
+//! `view()` names the open screen. On a lesson page, it returns `View::Page`, and `drawn_view()` says what the page
+//! shows, such as `View::Run`. `context()` names the key bindings in force.
 
 use std::cell::LazyCell;
 use std::path::PathBuf;
@@ -63,6 +63,7 @@ impl App {
         self.analysis.quiz_out.is_some()
     }
 
+    /// The state of the Search screen and its Map tab.
     pub(super) const fn search_screen(&self) -> &Evidence {
         &self.evidence
     }
@@ -111,16 +112,16 @@ impl App {
 
     /// The run selected on Search or Map. `None` if there is none or it exceeds the event limit.
     pub fn evidence_run(&self) -> Option<Trace> {
-        self.evidence.selected_trace(self.spec())
+        self.search_screen().selected_trace(self.spec())
     }
 
     pub fn evidence_scenario(&self) -> Option<Scenario> {
-        Some(self.evidence.selected_run(self.spec())?.to_scenario())
+        Some(self.search_screen().selected_run(self.spec())?.to_scenario())
     }
 
     /// Whether the current screen can show and hide code.
     pub(crate) fn has_code(&self) -> bool {
-        // Of the lesson's slides, only that of the recipe has code.
+        // The only slide with code is the slide that shows the recipe.
         let is_slide_without_code = self.slide().is_some() && !self.is_on_recipe();
         let is_run_hidden = is_slide_without_code
             || self.is_on_text_only_page()

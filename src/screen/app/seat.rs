@@ -56,8 +56,8 @@ impl SeatTemplate {
     /// Takes the challenges of a list, without its progress.
     pub fn new(challenges: &Challenges) -> Self {
         // An app also needs a run to start with, although a seat opens a challenge at once.
-        let naive_retry = Strategy::presets()[0].clone();
-        let lost_ack = Fault::presets()[1].clone();
+        let [naive_retry, ..] = Strategy::presets();
+        let [_no_fault, lost_ack, ..] = Fault::presets();
         let scenario = Scenario::new(naive_retry, lost_ack);
         Self {
             catalogue: challenges.catalogue(),

@@ -14,7 +14,8 @@ use crate::screens::reply::SaveRequest;
 use crate::screens::run::state::{CodeSubject, RunState};
 
 impl App {
-    /// Pauses playback. The clock moves back if the new run cannot stop at the current time, as when it ends earlier.
+    /// Pauses playback, and keeps the clock as close to its time as the new run allows. For example, a switch at 90 s
+    /// to a run that ends at 34 s moves the clock to 34 s.
     pub(super) fn switch_run_keeping_clock(&mut self, cell: Cell) {
         self.player.pause();
         if self.place.grid.run(cell).is_none() {
@@ -96,7 +97,7 @@ impl App {
     }
 
     /// Switches the grid to other sets of strategies and faults, such as every preset instead of the usual four.
-    pub(super) fn show_sets(&mut self, sets: Sets) {
+    pub(super) fn switch_strategy_and_fault_sets(&mut self, sets: Sets) {
         // This cannot fail: every set includes the current run.
         _ = self.replace_grid(self.place.grid.with_contract_and_sets(self.place.grid.base.contract.clone(), sets));
     }
@@ -138,8 +139,9 @@ impl App {
 
     /// After the current run has been edited or reloaded, keeps Esc from returning to screens about its old version.
     ///
-    /// The user stays on the same screen, and a run screen with the new run becomes the only way back to the *base*,
-    /// the place at `base_depth`. If the base or the top is itself a run screen, the new run screen replaces it.
+    /// The *base* is the place at `base_depth`. Every place between the base and the top is closed, and a run screen
+    /// with the new run is inserted there. If the base or the top is itself a run screen, the new run screen replaces
+    /// it.
     ///
     /// | Stack before, from the base up | Stack after |
     /// |---|---|

@@ -1,7 +1,13 @@
 //! Starts and stops the background tasks of the screens.
 //!
-//! Three parts have tasks: Search and Map (`evidence`), Advice (`advising`), and the grading of a challenge. To
-//! *leave* a task is to cancel it until its screen is shown again.
+//! Three parts of the app run searches in the background:
+//!
+//! - The Search screen, with its Map tab. Its state is `App::evidence`.
+//! - The Advice screen, which recommends how to retry. Its state is `Analysis::advising`.
+//! - A level of the game, which searches for its par, and grades what the player submits.
+//!
+//! In some levels, the player submits a fixed strategy. Grading then looks for a *counterexample*, a run in which that
+//! strategy still fails.
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::search::safety::Failure;
@@ -12,8 +18,8 @@ use crate::screens::challenges::actions::{self as challenges, Graded};
 use crate::screens::reply::SaveRequest;
 
 impl App {
-    /// Starts the background tasks that the current screen needs and cancels the others. It also drops the state of the
-    /// Why screen once that screen is gone.
+    /// Starts the tasks that the current screen needs. The tasks of other screens are cancelled until the user returns
+    /// to them. This also drops the state of the Why screen once that screen has closed.
     pub(super) fn update_tasks(&mut self) {
         if self.drawn_view() != View::Why {
             self.analysis.why = None;
@@ -24,18 +30,16 @@ impl App {
             if is_advising {
                 advising.start_search_with(&self.spawner);
             } else {
+                // Suspend the search.
                 advising.search_mut().leave();
             }
         }
 
-        // Search and Map are two tabs of this view.
         if self.view() == View::Search {
-            self.evidence.show(
-                self.place.grid.current_spec(),
-                &mut self.advice_and_map.map_run,
-                self.look,
-                &self.spawner,
-            );
+            // `show` starts the open tab's search, unless the tab already has a result for this run.
+            let appearance = self.appearance();
+            let last_mapped_run = &mut self.advice_and_map.map_run;
+            self.evidence.show(self.place.grid.current_spec(), last_mapped_run, appearance, &self.spawner);
         } else {
             self.evidence.suspend_task();
         }
@@ -65,18 +69,21 @@ impl App {
         while self.awaits_grade_or_par()
             && let Some(finished) = self.analysis.challenges.grading.poll()
         {
+            // A level keeps the player's strategy in the scenario editor, whose state is `edit`.
             let Analysis { challenges, edit, .. } = &mut self.analysis;
             let graded = edit.as_mut().and_then(|edit| challenges::apply_finished_search(challenges, edit, finished));
             let Some(Graded { grade, editor_has_counterexample, failure_in_further_test }) = graded else { continue };
-            // If the level's own moves break the fix, that run is in the editor. Any other cause, such as a crash,
-            // comes as a `failure_in_further_test`.
+
+            // Grading first tries the faults that the level offers. If they break the fix, `apply_finished_search` has
+            // added them to the run in the editor.
             if editor_has_counterexample {
                 self.show_edited();
             }
+            // A fix that survives those faults may be tested further, for example with a 503 or a crash.
             if let Some(failure) = failure_in_further_test {
                 self.show_failure(failure);
             }
-            // Record the grade last, because showing the counterexample clears it.
+            // Showing a counterexample clears the level's grade, so record the new grade last.
             let has_new_progress = self.analysis.challenges.record_grade(Some(grade));
             if has_new_progress {
                 self.save_request = Some(SaveRequest::Progress);
@@ -84,8 +91,8 @@ impl App {
         }
     }
 
-    /// Shows a counterexample: a run in which the player's fixed strategy still fails. The run is not copied to the
-    /// editor, because a crash in it would then become a part of the player's next submission.
+    /// Shows a counterexample that needs a fault which the level does not offer. The run is not copied to the editor,
+    /// because that fault would then become a part of the player's next submission.
     fn show_failure(&mut self, failure: Failure) {
         if self.replace_grid(self.place.grid.around_edited_spec(failure.spec())).is_ok() {
             self.pause_at(self.trace().end());

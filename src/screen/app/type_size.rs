@@ -1,8 +1,18 @@
 //! The size of the type in which a verdict and a headline are shown.
 //!
-//! A verdict is a plain *bar*, or a *banner* whose large letters are drawn with block characters. A headline is
-//! enlarged by the terminal itself, if that supports lines in double size. `App::big` is the user's choice for both,
-//! and `None` until the user makes one.
+//! A run's verdict appears either as a *bar* of ordinary text, or as a taller *banner*. The run screen chooses between
+//! them. For example, it shows a bar until the run has finished. This module chooses the banner's [`LetterSize`]:
+//! `Normal` is ordinary text, and `Large` and `Huge` are drawn with block characters.
+//!
+//! A headline is enlarged in another way: some terminals can draw a whole line in *double size*.
+//!
+//! `App::big` holds the user's choice:
+//!
+//! | `big` | Verdict | Headline |
+//! |---|---|---|
+//! | `None` (no choice yet) | `Large` letters if it is a banner and the terminal has room | Double size if possible |
+//! | `Some(true)` | Always a banner, in the largest letters that fit | Double size if possible |
+//! | `Some(false)` | `Normal` letters | Normal size |
 
 use ratatui::layout::{Position, Rect, Size};
 
@@ -11,9 +21,9 @@ use crate::frame::input::LetterSize;
 use crate::screens::run;
 use crate::widgets::picture::Picture;
 
-/// The smallest terminal in which a banner and the summary are in large type without being asked for.
+/// The smallest terminal that gets `Large` letters by default.
 const LARGE_FROM: Size = Size::new(100, 36);
-/// The smallest terminal that has room for the full-size font.
+/// The smallest terminal that has room for `Huge` letters.
 const HUGE_FROM: Size = Size::new(160, 46);
 
 /// The sizes in which the terminal can draw a line.
@@ -47,7 +57,7 @@ impl App {
         self.line_sizes == LineSizes::NormalAndDouble && self.big != Some(false)
     }
 
-    /// Draws a frame off screen to find out, because the answer depends on the length of the headline.
+    /// Whether the headline is in double size now. That depends on its length, so this draws a frame off screen.
     fn shows_double_headline(&self, screen: Size) -> bool {
         let mut double_headline_row = None;
         Picture::painted((screen.width, screen.height), |frame| {
@@ -56,7 +66,7 @@ impl App {
         double_headline_row.is_some()
     }
 
-    /// Selects the largest type. If that is already on screen, or the headline is in double size, selects normal type.
+    /// Switches to the largest type, or back to normal type if the text is already as large as it can be.
     pub(super) fn toggle_type_size(&mut self) {
         let screen = self.terminal_size();
         if self.shows_double_headline(screen) {
@@ -64,14 +74,18 @@ impl App {
             return;
         }
 
-        let area = Rect::from((Position::ORIGIN, screen));
-        let view = self.view_input(area);
-        // A bar is in normal type whatever the terminal's size.
-        let is_verdict_a_bar =
-            self.drawn_view() == View::Run && run::view::is_status_a_bar(&self.run_input(&self.page_input(&view)));
-        let current_size = if is_verdict_a_bar { LetterSize::Normal } else { self.type_size(screen) };
+        let current_size = if self.shows_verdict_as_bar(screen) { LetterSize::Normal } else { self.type_size(screen) };
         let can_grow = current_size != largest_type(screen);
         self.big = Some(can_grow);
+    }
+
+    fn shows_verdict_as_bar(&self, screen: Size) -> bool {
+        let view = self.view_input(Rect::from((Position::ORIGIN, screen)));
+        if self.drawn_view() != View::Run {
+            return false;
+        }
+        let page = self.page_input(&view);
+        run::view::is_status_a_bar(&self.run_input(&page))
     }
 }
 

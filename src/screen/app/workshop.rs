@@ -54,7 +54,7 @@ pub(super) struct Workshop {
     last_checkpoint: Checkpoint,
     /// The results of a first quiz that an earlier session has saved. If this session skips the first quiz, the second
     /// quiz is compared with these.
-    pub(super) earlier_quiz: Option<EarlierQuiz>,
+    pub(super) saved_first_quiz: Option<EarlierQuiz>,
     /// A note about resuming, on the screen that shows the address for the phones. It lasts until that screen closes.
     pub(super) join_notice: JoinNotice,
 }
@@ -67,7 +67,7 @@ impl App {
             closed_quizzes: [None, None],
             last_broadcast: Broadcast::default(),
             last_checkpoint: Checkpoint::default(),
-            earlier_quiz: None,
+            saved_first_quiz: None,
             join_notice: JoinNotice::default(),
         }));
         self.sync_phones();
@@ -75,7 +75,7 @@ impl App {
 
     pub(crate) fn set_earlier_quiz(&mut self, quiz: Option<EarlierQuiz>) {
         if let Some(workshop) = &mut self.workshop {
-            workshop.earlier_quiz = quiz;
+            workshop.saved_first_quiz = quiz;
         }
     }
 
@@ -95,12 +95,12 @@ impl App {
         self.send_broadcast_if_changed();
         self.send_checkpoint_if_changed();
 
-        // A problem waits, so that it neither replaces a message such as "Press q again", nor hides behind an overlay.
+        // Wait while a message or an overlay is on screen. A problem must not replace a message such as "Press q
+        // again", or be hidden by an overlay. The join screen is an overlay too, and needs its notice while it is open.
         if self.message().is_some() || self.overlay.is_some() {
             return;
         }
         let Some(workshop) = &mut self.workshop else { return };
-        // The join screen is an overlay, so the host has closed it by now.
         workshop.join_notice = JoinNotice::default();
         if let Some(problem) = workshop.server.take_problem() {
             self.show_hint(problem);
@@ -151,7 +151,7 @@ impl App {
         } else if is_vote_open {
             Activity::Vote
         } else if self.lesson_or_quiz.page().kind == PageKind::Text {
-            // Any ordinary page, with or without a picture.
+            // `Text` is any ordinary page of the lesson, even a page with a picture.
             Activity::Talk
         } else {
             // An answer, a quiz's results, or a question whose vote is not open.

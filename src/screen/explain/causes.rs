@@ -80,20 +80,25 @@ impl<'a> History<'a> {
         Explanation { headline: self.headline_of_repeats(duplicate).unwrap_or(latest.headline), ..latest }
     }
 
-    /// Why the task was sent again, and why the service did not recognise the repeat.
+    /// Answers two questions: why was the task sent again, and why did the service not recognise the repeat?
+    ///
+    /// Each answer compares the duplicate with one earlier effect of its task. Usually there is only one earlier
+    /// effect. If there are several, each question uses the effect that is most relevant to it.
     pub(crate) fn explain_duplicate(self, duplicate: &Charge) -> Explanation {
-        let Some(repeated) = self.earlier_effect_from_closest_sender(duplicate) else {
+        // The first question is about the sender, so prefer an effect of the same request or of the same agent.
+        let Some(predecessor) = self.likeliest_predecessor(duplicate) else {
             return Explanation::without_causes(format!(
                 "{} repeats an earlier entry.",
                 self.trace.effect_id(duplicate.id)
             ));
         };
 
-        let Repeat { reason, mut causes } = self.explain_repeat(repeated, duplicate);
+        let Repeat { reason, mut causes } = self.explain_repeat(predecessor, duplicate);
 
-        // The service could have recognised an earlier effect with the same key, whoever sent it.
-        let overlooked = self.earlier_effect_with_same_key(duplicate).unwrap_or(repeated);
-        let key_cause = self.why_unrecognised(overlooked, duplicate);
+        // The second question is about the key. Prefer an effect with the same key, whoever sent it, because the
+        // service could have recognised that key.
+        let effect_to_recognise = self.earlier_effect_with_same_key(duplicate).unwrap_or(predecessor);
+        let key_cause = self.why_unrecognised(effect_to_recognise, duplicate);
 
         let detail = key_cause.sentence.clone();
         causes.truncate(CAUSES_MAX - 1);
@@ -101,7 +106,8 @@ impl<'a> History<'a> {
         Explanation { headline: sentence(&reason.clause), detail, causes }
     }
 
-    /// The effect that a duplicate repeats: the latest of its task with the same key, or else the latest of its task.
+    /// For callers that compare keys: the task's latest earlier effect with the duplicate's key. If there is no such
+    /// effect, returns the task's latest earlier effect.
     pub(crate) fn original_of(self, duplicate: &Charge) -> Option<&'a Charge> {
         self.earlier_effect_with_same_key(duplicate).or_else(|| self.earlier_effects_of_task(duplicate).next_back())
     }
@@ -111,17 +117,22 @@ impl<'a> History<'a> {
         self.earlier_effects_of_task(duplicate).rfind(|other| other.key == Some(key))
     }
 
-    fn earlier_effect_from_closest_sender(self, duplicate: &Charge) -> Option<&'a Charge> {
-        self.effect_from_closest_sender(duplicate, self.earlier_effects_of_task(duplicate))
+    fn likeliest_predecessor(self, duplicate: &Charge) -> Option<&'a Charge> {
+        self.likeliest_predecessor_among(duplicate, self.earlier_effects_of_task(duplicate))
     }
 
     fn earlier_effects_of_task(self, duplicate: &Charge) -> impl DoubleEndedIterator<Item = &'a Charge> {
         self.snapshot.ledger[..duplicate.id.index()].iter().filter(|other| other.task == duplicate.task)
     }
 
-    /// The last of `candidates` that came from the same request as `effect`, or else from the same agent, or else from
-    /// anyone. For example, agent 1's retry is explained by its own first request, even if agent 2 charged in between.
-    fn effect_from_closest_sender<'c>(
+    /// Chooses the candidate that `effect` most likely repeats. In order of preference, that is:
+    ///
+    /// 1. An effect of the same request, which was delivered twice.
+    /// 2. An effect of the same agent, which retried.
+    /// 3. Any other effect.
+    ///
+    /// For example, agent 1's retry repeats agent 1's first charge, even if agent 2 charged in between.
+    fn likeliest_predecessor_among<'c>(
         self,
         effect: &Charge,
         candidates: impl Iterator<Item = &'c Charge>,
@@ -154,8 +165,8 @@ impl<'a> History<'a> {
 
     /// Whether a message has arrived by the time on the clock.
     fn has_arrived(self, message: &Message) -> bool {
-        // A run has a time limit for late messages. One that is due after that limit stays in flight, even if the
-        // clock passes its arrival time.
+        // The arrival time alone is not enough. A simulation waits only a limited time for late messages, and a message
+        // that is due later stays in flight for ever. `wire` lists the messages in flight.
         let is_in_flight = self.snapshot.wire.binary_search_by_key(&message.id, |sent| sent.message.id).is_ok();
         message.arrives_at().is_some_and(|at| at <= self.snapshot.at) && !is_in_flight
     }

@@ -57,6 +57,7 @@ pub(crate) fn paragraphs(trace: &Trace, disclosure: Disclosure) -> Vec<Paragraph
 
     let mut paragraphs: Vec<Paragraph> =
         with_topics(&printed, &[Topic::About, Topic::Source, Topic::Observed]).collect();
+    // A recording has the same `Observed` paragraph for each of its agents.
     paragraphs.dedup();
 
     // A simulated run states its fault even if nothing fails. A recording states only a fault that it lists.
@@ -80,7 +81,8 @@ pub(crate) fn paragraphs(trace: &Trace, disclosure: Disclosure) -> Vec<Paragraph
         );
         paragraphs.push((Topic::Tool, tool));
         // The first two are the first agent's task and strategy, which have just been described.
-        paragraphs.extend(tasks_and_strategies.skip(2));
+        let about_other_agents = tasks_and_strategies.skip(2);
+        paragraphs.extend(about_other_agents);
     } else {
         paragraphs.extend(keys(trace, disclosure));
         paragraphs.extend(tasks_and_strategies);

@@ -1,7 +1,7 @@
 //! The fix that the Why screen describes and plays.
 //!
-//! A fix is a changed run and three lines of text: the change that is needed, further changes, and the condition under
-//! which they work. The core finds the changes by simulation. For example, a recorded client without a key may get:
+//! A fix is a changed run and three lines of text: the change that is needed, further changes, and a closing remark.
+//! The core finds the changes by simulation. For example, a recorded client without a key may get:
 //!
 //! ```text
 //! Pin the key: save it and the first arguments, and resend those.
@@ -25,8 +25,8 @@ pub(crate) struct Fix {
 }
 
 impl Fix {
-    fn new(spec: RunSpec, needed: &str, further: &str, condition: &str) -> Self {
-        Self { text: [needed, further, condition].join("\n"), spec }
+    fn new(spec: RunSpec, needed: &str, further: &str, closing_remark: &str) -> Self {
+        Self { text: [needed, further, closing_remark].join("\n"), spec }
     }
 }
 
@@ -56,8 +56,9 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
     let simulated =
         fix::find(&RunSpec::from_scenario(Scenario { strategy, ..recorded.clone() }).with_intent_key_pinned())?;
 
-    // If the service keeps no keys, and the fix does not change that, the client must never resend.
     let [_name, _pin, _resend, ask_a_person] = recipe::STEPS;
+
+    // If the service keeps no keys, and the fix does not change that, the client must never resend.
     if !recorded.contract.stores_keys() && !simulated.changes_service {
         return Some(Fix::new(simulated.spec, "Send once.", ask_a_person, simulated.closing_remark));
     }
@@ -66,14 +67,14 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
         history.original_of(duplicate).is_some_and(|original| have_same_key(original, duplicate))
     });
     // A recording may not show whether the real service honours keys.
-    let condition =
+    let closing_remark =
         if history.trace.knows_contract() { simulated.closing_remark } else { "The service must honour the key." };
 
     // If even the recipe is not enough, the other changes come first.
     let changes_beyond_recipe = [simulated.needed, simulated.further].concat().join(" ");
     if !changes_beyond_recipe.is_empty() {
         let pin_the_key = if has_reused_key { "" } else { recipe::SUMMARY };
-        return Some(Fix::new(simulated.spec, &changes_beyond_recipe, pin_the_key, condition));
+        return Some(Fix::new(simulated.spec, &changes_beyond_recipe, pin_the_key, closing_remark));
     }
 
     // The recipe is enough in simulation. So if both real effects had the same key, the real service is at fault.
@@ -81,10 +82,11 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
         let needed = "The service must save each key atomically with its effect, and keep it.";
         return Some(Fix::new(with_standard_service(&simulated.spec), needed, "", "The client had one key already."));
     }
+    // The client reported "failed", although its request took effect.
     if history.trace.worst() == OutcomeKind::FalseFailure {
         return Some(Fix::new(simulated.spec, recipe::REPORT_UNKNOWN, "", "Retry only with a pinned key."));
     }
-    Some(Fix::new(simulated.spec, recipe::SUMMARY, ask_a_person, condition))
+    Some(Fix::new(simulated.spec, recipe::SUMMARY, ask_a_person, closing_remark))
 }
 
 /// The same run against the default service, which honours keys. The processing time and the initial ledger are kept.

@@ -102,7 +102,8 @@ pub(crate) fn simulated_circumstances(grid: &Grid) -> Vec<Circumstance> {
     grid.circumstances().into_iter().filter(|circumstance| !left_out.contains(&circumstance)).collect()
 }
 
-/// Whether any call, sent or not, has arguments that differ from those of its task.
+/// Whether any call has other arguments than its task. This includes a call that the model wrote, but that the harness
+/// did not send.
 pub(crate) fn has_changed_call(run: &Trace) -> bool {
     let differs = |agent, args| *run.args(args) != run.task_of(agent).args;
     run.messages().any(|sent| matches!(sent.payload, Payload::Request { args, .. } if differs(sent.agent, args)))
@@ -175,7 +176,8 @@ pub(crate) fn distinguishing_operation_id(trace: &Trace, agent: AgentId) -> Opti
     Some(&trace.task_of(agent).id)
 }
 
-/// The ways to count the effects of several operations, if some have too many and others none. Longest first.
+/// Wordings for the effect counts of several operations, longest first. `None` unless one operation has too many
+/// effects and another has none.
 ///
 /// A total would hide both errors: two charges for one invoice and none for another are "2 for 2 operations". An
 /// effect is called missing only if the counts are final.

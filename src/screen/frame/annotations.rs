@@ -1,5 +1,5 @@
-//! The clickable areas (*targets*) of one drawn frame, and its text for a screen reader. Views add both while they
-//! draw, so they follow the layout.
+//! The clickable areas (*targets*) of one drawn frame, and its text for a screen reader. Views add these annotations
+//! while drawing, so the annotations always match the layout.
 
 use ratatui::layout::{Position, Rect};
 

@@ -140,11 +140,13 @@ fn parts(area: Rect, input: &ViewInput<'_>) -> [Rect; 3] {
     Layout::vertical([Constraint::Length(1), Constraint::Fill(1), Constraint::Length(footer_height)]).areas(area)
 }
 
-/// The lines of the status message that replaces the key bar, if any. A screen with a caption, the sentence that
-/// narrates its run, shows errors and confirmations there instead. A hint about a key (`Elsewhere`), such as "This is
-/// the last page.", is always in the footer.
+/// The lines of the status message that replaces the key bar, if any.
+///
+/// Some screens have a *caption*, a sentence that narrates the run. Those screens show errors and confirmations in the
+/// caption instead.
 fn footer_message(input: &ViewInput<'_>, area: Rect) -> Vec<Line<'static>> {
     let (role, text) = match input.message {
+        // This is a hint about the key that was just pressed, such as "This is the last page."
         Some(StatusMessage::Elsewhere(text)) => (StyleRole::WARNING, text),
         Some(StatusMessage::Problem(text)) if !input.has_caption => (StyleRole::Bad, text),
         Some(StatusMessage::News(text)) if !input.has_caption => (StyleRole::Title, text),

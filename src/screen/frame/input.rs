@@ -120,6 +120,7 @@ impl<'a> ViewInput<'a> {
 /// The simulated clock, which all runs on screen share.
 #[derive(Clone, Copy)]
 pub(crate) struct Clock {
+    /// The time on the clock. During playback, it advances in whole ticks.
     pub(crate) at: Time,
     /// The exact time during playback, which moves the arrows. It may be 12.4 s while `at` is still 12 s.
     pub(crate) animated_at: Time,
@@ -133,7 +134,7 @@ pub(crate) struct Clock {
     /// The time until the next event, if stepping there would take several presses.
     pub(crate) long_wait: Option<SimDuration>,
     pub(crate) playback: Playback,
-    /// Whether playback is hurrying through a wait.
+    /// Whether playback is fast-forwarding through a wait.
     pub(crate) is_hurried: bool,
     /// The time of the summary's runs while they play or are paused. `None` once they have finished.
     pub(crate) summary_playback_time: Option<Time>,
@@ -176,8 +177,7 @@ pub(crate) struct Presentation<'a> {
 pub enum Medium {
     /// An interactive terminal, either local or in a seat's browser.
     Terminal,
-    /// A web page, and not a page of the lesson. This is an export, which has its own title, text and controls. Only
-    /// the picture is drawn, on the whole screen.
+    /// An HTML or SVG export. An export has its own title, text and controls, so only the picture is drawn.
     Page,
 }
 

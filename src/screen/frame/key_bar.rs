@@ -17,7 +17,7 @@ pub(crate) enum Rank {
     Exit,
     /// The controls without which the screen cannot be used.
     Core,
-    /// Keys that are kept in preference to the menu's key, such as the key that opens the "Why" screen.
+    /// Notable shortcuts, such as the one that opens the "Why" screen.
     Important,
     /// The key that opens the menu.
     Menu,

@@ -16,7 +16,7 @@ pub(crate) fn run_name(appearance: Appearance, trace: &Trace) -> String {
     format!("{} {} {}", names::of_client(trace), appearance.glyph(Glyph::Times), trace.scenario().fault.name)
 }
 
-/// The right side of the title bar: the contract, unless it is the default or unknown, and the state of playback.
+/// The right side of the title bar: the [`contract_label`], if there is one, and the state of playback.
 pub(crate) fn status(input: &ViewInput<'_>, columns: u16) -> String {
     match contract_label(input, columns) {
         Some(contract) => format!("{contract}  {}", playback(input)).trim_end().to_owned(),
@@ -24,7 +24,7 @@ pub(crate) fn status(input: &ViewInput<'_>, columns: u16) -> String {
     }
 }
 
-/// `service: stripe-v1`, unless the contract is the default or unknown.
+/// A label such as `service: stripe-v1`. `None` on a lesson page, or if the contract is the default or unknown.
 pub(crate) fn contract_label(input: &ViewInput<'_>, columns: u16) -> Option<String> {
     // A circumstance such as "the service ignores keys" is named elsewhere on screen. So this label uses the base
     // scenario, which is without circumstances.
@@ -33,8 +33,8 @@ pub(crate) fn contract_label(input: &ViewInput<'_>, columns: u16) -> Option<Stri
     if input.is_lesson_page() || !input.trace().knows_contract() {
         return None;
     }
-    let is_default = Contract::known().first() == Some(contract);
-    if is_default {
+    let default_contract = Contract::known().first();
+    if default_contract == Some(contract) {
         return None;
     }
 

@@ -12,7 +12,7 @@ pub(crate) type KeyButton = (&'static str, &'static str);
 pub(crate) struct ButtonGroups {
     /// The screen's own controls. In a level, the buttons for the player's moves or settings come before these.
     pub(crate) main: &'static [KeyButton],
-    /// A disabled button stays visible here, but disappears from `main`.
+    /// The row for navigation. Its buttons stay visible when they are disabled, unlike the buttons of `main`.
     pub(crate) bottom_row: &'static [KeyButton],
 }
 
@@ -28,7 +28,7 @@ const PREVIOUS: KeyButton = ("↑", "previous");
 const NEXT: KeyButton = ("↓", "next");
 const OPEN: KeyButton = ("Enter", "open");
 
-/// The pages of Advice after its questions.
+/// The Advice screen, once its questions are answered.
 pub(crate) const ADVICE_PAGES: ButtonGroups = ButtonGroups {
     main: &[("Enter", "next page"), ("=", "apply the fix"), ("space", "play the run")],
     bottom_row: &[LEVELS, MENU, BACK],

@@ -34,7 +34,7 @@ fn equivalent_actions(key: &str) -> Vec<Action> {
 }
 
 #[test]
-fn a_key_means_the_same_on_every_screen() {
+fn a_key_has_one_action_unless_a_convention_lists_it() {
     let has_convention = |key| CONVENTIONS.iter().any(|(keys, _)| keys.split(' ').any(|other| other == key));
     for binding in BINDINGS {
         for key in binding.keys.split(' ') {
@@ -134,19 +134,19 @@ fn every_action_has_a_key_on_every_keyboard() {
     }
 }
 
-/// An alias belongs to one binding. An alternative, such as Ctrl-A for Home, replaces a key in all its bindings.
+/// A global alias works wherever its key does. For example, Ctrl-A is the global alias of Home.
 #[test]
-fn an_alternative_acts_like_its_key_on_every_screen() {
-    // AZERTY's digit keys type these without Shift.
+fn a_global_alias_acts_like_its_key_on_every_screen() {
+    // Without Shift, the digit keys of an AZERTY keyboard type these characters. They act as aliases of the digits.
     let azerty = "&é\"'(§è_çà".chars().map(|typed| KeyEvent::from(KeyCode::Char(typed)));
     let digit_pairs = "1234567890".chars().map(|digit| KeyEvent::from(KeyCode::Char(digit))).zip(azerty);
-    for (key, alternative) in
-        GLOBAL_ALIASES.iter().map(|(key, other)| (event_named(key), event_named(other))).chain(digit_pairs)
-    {
-        let name = pressed_name(&alternative).unwrap();
+    let alias_pairs = GLOBAL_ALIASES.iter().map(|(key, alias)| (event_named(key), event_named(alias)));
+
+    for (key, alias) in alias_pairs.chain(digit_pairs) {
+        let name = pressed_name(&alias).unwrap();
         assert!(!BINDINGS.iter().any(|binding| binding.has_key(&name)), "{name} has a meaning of its own");
         for context in Context::VARIANTS {
-            assert_eq!(action(*context, &alternative), action(*context, &key), "{name} in {context:?}");
+            assert_eq!(action(*context, &alias), action(*context, &key), "{name} in {context:?}");
         }
     }
 }
@@ -207,9 +207,9 @@ fn the_docs_list_every_key_of_a_talk() {
     let (introduction, _) = page.split_once(START).unwrap();
     let mut expected = format!("{introduction}{START}");
     expected += &markdown_table("keys that depend on the screen", CONVENTIONS.iter().copied());
-    let uses: Vec<String> = GLOBAL_ALIASES.iter().map(|(_, alternative)| format!("use `{alternative}`")).collect();
-    let alternatives = GLOBAL_ALIASES.iter().zip(&uses).map(|((key, _), advice)| (*key, advice.as_str()));
-    expected += &markdown_table("if your keyboard lacks", alternatives);
+    let uses: Vec<String> = GLOBAL_ALIASES.iter().map(|(_, alias)| format!("use `{alias}`")).collect();
+    let alias_rows = GLOBAL_ALIASES.iter().zip(&uses).map(|((key, _), advice)| (*key, advice.as_str()));
+    expected += &markdown_table("if your keyboard lacks", alias_rows);
     for context in &TALK_CONTEXTS {
         let rows = BINDINGS.iter().filter(|binding| binding.contexts.contains(context));
         expected += &markdown_table(context.into_str(), rows.map(|binding| (binding.keys, binding.help)));

@@ -40,10 +40,10 @@ pub(crate) struct PageInput<'a> {
     pub(crate) most_votes_from_one_address: usize,
     /// The confirmation or the error of the latest attempt to save the quiz.
     pub(crate) quiz_save: Option<&'a Result<String, String>>,
-    /// The first quiz of a workshop, for comparison with its second quiz.
-    pub(crate) quiz_before: Option<&'a LessonState>,
-    /// Results from a saved file, which are used if `quiz_before` has no votes.
-    pub(crate) earlier_quiz: Option<&'a EarlierQuiz>,
+    /// A workshop's first quiz, as taken since the program started. The second quiz is compared with it.
+    pub(crate) live_first_quiz: Option<&'a LessonState>,
+    /// Results from a saved file, which are used if `live_first_quiz` has no votes.
+    pub(crate) saved_first_quiz: Option<&'a EarlierQuiz>,
 }
 
 impl<'a> PageInput<'a> {

@@ -1,7 +1,7 @@
 //! The text of a lesson page: headline, sentences, links and presenter notes.
 //!
 //! `lesson.beat()` is the page's entry in the lesson file, and `lesson.staging()` says how it looks: its headline, its
-//! slide and the columns that it hides. A page's *stop* is a point at which its run waits for the speaker.
+//! slide and the parts of the stage that it hides. A page's *stop* is a point at which its run waits for the speaker.
 
 mod comparison;
 mod question;
@@ -38,7 +38,7 @@ pub(super) enum LinkStyle {
     OptionalText,
 }
 
-/// Adds the text of the current page of the run screen.
+/// Adds the text of a page that shows a run.
 pub(crate) fn add_text(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scene<'_>, columns: usize) {
     let lesson = input.lesson;
     match (lesson.page().kind, &lesson.beat().question) {
@@ -89,7 +89,8 @@ pub(crate) fn interim_text(
     Some(text)
 }
 
-/// Describes the current event if the user has stepped the clock, unless that could give away a hidden column.
+/// Describes the current event if the user has stepped the clock. A page that hides a part of the stage gets no
+/// description, which could give that part away.
 fn add_stepped_caption(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scene<'_>, columns: usize) {
     if input.has_user_moved_clock && input.lesson.staging().hide.is_empty() {
         let [one_row, two_rows] = [1, 2].map(|rows| {

@@ -195,6 +195,12 @@ impl Phones {
         self.most_of_one_address = self.ballot.most_of_one_address(round_number(quiz, page.beat, round));
     }
 
+    /// Withdraws the lesson's question or slide from the phones, and counts the last votes.
+    pub(crate) fn close_vote(&mut self, lesson: &mut LessonState) {
+        let is_shown = false;
+        self.sync(lesson, is_shown);
+    }
+
     /// Tells the server whether it may offer the lesson as a file yet, and tells the lesson whether that file is ready.
     fn sync_handout(&self, lesson: &mut LessonState) {
         lesson.has_reached_ending |= lesson.is_on_handout_page();

@@ -43,12 +43,12 @@ impl App {
             return self.has_anyone_joined().then_some(QUIT_AFTER_SAVE);
         }
 
-        let has_answers = self.has_answers_worth_keeping();
+        let has_any_vote = self.has_answers_worth_keeping();
         // A workshop stores its answers automatically, so warn only about the room.
-        if self.workshop.is_some() && (has_answers || self.is_mid_talk()) {
+        if self.workshop.is_some() && (has_any_vote || self.is_mid_talk()) {
             return Some(QUIT_CLOSES_ROOM);
         }
-        if has_answers {
+        if has_any_vote {
             return Some("Press q again to quit and discard all answers.");
         }
         self.has_anyone_joined().then_some(QUIT_CLOSES_ROOM)
@@ -63,8 +63,8 @@ impl App {
 
         // The lesson below an open quiz may have votes too.
         let lesson = self.lesson_ignoring_quiz();
-        let lesson_has_votes = lesson.has_voting_audience() && lesson.has_answers();
-        (answers_matter && current.has_answers()) || lesson_has_votes
+        let lesson_has_votes = lesson.has_voting_audience() && lesson.has_any_vote();
+        (answers_matter && current.has_any_vote()) || lesson_has_votes
     }
 
     fn has_anyone_joined(&self) -> bool {

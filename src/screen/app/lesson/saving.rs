@@ -48,7 +48,7 @@ impl App {
     /// in that case, so that the partial answers do not replace the complete results.
     pub(in crate::app) fn save_abandoned_quiz(&mut self) {
         let quiz = &self.lesson_or_quiz;
-        if self.has_results_path() && quiz.has_answers() && !quiz.has_saved_finished_results() {
+        if self.has_results_path() && quiz.has_any_vote() && !quiz.has_saved_finished_results() {
             self.save_request = Some(SaveRequest::Quiz);
         }
     }

@@ -47,7 +47,7 @@ impl App {
     pub(in crate::app) fn prepare_comparison(&mut self, by: CompareBy) {
         let was_at_end = self.clock_time() >= self.end_of_run();
         self.analysis.compare = Some(Compare::new(self.grid(), self.grid().chosen, by));
-        self.fit_clock(was_at_end);
+        self.fit_clock_to_visible_runs(was_at_end);
     }
 
     fn prepare_what_if(&mut self) {

@@ -80,6 +80,6 @@ impl App {
     /// Makes the summary of these strategies and faults the first screen. "Matrix" is the released name.
     pub fn show_matrix(&mut self, sets: Sets) {
         self.start_at(View::Summary);
-        self.show_sets(sets);
+        self.switch_strategy_and_fault_sets(sets);
     }
 }

@@ -23,7 +23,7 @@ pub struct SeatButton {
     pub input: SeatInput,
     /// Whether it is among the large buttons.
     pub is_main: bool,
-    /// Whether it stands out as the way on.
+    /// Whether it is highlighted as the next step.
     pub is_suggested: bool,
     pub is_enabled: bool,
 }

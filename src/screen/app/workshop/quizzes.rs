@@ -26,9 +26,7 @@ impl App {
     pub(in crate::app) fn keep_closed_quiz(&mut self, mut quiz: LessonState) {
         let (Some(workshop), Some(which)) = (&mut self.workshop, quiz.workshop_quiz) else { return };
         if let Some(phones) = &mut self.analysis.phones {
-            // This closes the vote on its question, and counts the last votes.
-            let is_shown = false;
-            phones.sync(&mut quiz, is_shown);
+            phones.close_vote(&mut quiz);
         }
         workshop.closed_quizzes[which as usize] = Some(quiz);
     }

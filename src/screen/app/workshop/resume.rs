@@ -52,8 +52,8 @@ impl App {
             self.keep_closed_quiz(quiz);
         }
 
-        // Retrace the host's path: to the levels, back to the lesson (depth 0), and into a quiz. The server hears of
-        // each move through `sync_phones`, and opens the players' seats only once the levels have been shown.
+        // The server opens the players' seats only once the levels have been shown. So retrace the host's path: to the
+        // levels, back to the lesson, and into a quiz. `sync_phones` tells the server of each move.
         if checkpoint.has_seats {
             self.open_view(View::Levels);
             self.sync_phones();
@@ -103,14 +103,13 @@ impl App {
         self.show_page_without_animation();
         if let Some(phones) = &mut self.analysis.phones {
             // The open question closes first, so that no vote arrives after the others have been cleared.
-            let is_shown = false;
-            phones.sync(&mut self.lesson_or_quiz, is_shown);
+            phones.close_vote(&mut self.lesson_or_quiz);
         }
 
         let Some(workshop) = &mut self.workshop else { return };
         workshop.server.start_afresh();
         workshop.closed_quizzes = [None, None];
-        workshop.earlier_quiz = None;
+        workshop.saved_first_quiz = None;
         workshop.join_notice =
             JoinNotice { has_resumed: false, sentences: vec!["The workshop has started afresh.".to_owned()] };
     }

@@ -1,4 +1,4 @@
-//! Who caused each request of an agent after its first: the agent, its SDK, a restart, a repeated turn or a person.
+//! Who made an agent send its request again: the agent itself, its SDK, a restart, a repeated turn or a person.
 //!
 //! The answer is in the *interval*, which is the agent's events between two of its requests. For example, an agent
 //! sends request 1, crashes, resumes without its progress, and sends request 2. The initiator of request 2 is the

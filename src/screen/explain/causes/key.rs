@@ -71,8 +71,8 @@ impl History<'_> {
         if self.has_lost_key_in_crash(original, duplicate) {
             return "the key was lost in the crash, so the retry looked like a new task";
         }
-        // `Key::Run` lasts until the agent starts over. It did not crash, so it must have repeated its turn,
-        // which it does if a later step fails.
+        // `Key::Run` lasts until the agent starts over. A crash was ruled out above, which leaves a *repeated turn*: a
+        // later step failed, so the agent ran the whole operation again.
         if matches!(keys, (Some(Key::Run(..)), Some(Key::Run(..)))) {
             return "the repeated turn made a new key, so it looked like a new task";
         }

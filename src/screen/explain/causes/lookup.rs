@@ -81,7 +81,7 @@ impl History<'_> {
 
     /// Why the lookup that ended with this event did not find `effect`.
     pub(super) fn lookup_miss(self, end: &Event, effect: &Charge) -> LookupMiss {
-        let read = end.what.message().and_then(|result| self.ledger_read_behind(self.trace.message(result)));
+        let read = end.what.message().and_then(|result| self.ledger_read_for(self.trace.message(result)));
         let Some(read) = read else {
             return LookupMiss::NoResult(self.lookup_failure(end).unwrap_or(LookupFailure::Error));
         };
@@ -98,7 +98,7 @@ impl History<'_> {
         }
     }
 
-    fn ledger_read_behind(self, result: &Message) -> Option<LedgerRead> {
+    fn ledger_read_for(self, result: &Message) -> Option<LedgerRead> {
         let Payload::Finding { to: lookup_id, .. } = result.payload else { return None };
         let since_lookup = self.events_after(self.trace.message(lookup_id));
         since_lookup.take_while(|event| event.at <= result.sent_at).find_map(|event| match event.what {

@@ -38,7 +38,8 @@ impl<'a> History<'a> {
             return Explanation { headline, detail, causes: Vec::new() };
         }
 
-        // If every agent is right, some may have met no trouble at all. Prefer one whose repeat was prevented.
+        // If the worst outcome is `Right`, every agent is right. Prefer an agent with a shortcut, because the other
+        // agents may have met no trouble to explain.
         if kind == OutcomeKind::Right {
             return self.explain_success(self.last_agent_with_shortcut().unwrap_or(worst_agent));
         }
@@ -61,7 +62,7 @@ impl<'a> History<'a> {
         if shortcut.is_some() {
             causes.extend(self.resent_record(agent));
         }
-        // A person's decision settles the run, so it takes the shortcut's place.
+        // If a person has decided the outcome, list that decision as the cause instead of the shortcut.
         causes.extend(decision.or(shortcut));
         Explanation { headline, detail, causes: latest_causes(causes) }
     }
@@ -73,29 +74,37 @@ impl<'a> History<'a> {
         let is_decided_by_person = decision.is_some();
         let has_shortcut = shortcut.is_some();
         let mut causes = self.troubles(agent, kind);
-        // As with a success, a person's decision takes the shortcut's place.
+        // If a person has decided the outcome, list that decision as the cause instead of the shortcut.
         causes.extend(decision.or(shortcut));
 
         let last_cause = causes.last().map(|cause| cause.sentence.clone()).unwrap_or_default();
         let (headline, detail) = if kind == OutcomeKind::HonestUnknown && is_decided_by_person {
-            // The person has already answered, so their decision replaces "it asks a person".
+            // The usual headline says that the agent asks a person. The person has already decided here, so use the
+            // decision as the headline.
             (last_cause, String::new())
         } else {
             (self.outcome_sentence(agent, kind), last_cause)
         };
 
-        // The reason for a false success is "without a successful response". That is certain only if no success can
-        // have come from a shortcut, or from another operation of a recorded client.
-        let saw_no_success = !has_shortcut && !self.trace.has_more_tasks();
-        if kind != OutcomeKind::FalseSuccess || saw_no_success {
+        // For a false success, `reason_for_report` says that the agent got no successful response. Leave that cause out
+        // if it may be untrue. A shortcut, such as a replay, may have given the agent a success. A real client may also
+        // have got a success for an operation that the scenario does not list.
+        let may_have_seen_success = has_shortcut || self.has_unlisted_tasks();
+        let reason_may_be_untrue = kind == OutcomeKind::FalseSuccess && may_have_seen_success;
+        if !reason_may_be_untrue {
             causes.extend(self.reason_for_report(agent, kind));
         }
         Explanation { headline, detail, causes: latest_causes(causes) }
     }
 
-    /// What went wrong with the agent's first request, its last request and its last lookup. If the agent wrongly
-    /// reports a failure, the request that took effect replaces the first.
+    /// Whether this is a recording of a real client with charges for more operations than its scenario lists.
+    fn has_unlisted_tasks(self) -> bool {
+        self.trace.has_more_tasks()
+    }
+
+    /// What went wrong with the agent's first request, its last request and its last lookup.
     fn troubles(self, agent: AgentId, kind: OutcomeKind) -> Vec<Cause> {
+        // If the agent wrongly reports "failed", explain the request that took effect instead of the first request.
         let unnoticed_success =
             if kind == OutcomeKind::FalseFailure { self.request_that_took_effect(agent) } else { None };
         let mut requests = Vec::from_iter(unnoticed_success.or_else(|| self.first_request(agent)));
@@ -170,8 +179,7 @@ impl<'a> History<'a> {
         let name = capital(&agent_name(self.trace, agent));
         let effect = self.trace.task_of(agent).effect();
         let noun = &effect.noun;
-        // A recording of a real client can have charges for more operations than its scenario lists.
-        let has_unlisted_tasks = self.trace.has_more_tasks();
+        let has_unlisted_tasks = self.has_unlisted_tasks();
         let has_several_tasks = self.snapshot.charged_each().len() > 1 || has_unlisted_tasks;
         let of_task = if has_unlisted_tasks {
             " for one operation"

@@ -25,8 +25,8 @@ impl<'a> History<'a> {
         }
 
         // If both have the same time, only the order of events tells which came first.
-        let next_event_index = decision.after_events as usize;
-        (next_event_index..)
+        let event_count_before_decision = decision.after_events as usize;
+        (event_count_before_decision..)
             .map_while(|index| self.trace.event(index))
             .take_while(|event| event.at == decision.at)
             .any(|event| event.what == EventKind::Sent(*request))
@@ -36,7 +36,7 @@ impl<'a> History<'a> {
     pub(super) fn decision_of_person(self, agent: AgentId) -> Option<Cause> {
         let decision = steps::latest_person_decision(self.trace, agent, self.snapshot.at)?;
         let clause = match (decision.what, self.trace.spec().person_waits()) {
-            // The person found the effect, and the record accepted their decision. This case also names the wait.
+            // The person found the effect and settled the operation, so also say how long they had waited.
             (StepKind::PersonDecides { found: Some(effect), is_accepted: true }, Some(wait)) => {
                 let effect = self.trace.effect_id(effect);
                 format!("the person waited {}, found {effect} and chose \"completed\"", wait.human())

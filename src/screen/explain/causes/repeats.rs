@@ -7,8 +7,8 @@ use retryscope_core::trace::world::Charge;
 use super::retry::Reason;
 use super::{History, sentence};
 
-/// How many effects are compared, which keeps the cost independent of the run's length.
-const EFFECTS_COMPARED: usize = 16;
+/// Only this many effects are examined, so that a long run costs no more than a short run.
+const EFFECTS_EXAMINED: usize = 16;
 
 impl History<'_> {
     /// Why the tasks reached the service more than once. `None` if fewer than two duplicates are found, because the
@@ -16,7 +16,7 @@ impl History<'_> {
     pub(super) fn headline_of_repeats(self, latest_duplicate: &Charge) -> Option<String> {
         // An effect with `nth == 0` was in the ledger before the run started.
         let effects_of_run = self.snapshot.ledger.iter().filter(|charge| charge.nth > 0);
-        let effects: Vec<&Charge> = effects_of_run.take(EFFECTS_COMPARED).collect();
+        let effects: Vec<&Charge> = effects_of_run.take(EFFECTS_EXAMINED).collect();
         let is_truncated =
             effects.last().map(|charge| charge.id) != self.snapshot.ledger.last().map(|charge| charge.id);
 
@@ -25,24 +25,28 @@ impl History<'_> {
             return None;
         }
 
-        // In a long ledger, the latest duplicate may not have been among those compared.
-        // Its closest sender is the same request if possible, or else the same agent.
-        if is_truncated && let Some(earlier) = self.earlier_effect_from_closest_sender(latest_duplicate) {
+        // Only the start of a long ledger was examined, so add the reason for the latest duplicate.
+        if is_truncated && let Some(earlier) = self.likeliest_predecessor(latest_duplicate) {
             reasons.push(self.explain_repeat(earlier, latest_duplicate).reason);
         }
         Some(sentence(&combined_clause(&reasons)))
     }
 
-    /// A reason for each effect but the first of its task.
+    /// A reason for each effect, except for the first effect of each task. Each reason compares the effect with its
+    /// *predecessor*, the earlier effect that it repeats.
     fn reasons_for_duplicates(self, mut effects: Vec<&Charge>) -> Vec<Reason> {
-        // The ledger's order would not do: a late request 1 takes effect after request 2, but is the reason for it.
-        // So sort each task's effects by when their requests were sent, with a copy right after its original.
-        effects.sort_by_key(|charge| (charge.task, charge.request.map(|id| (self.request_as_sent(id).id, id))));
+        // Sort the effects of each task in the order in which their requests were sent. The order of the ledger can
+        // differ: a delayed request 1 takes effect after request 2, although the delay is what caused request 2.
+        effects.sort_by_key(|charge| {
+            // If the network copied a request, both deliveries have the same `original_id`, and the copy sorts last.
+            let original_id = charge.request.map(|id| self.request_as_sent(id).id);
+            (charge.task, original_id, charge.request)
+        });
 
         let mut reasons = Vec::new();
         for (index, effect) in effects.iter().enumerate() {
             let sent_earlier = effects[..index].iter().copied().filter(|other| other.task == effect.task);
-            if let Some(earlier) = self.effect_from_closest_sender(effect, sent_earlier) {
+            if let Some(earlier) = self.likeliest_predecessor_among(effect, sent_earlier) {
                 reasons.push(self.explain_repeat(earlier, effect).reason);
             }
         }

@@ -126,18 +126,19 @@ impl<'a> History<'a> {
             .count()
     }
 
-    /// Why an agent sent `second` after `first`. Both requests took effect.
-    fn explain_retry(self, first: &RepeatedRequest<'a>, second: &Message) -> Repeat {
-        let mut intervals = self.intervals_after(first.request).take_while(|interval| interval.retry.id <= second.id);
+    /// Why an agent sent `second` after `repeated`. Both requests took effect.
+    fn explain_retry(self, repeated: &RepeatedRequest<'a>, second: &Message) -> Repeat {
+        let mut intervals =
+            self.intervals_after(repeated.request).take_while(|interval| interval.retry.id <= second.id);
         let Some(first_interval) = intervals.next() else { return Repeat::unexplained() };
-        let mut repeat = self.explain_interval(first, &first_interval);
+        let mut repeat = self.explain_interval(repeated, &first_interval);
 
         // `second` may not be the next request. For example, the agent's retry is lost, and a restart then sends the
         // request that takes effect. Both reasons are given.
         if let Some(last_interval) = intervals.last()
             && last_interval.initiator != first_interval.initiator
         {
-            let mut later = self.explain_interval(first, &last_interval);
+            let mut later = self.explain_interval(repeated, &last_interval);
             // An interval's last cause is always the decision to send again.
             let decision_to_resend = later.causes.pop();
             repeat.causes.extend(decision_to_resend);
@@ -149,7 +150,7 @@ impl<'a> History<'a> {
     /// Why the request that ends an interval was sent. The causes are the previous request's obstacle, if it had one,
     /// and then the decision to send again.
     ///
-    /// If requests 1 and 3 took effect, the last interval lies between requests 2 and 3. Then `first` is request 1,
+    /// If requests 1 and 3 took effect, the last interval lies between requests 2 and 3. Then `repeated` is request 1,
     /// `previous` is request 2, and `retry` is request 3.
     ///
     /// The first of these that the interval contains is the reason:
@@ -160,16 +161,16 @@ impl<'a> History<'a> {
     /// 4. An obstacle, such as a lost response.
     ///
     /// Without any of them, the repeat was needless.
-    fn explain_interval(self, first: &RepeatedRequest<'a>, interval: &Interval<'a>) -> Repeat {
+    fn explain_interval(self, repeated: &RepeatedRequest<'a>, interval: &Interval<'a>) -> Repeat {
         let Interval { previous, retry, initiator, .. } = *interval;
-        let agent_id = first.request.agent;
+        let agent_id = repeated.request.agent;
         let agent = agent_name(self.trace, agent_id);
-        let first_name = self.trace.message_label(first.request.id);
+        let repeated_name = self.trace.message_label(repeated.request.id);
         let obstacle = self.obstacle(previous);
         let mut causes = Vec::from_iter(obstacle.as_ref().map(Obstacle::cause));
 
         if let Some(decision) = self.person_decision_between(previous, retry) {
-            let clause = format!("the person looked before {first_name} took effect, and chose \"failed\"");
+            let clause = format!("the person looked before {repeated_name} took effect, and chose \"failed\"");
             causes.push(Cause::new(decision.at, StageAnchor::Step(*decision), &clause));
             return Repeat::new(agent_id, Trigger::Person, clause, causes);
         }
@@ -179,15 +180,15 @@ impl<'a> History<'a> {
                 // The obstacle is the crash itself, which the restart's clause already covers.
                 causes.clear();
             }
-            let clause = self.restart_clause(restart, &first_name, first.key_expired_early);
+            let clause = self.restart_clause(restart, &repeated_name, repeated.key_expired_early);
             causes.push(Cause::of_agent(restart, &clause));
             return Repeat::new(agent_id, Trigger::Restart, clause, causes);
         }
 
         if let Some(lookup_end) = interval.lookup_end {
-            let miss = self.lookup_miss(lookup_end, first.effect);
-            let effect_name = self.trace.effect_id(first.effect.id);
-            let clause = format!("{}, so {agent} retried", miss.clause(&first_name, &effect_name));
+            let miss = self.lookup_miss(lookup_end, repeated.effect);
+            let effect_name = self.trace.effect_id(repeated.effect.id);
+            let clause = format!("{}, so {agent} retried", miss.clause(&repeated_name, &effect_name));
             causes.push(Cause::of_agent(lookup_end, &clause));
             return Repeat::new(agent_id, Trigger::Lookup(miss), clause, causes);
         }
@@ -195,7 +196,7 @@ impl<'a> History<'a> {
         let is_sdk_retry = initiator == Initiator::Sdk;
         let sender = if is_sdk_retry { "the SDK" } else { &agent };
         if let Some(obstacle) = obstacle {
-            causes.extend(self.decision_after_obstacle(first, interval));
+            causes.extend(self.decision_after_obstacle(repeated, interval));
             let trigger = Trigger::Obstacle { problem: obstacle.problem, is_sdk_retry };
             return Repeat::new(agent_id, trigger, format!("{}, so {sender} retried", obstacle.clause), causes);
         }
@@ -208,19 +209,20 @@ impl<'a> History<'a> {
         Repeat::new(agent_id, Trigger::NeedlessRepeat { has_succeeded }, clause, causes)
     }
 
-    /// The decision to retry. An agent makes it when its wait ends. An SDK decides unseen, so its retry is marked.
-    fn decision_after_obstacle(self, first: &RepeatedRequest<'a>, interval: &Interval<'a>) -> Option<Cause> {
-        let agent = agent_name(self.trace, first.request.agent);
+    /// The decision to retry, as a cause. For an agent, the cause points at the end of the agent's wait. An SDK's
+    /// decision is not visible, so that cause points at the sending of the retry.
+    fn decision_after_obstacle(self, repeated: &RepeatedRequest<'a>, interval: &Interval<'a>) -> Option<Cause> {
+        let agent = agent_name(self.trace, repeated.request.agent);
         if interval.initiator == Initiator::Sdk {
             let clause = format!("the SDK sent the request again, without telling {agent}");
             return Some(Cause::of_sender(interval.retry, &clause));
         }
 
-        let clause = if first.key_expired_early {
+        let clause = if repeated.key_expired_early {
             "the harness trusted the service to remember the key, and resent".to_owned()
         } else {
-            let first_name = self.trace.message_label(first.request.id);
-            format!("{agent} could not know whether {first_name} had taken effect, and retried")
+            let repeated_name = self.trace.message_label(repeated.request.id);
+            format!("{agent} could not know whether {repeated_name} had taken effect, and retried")
         };
         Some(Cause::of_agent(self.end_of_wait(interval.previous)?, &clause))
     }

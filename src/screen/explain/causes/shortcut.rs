@@ -20,7 +20,7 @@ impl History<'_> {
     pub(super) fn shortcut(self, agent: AgentId, outcome: OutcomeKind) -> Option<Cause> {
         let trace = self.trace;
 
-        // The record ended the call, so the harness sent nothing.
+        // A pinned key's record answered or stopped the call, so the harness sent nothing.
         if let Some((reported_at, _)) = self.snapshot.report_of(agent)
             && let Some(step) = steps::unsent_call(trace, agent, reported_at)
             && let Some(clause) = step.past_clause(trace)

@@ -152,7 +152,7 @@ impl<'a> History<'a> {
         let name = message_name(self.trace, request);
         let waited = deadline.since(request.sent_at).human();
 
-        // Each step that the request took in time replaces the earlier obstacle.
+        // Only the last place that the request reached counts, so each later step overwrites `obstacle`.
         let arrived_in_time = request.arrives_at().is_some_and(|at| at <= deadline);
         let mut obstacle = if arrived_in_time { None } else { self.obstacle_in_network(request, &waited) };
         for event in self.events_after(request).take_while(|event| event.at <= deadline) {
@@ -165,6 +165,7 @@ impl<'a> History<'a> {
                     let clause = "the service crashed before it responded".to_owned();
                     Some(Obstacle::new(event.at, StageAnchor::Service(request.id), Problem::ServiceCrashed, clause))
                 }
+                // The request arrived during an outage, and got no response.
                 EventKind::Unheard { .. } if is_about_request => {
                     let clause = format!("the service was down when {name} arrived");
                     Some(Obstacle::new(event.at, StageAnchor::Service(request.id), Problem::DroppedInOutage, clause))

@@ -1,4 +1,7 @@
-//! Finds the line of generated code that has caused harm in a run, up to the time on screen.
+//! Finds the line of pseudocode that is to blame for a duplicate or a lost effect.
+//!
+//! The screen can show the harness and the service as pseudocode beside a run. Once a line has caused harm, the screen
+//! marks it with a short note.
 //!
 //! A line that is merely risky is not marked: the same code has no mark in a run that goes well. For example,
 //! `key = new_key()` gets the note `new every time` only once two keys have led to two charges.
@@ -70,10 +73,13 @@ fn flaw_in_keys(
     let spec = history.trace.spec();
     let lacks_a_key = original.key.is_none() || duplicate.key.is_none();
     let note = match policy {
+        // This policy sends a key only with retries.
         KeyPolicy::AfterFirst if lacks_a_key => "none at first",
-        // The code has a key for every attempt, so something else dropped it, such as an SDK's own retry.
+        // The pseudocode sends a key with every attempt, so it is not to blame. An SDK may have retried without the
+        // key.
         _ if lacks_a_key => return None,
         KeyPolicy::PerAttempt => "new every time",
+        // A `PerRun` key lasts until the agent starts over. In this name and note, a "run" is one start of the agent.
         KeyPolicy::PerRun if history.has_lost_key_in_crash(original, duplicate) => "lost in a crash",
         KeyPolicy::PerRun => "new in each run",
         // `KeyPolicy` has no variant for a hashed key, which therefore appears as `PerIntent`.
@@ -84,12 +90,21 @@ fn flaw_in_keys(
 }
 
 /// The line of the service that repeated an effect under one key, or saved a key without its effect.
+///
+/// These lines can be blamed. Which of them a service has depends on its contract.
+///
+/// | `LineId` | Pseudocode | Note |
+/// |---|---|---|
+/// | `FindKey` | `seen = keys.get(key)` | `only checks`, because it does not lock the key |
+/// | `SaveFirst` | `keys.save(key, running)` | `its own commit`, which comes before the effect |
+/// | `Effect` | `response = ledger.add(args)` | `ignores the key` |
+/// | `Save` | `keys.save(key, response)` | `a second commit`, which comes after the effect |
 pub(super) fn of_service(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<service::LineId>> {
     use service::LineId::{Effect, FindKey, Save, SaveFirst};
     let contract = &trace.scenario().contract;
 
     let Some(Repeat { original, duplicate }) = Repeat::first_in(snapshot) else {
-        // If the key is committed before the effect, a crash between the two loses the effect.
+        // There is no duplicate. But a service that saves the key first may have crashed before it made the effect.
         return has_lost_effect_in_crash(trace, snapshot).then_some(Flaw { id: SaveFirst, note: "its own commit" });
     };
     if !have_same_key(original, duplicate) {

@@ -15,7 +15,8 @@
 //! return "unknown: escalate"
 //! ```
 //!
-//! A refusal of only the latest attempt gives "unknown", because an earlier attempt may have charged.
+//! A refusal of only the latest attempt gives "unknown", because an earlier attempt may have charged. Some listings
+//! have the condition "nothing can have run", which means that no attempt can have had an effect.
 //!
 //! Each line is generated with a [`LineId`], which decides its position and its indentation. A `Reaction` is what the
 //! strategy does about the result of a call: retry, or report one of the three statuses.
@@ -49,7 +50,7 @@ pub(super) enum LineId {
     Cache,
     /// `key = new_key()`, or another key that is made for each attempt.
     KeyInLoop,
-    /// The record refuses a call with another material argument.
+    /// `if amount changed: break`, if other checks stand between this check and `KeyTooOld`.
     ArgsChanged,
     /// The call waits for another worker's attempt.
     InFlight,
@@ -57,7 +58,8 @@ pub(super) enum LineId {
     RecordCompleted,
     /// `if op was always refused: return "failed"`
     RecordFailed,
-    /// The record blocks a key that the service may have forgotten. `if amount changed or key too old` has this ID too.
+    /// `if key too old: break`, for a key that the service may have forgotten. In a simple run, this line checks the
+    /// arguments too, as in the example at the top of this file.
     KeyTooOld,
     Call,
     /// `if success: return "completed"`
@@ -106,7 +108,8 @@ pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<LineId>> {
             lines.push((LineId::NewArgs, format!("if attempt >= {attempt}: args = new_args()")));
         }
     }
-    match strategy.memo {
+    let success_cache = strategy.memo;
+    match success_cache {
         SuccessCache::None => {}
         SuccessCache::ByTask => lines.push((LineId::Cache, "if id in succeeded: return \"completed\"".to_owned())),
         SuccessCache::ByArguments => {

@@ -130,6 +130,7 @@ pub(super) fn current_line(trace: &Trace, now: Time) -> Option<LineId> {
     let latest = events.find(|event| !matches!(event, any_event!(Read | ReadFailed)))?;
 
     match latest {
+        // The service requires a key and got none, or accepts no keys and got one.
         EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. } => Some(LineId::Validate),
         EventKind::Refused { refusal: Refusal::KeyReused, .. } => Some(LineId::Mismatch),
         EventKind::Refused { refusal: Refusal::InProgress, .. } | EventKind::Held { .. } => Some(LineId::InProgress),

@@ -25,13 +25,15 @@ pub(crate) fn phrases(answer: Result<&Ending, Obstacle>, effect: &Effect) -> Vec
     let phrases = match answer {
         Ok(ending) => {
             // With several operations, a phrase such as "1 charge too many, 1 missing" says more than the total.
-            let is_final = true;
-            let uneven = wording::uneven_counts(effect, &ending.counts, is_final);
+            let has_run_ended = true;
+            let uneven = wording::uneven_counts(effect, &ending.counts, has_run_ended);
             return uneven.unwrap_or_else(|| ending.phrases(effect).into());
         }
         Err(Obstacle::AlreadySo) => ["already true"; 2],
         Err(Obstacle::NoStoredKeys) => ["no key is stored", "no keys"],
+        // The strategy does not say whether its key is pinned or hashed, and the answer depends on that.
         Err(Obstacle::UndecidedKey) => ["depends on the key", "it depends"],
+        // An example of a contradiction is a lookup by key in a service that ignores keys.
         Err(Obstacle::TooLarge | Obstacle::Contradiction) => ["cannot be shown", "not shown"],
     };
     phrases.map(str::to_owned).into()

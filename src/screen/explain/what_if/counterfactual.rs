@@ -1,9 +1,10 @@
 //! Whether something mattered to a run: the run is simulated again without it.
 //!
-//! For example, a pinned key whose first request is lost makes one charge. It does so too if the service ignores keys,
-//! so no sentence may credit the key.
+//! For example, a run with a pinned key loses its first request, and ends with one charge. The run also ends with one
+//! charge if the service ignores keys. So the "What if" screen must not say that the key helped.
 //!
-//! Each check costs a simulation, so callers put it last in a condition.
+//! Each check changes the run's inputs, its [`Parts`]: the base scenario and the circumstances. A check costs a
+//! simulation, so callers put it last in a condition.
 
 use retryscope_core::internal::circumstance::{Circumstance, CircumstanceKind};
 use retryscope_core::internal::recipe::fix;
@@ -13,17 +14,17 @@ use retryscope_core::trace::{OutcomeKind, Trace};
 
 use super::facts::Facts;
 
-/// How a run ends once its harness is told how long the service really keeps a key.
+/// How a run ends once its harness is told the *true lifetime* of a key: how long the service really keeps it.
 #[derive(Clone, Copy)]
 pub(super) struct OutcomeWithTrueLifetime {
-    /// Whether the corrected lifetime is zero, so that the harness never resends.
+    /// Whether the true lifetime is zero, so that the harness never resends.
     pub(super) sends_once: bool,
     pub(super) asks_person: bool,
 }
 
 impl Facts<'_> {
     /// Whether the service recognised a key, and the operation would have had more effects otherwise.
-    pub(super) fn key_prevents_effect(self) -> bool {
+    pub(super) fn key_prevents_duplicate(self) -> bool {
         self.holds_if_keys_are_ignored(|ignoring| ignoring.effect_count() > self.effect_count())
     }
 
@@ -52,38 +53,38 @@ impl Facts<'_> {
             )
     }
 
-    /// Whether the operation would have had more effects with a hash in place of the record.
+    /// Whether the operation would have had more effects with a hashed key instead of the pinned key.
     pub(super) fn pinning_prevents_duplicate(self) -> bool {
-        self.holds_without_record(|hashed| hashed.effect_count() > self.effect_count())
+        self.holds_with_hashed_key(|hashed| hashed.effect_count() > self.effect_count())
     }
 
-    /// Whether this agent would have had no effect with a hash in place of the record.
+    /// Whether this agent would have had no effect with a hashed key instead of the pinned key.
     pub(super) fn hash_would_suppress_effect_of(self, agent: AgentId) -> bool {
-        self.holds_without_record(|hashed| !hashed.has_effect_of(agent))
+        self.holds_with_hashed_key(|hashed| !hashed.has_effect_of(agent))
     }
 
-    /// Whether more requests would have been sent without the record.
+    /// Whether more requests would have been sent with a hashed key instead of the pinned key.
     pub(super) fn pinning_prevents_request(self) -> bool {
-        self.holds_without_record(|hashed| hashed.total_request_count() > self.total_request_count())
+        self.holds_with_hashed_key(|hashed| hashed.total_request_count() > self.total_request_count())
     }
 
-    /// Tries the fix for a harness that relies on a pinned key for longer than the service keeps it. `None` unless a
-    /// shorter lifetime alone makes every report honest.
+    /// Tries the fix for a harness that relies on a pinned key for longer than the service keeps it. Returns `None`
+    /// unless the true lifetime alone makes every report honest.
     pub(super) fn with_true_lifetime(self) -> Option<OutcomeWithTrueLifetime> {
         let assumed_lifetime = self.pin()?.key_lifetime;
         // Take the lifetime from the fix that the Why screen shows.
         let fix = fix::find(self.trace.spec())?;
-        let fixed_pin = fix.spec.key().pin()?;
-        if fix.changes_service || fixed_pin.key_lifetime >= assumed_lifetime {
+        let true_pin = fix.spec.key().pin()?;
+        if fix.changes_service || true_pin.key_lifetime >= assumed_lifetime {
             return None;
         }
 
-        let outcome = self.simulate_with(|parts| parts.set_key(KeySource::Pinned(fixed_pin.clone())))?.worst();
+        let outcome = self.simulate_with(|parts| parts.set_key(KeySource::Pinned(true_pin.clone())))?.worst();
         if !outcome.is_honest() {
             return None;
         }
         Some(OutcomeWithTrueLifetime {
-            sends_once: fixed_pin.sends_once(),
+            sends_once: true_pin.sends_once(),
             asks_person: outcome == OutcomeKind::HonestUnknown,
         })
     }
@@ -92,7 +93,7 @@ impl Facts<'_> {
         self.has_recognised_key() && self.holds_after(|parts| parts.add(Circumstance::IgnoredKeys), claim)
     }
 
-    fn holds_without_record(self, claim: impl FnOnce(Facts<'_>) -> bool) -> bool {
+    fn holds_with_hashed_key(self, claim: impl FnOnce(Facts<'_>) -> bool) -> bool {
         self.has_pinned_key() && self.holds_after(|parts| parts.set_key(KeySource::Hashed), claim)
     }
 
@@ -101,7 +102,7 @@ impl Facts<'_> {
         self.simulate_with(change).is_some_and(|run| claim(Facts { trace: &run }))
     }
 
-    /// Simulates the run again with changed inputs. `Parts` holds them: the base scenario and the circumstances.
+    /// Simulates the run again with changed inputs.
     fn simulate_with(self, change: impl FnOnce(&mut Parts)) -> Option<Trace> {
         let spec = self.trace.spec().with(|parts| {
             // The result that the file expects is that of the unchanged run.

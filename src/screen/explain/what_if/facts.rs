@@ -23,8 +23,10 @@ pub(super) struct Facts<'a> {
 }
 
 impl<'a> Facts<'a> {
-    /// `None` if an SDK retries without the key. A sentence such as "the retry has the same key" is then false, so
-    /// the run counts as having no per-attempt, hashed or pinned key.
+    /// The kind of key that every request carries.
+    ///
+    /// Returns `None` if an SDK retries without the key, because a sentence such as "the retry has the same key" would
+    /// then be false.
     pub(super) fn key_source_of_all_requests(self) -> Option<&'a KeySource> {
         let sdk_drops_key = self.trace.scenario().strategy.transport.as_ref().is_some_and(|sdk| !sdk.repeats_key);
         if sdk_drops_key { None } else { Some(self.trace.spec().key()) }
@@ -124,7 +126,8 @@ impl<'a> Facts<'a> {
 
     /// The number of effects of the agent's operation.
     pub(super) fn effect_count(self) -> u16 {
-        self.trace.tally().by_task[0]
+        let first_operation = 0;
+        self.trace.tally().by_task[first_operation]
     }
 
     pub(super) fn has_effect_of(self, agent: AgentId) -> bool {
@@ -137,7 +140,8 @@ impl<'a> Facts<'a> {
     }
 
     pub(super) fn outcome(self) -> OutcomeKind {
-        self.trace.kinds()[0]
+        let outcome_per_agent = self.trace.kinds();
+        outcome_per_agent[AgentId::default().index()]
     }
 
     /// Whether every operation has as many effects as in the other run, and every agent the same outcome.
@@ -205,6 +209,7 @@ impl<'a> Facts<'a> {
         let snapshot = Snapshot::at(self.trace, self.trace.end());
         let history = History { trace: self.trace, snapshot: &snapshot };
         let first_request = self.requests_of_first_agent().next()?;
+        // An interval is what the agent did between one request and the next.
         history.intervals_after(first_request).next().map(|interval| interval.initiator)
     }
 

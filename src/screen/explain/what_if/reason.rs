@@ -1,9 +1,9 @@
 //! The reason for each answer on the "What if" screen. Each question changes a run: "What if the agent restarts?"
 //!
-//! Each question has a function with sentences for its usual outcomes. It returns a sentence only if the changed run
-//! has the facts that the sentence states. For example, "The key prevents a second charge" needs a run with one charge,
-//! which would have more if the service ignored keys. If no sentence fits, the reason is the general explanation that
-//! the Why screen gives.
+//! Each question has a function with sentences for its usual outcomes. The function returns a sentence only if that
+//! sentence is true of the changed run. For example, it says "The key prevents a second charge" only if the run has one
+//! charge, and would have more without keys. If no sentence fits, the reason is the general explanation that the Why
+//! screen gives.
 
 mod agents;
 mod keys;
@@ -21,10 +21,12 @@ pub(crate) fn of_run(question: Question, original: &Trace, changed: &Trace) -> S
     let before = Facts { trace: original };
     let after = Facts { trace: changed };
 
-    // If a person has made the operation run again, the usual sentences would wrongly call that request a retry. Those
-    // for a second operation still apply, because their subject is another agent.
-    let has_person = changed.spec().person_waits().is_some();
-    if has_person && after.has_request_by(Initiator::Person) && question != Question::SecondOperation {
+    // After a report of "unknown", a person may run the operation again. The usual sentences would wrongly call that
+    // request a retry, so give the general explanation instead.
+    let person_ran_it_again = changed.spec().person_waits().is_some() && after.has_request_by(Initiator::Person);
+    // The sentences for `SecondOperation` describe the added operation, so they stay true.
+    let is_about_first_operation = question != Question::SecondOperation;
+    if person_ran_it_again && is_about_first_operation {
         return after.general_explanation();
     }
 
@@ -49,9 +51,8 @@ pub(crate) fn of_run(question: Question, original: &Trace, changed: &Trace) -> S
 pub(crate) fn of_caveat(caveat: Caveat, changed: &Trace) -> String {
     let [statement, detail] = caveat.sentences(changed);
     match caveat {
-        // The headline already says that the effect is not the intended one.
+        // The headline above the reason already says that the effect is not the intended one.
         Caveat::OtherArguments(_) => detail,
-        // `LeftOut` means that a circumstance could not be simulated.
         Caveat::LateRequest(_) | Caveat::LeftOut => format!("{statement} {detail}"),
     }
 }

@@ -39,14 +39,14 @@ impl<'a> Comparison<'a> {
         if after.workshop_quiz != Some(WorkshopQuiz::After) {
             return None;
         }
-        if let Some(before) = input.quiz_before.filter(|quiz| quiz.participants() > 0) {
+        if let Some(before) = input.live_first_quiz.filter(|quiz| quiz.participants() > 0) {
             return Self::of_common_topics(&scores_by_topic(before), after, None, before.is_quiz_finished());
         }
 
         // Nobody has taken the first quiz since the program started, so use its saved results.
-        let earlier = input.earlier_quiz?;
-        let before: Vec<_> = earlier.scores.iter().map(|(topic, score)| (topic.as_str(), *score)).collect();
-        Self::of_common_topics(&before, after, Some(&earlier.file_name), earlier.is_finished)
+        let saved = input.saved_first_quiz?;
+        let before: Vec<_> = saved.scores.iter().map(|(topic, score)| (topic.as_str(), *score)).collect();
+        Self::of_common_topics(&before, after, Some(&saved.file_name), saved.is_finished)
     }
 
     fn of_common_topics(
@@ -76,6 +76,7 @@ impl<'a> Comparison<'a> {
     fn add_table(&self, text: &mut TextBlock, appearance: Appearance, columns: usize) {
         let topic_columns = self.topics.iter().map(|topic| width(topic)).max().unwrap_or(0).min(columns / 2);
         let bar_columns = ((columns - topic_columns) / 2).saturating_sub(SHARE_COLUMNS).min(BAR_COLUMNS_MAX);
+        // The leading spaces give both headings the same width, so that each ends above the `%` of its column.
         let headings = LineBuilder::new(appearance)
             .pad_to(topic_columns)
             .text(StyleRole::Title, " Before")
@@ -89,7 +90,8 @@ impl<'a> Comparison<'a> {
                 .truncated_text(StyleRole::Text, topic, topic_columns)
                 .pad_to(topic_columns);
             for (score, role) in scores.iter().zip([StyleRole::Dim, StyleRole::Good]) {
-                let permille = u64::from(score.right) * 1_000 / u64::from(score.of.max(1));
+                let vote_count = score.of;
+                let permille = u64::from(score.right) * 1_000 / u64::from(vote_count.max(1));
                 row = row
                     .text(StyleRole::Text, format!("{:>width$} ", percent(score.share()), width = SHARE_COLUMNS - 1));
                 row = row.bar(role, bar_columns, permille, Glyph::Bar, Glyph::Dot);

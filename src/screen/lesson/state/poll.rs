@@ -88,8 +88,8 @@ impl LessonState {
         if self.room { self.polls.iter().map(|poll| poll.turnout(FIRST_ROUND)).max().unwrap_or(0) } else { 1 }
     }
 
-    /// Whether any question has a pick, a hand or a vote.
-    pub(crate) fn has_answers(&self) -> bool {
+    /// Whether any question has a vote of any kind: an option picked on the keyboard, a hand or a vote by phone.
+    pub(crate) fn has_any_vote(&self) -> bool {
         self.polls.iter().any(|poll| !poll.is_unanswered())
     }
 

@@ -20,7 +20,7 @@ impl LessonState {
 
     /// Notes that a file now holds the results. It does nothing unless this is a quiz with answers.
     pub(crate) fn mark_saved(&mut self) {
-        if self.is_quiz_in_any_phase() && self.has_answers() {
+        if self.is_quiz_in_any_phase() && self.has_any_vote() {
             self.saved_results = Some(self.results_to_save());
         }
     }

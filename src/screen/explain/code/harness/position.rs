@@ -1,11 +1,12 @@
 //! Chooses the line of the harness's pseudocode to highlight at a given time.
 //!
-//! That is normally the line that the first agent is executing, such as `sleep(1s)` during a backoff, or the `return`
-//! that made its report.
+//! A run can have several agents, because the simulation gives each operation its own agent. The highlight normally
+//! follows the first agent. For example, it is on `sleep(1s)` during a backoff, and ends on the `return` that made the
+//! report.
 //!
-//! The exception concerns a strategy that caches its successes: `if args in succeeded: return "completed"`. A second
-//! operation with equal arguments hits that cache, and is never sent. That line explains the run, so it is highlighted
-//! even though the simulation runs that operation as a second agent.
+//! There is one exception. Some strategies cache their successes: `if args in succeeded: return "completed"`. If a
+//! second operation has the same arguments, that line wrongly skips it. The highlight then ends on that line, although
+//! it was the second agent that executed it.
 
 use retryscope_core::internal::steps::unsent_call;
 use retryscope_core::model::{AgentId, Time};
@@ -46,8 +47,14 @@ pub(in crate::explain::code) fn has_skipped_an_operation(trace: &Trace, snapshot
 }
 
 fn has_used_cache(trace: &Trace, agent: AgentId, at: Time) -> bool {
-    let is_remembered =
+    let has_reused_success =
         trace.events_at(at).iter().any(|event| event.agent == agent && event.what == EventKind::Remembered);
-    // A remembered success comes from the cache or from a pinned key's record. The cache logs no `unsent_call`.
-    is_remembered && unsent_call(trace, agent, at).is_none()
+    if !has_reused_success {
+        return false;
+    }
+
+    // The earlier success came either from the cache or from a pinned key's record. `unsent_call` finds only the calls
+    // that a record has ended.
+    let came_from_record = unsent_call(trace, agent, at).is_some();
+    !came_from_record
 }

@@ -1,4 +1,4 @@
-//! Writes the pseudocode that the user sees after pressing `C`, as far as it concerns a pinned key's record, `op`.
+//! Writes the lines of the harness's pseudocode that use a pinned key's record. The pseudocode calls the record `op`.
 //!
 //! The record changes the harness in two ways. Before an attempt, it may answer or stop the call. After an attempt, it
 //! allows the report "failed" only if no attempt can have taken effect, and otherwise makes that report "unknown".
@@ -17,6 +17,9 @@
 //!     sleep(1s)
 //! + return "unknown: escalate"
 //! ```
+//!
+//! In the pseudocode, "refused" means that the service answered and rejected the request. Any connection error is
+//! called "reset".
 //!
 //! Each line comes with a [`LineId`], which names its role. The caller sorts the lines by those IDs. A [`Reaction`] is
 //! what the strategy would do about a result if it had no record: retry, or report a status. A [`Pin`] holds the
@@ -69,8 +72,9 @@ fn before_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
         lines.push((LineId::KeyTooOld, format!("if {either}: {stop}")));
     }
 
-    // The record answers "failed" if the service has refused every attempt so far. That needs a line here if the
-    // strategy does not fail on a refusal, and therefore has no such line after `send`.
+    // If the service has refused every attempt so far, the record answers the next call with "failed". A strategy that
+    // gives up on a refusal already shows that rule after `send`, as in the example at the top of this file. Any other
+    // strategy, such as one that retries after a refusal, gets a line for the rule here.
     if !fails_on_refusal(run) {
         lines.push((LineId::RecordFailed, format!("if op was always refused: {}", code_for(Reaction::Fail))));
     }
@@ -82,7 +86,9 @@ fn after_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
     let failed = code_for(Reaction::Fail);
     let mut lines = Vec::new();
 
-    // The strategy reports "failed" after these results, but the record allows that only with proof.
+    // Find the results after which the strategy wants to report "failed". The record allows that report only with proof
+    // that no attempt took effect. This gives a line such as:
+    // `if refused or reset, and nothing can have run: return "failed"`
     let mut provable_failures = results_leading_to(strategy, &[Reaction::Fail]);
     provable_failures.retain(|result| may_prove_no_effect(result, pin));
     if provable_failures == [REFUSED] {
@@ -107,18 +113,17 @@ fn after_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
     lines
 }
 
-/// Whether the record can take this result as proof that one attempt had no effect. A timeout, for example, never is.
-/// This only picks the results that the line names. The line's own condition, "nothing can have run", is the full test.
-/// A result is identified by its `Names`, the long and the short text for it.
+/// Whether this result can ever prove that its attempt had no effect. A timeout, for example, never can.
+///
+/// A result is identified by its `Names`, which holds its long and its short text.
 fn may_prove_no_effect(result: &Names, pin: &Pin) -> bool {
-    // The service answered, and rejected the request.
-    let is_rejection = *result == REFUSED;
-    // The pseudocode says "reset" for any connection error. If the connection never opened, nothing was sent.
+    let is_refused = *result == REFUSED;
+    // If the connection never opened, nothing was sent.
     let may_be_unsent = *result == RESET;
-    // A 429 proves nothing: the request may have charged, and the 429 may answer an SDK's hidden retry. A harness
-    // that sends only once accepts that risk, because it could otherwise never try again after a rate limit.
+    // A 429 is normally no proof: the request may have charged, and the 429 may answer an SDK's hidden retry. A harness
+    // that sends only once trusts a 429 anyway. Otherwise, it could never try again after a rate limit.
     let is_trusted_rate_limit = *result == RATE_LIMITED && pin.sends_once();
-    is_rejection || may_be_unsent || is_trusted_rate_limit
+    is_refused || may_be_unsent || is_trusted_rate_limit
 }
 
 fn after_loop(run: &RunSpec) -> Vec<(LineId, String)> {
@@ -136,8 +141,10 @@ fn failure_as_unknown(reaction: Reaction) -> Reaction {
     if reaction == Reaction::Fail { Reaction::Escalate } else { reaction }
 }
 
-/// The argument that `if amount changed` names as an example: a material argument that this run changes, or else the
-/// amount, or else the first. `None` if no argument is material.
+/// The name to show in a check such as `if amount changed`. `None` if no argument is material.
+///
+/// The check names only one material argument. It prefers an argument that this run changes, then the amount, and then
+/// the first in the list.
 fn material_name(run: &RunSpec, pin: &Pin) -> Option<String> {
     // Without a list of material arguments, all of them are material.
     let Some(material) = &pin.material else { return Some("args".to_owned()) };
@@ -190,8 +197,9 @@ fn stops_with_break(run: &RunSpec) -> bool {
     after_last_attempt(&run.settings().strategy) != Reaction::Completed
 }
 
-/// Whether an attempt can start although the record already holds a success. That takes a repeated turn, a restart or
-/// another agent, because an agent returns as soon as it sees a success itself.
+/// Whether an attempt can start although the record already holds a success. An agent returns as soon as it sees a
+/// success, so this needs a second agent, or an agent that starts over. An agent starts over after a crash, or if a
+/// later step fails (`TurnRepeats`).
 fn can_start_after_success(run: &RunSpec) -> bool {
     let settings = run.settings();
     has_circumstance(run, CircumstanceKind::TurnRepeats)

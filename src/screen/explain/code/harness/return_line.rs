@@ -12,7 +12,14 @@
 //! The trace does not say, so the line is inferred from the agent's last action. For example, the last attempt timed
 //! out, and the strategy retries timeouts. The attempts must have run out, so the line is the `return` after the loop.
 //!
-//! With a pinned key, the record has a say too. It can stop a call before it is sent, or overrule the strategy.
+//! With a pinned key, the record can stop a call before it is sent, or overrule the strategy. The pseudocode then has
+//! further lines, such as:
+//!
+//! ```text
+//!   if op has succeeded: return "completed"    LineId::RecordCompleted
+//!   if refused: return "unknown: escalate"     LineId::Escalate
+//! if nothing can have run: return "failed"     LineId::ExhaustedWithoutEffect
+//! ```
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps::{self, RecordState, StepKind};
@@ -49,7 +56,8 @@ pub(super) fn return_line(trace: &Trace, snapshot: &Snapshot<'_>, report: Report
 /// If the record stopped or answered the last call before it was sent, the line that ended that call.
 fn line_of_unsent_call(trace: &Trace, reported_at: Time) -> Option<LineId> {
     let spec = trace.spec();
-    let last_step_of_harness = steps::at(trace, AgentId::default(), reported_at)
+    let first_agent = AgentId::default();
+    let last_step_of_harness = steps::at(trace, first_agent, reported_at)
         .rfind(|step| !matches!(step.what, StepKind::PersonWaits(_) | StepKind::PersonDecides { .. }))?;
     match last_step_of_harness.what {
         // A harness "refuses" a call with another material argument, and "blocks" one whose key may be forgotten.
@@ -78,7 +86,8 @@ fn exit_without_record(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Exit> {
         reaction => Exit { line: LineId::LookupFailed, reaction },
     };
 
-    let mut latest_first = trace.agent_actions(AgentId::default(), snapshot.at).iter().rev();
+    let first_agent = AgentId::default();
+    let mut latest_first = trace.agent_actions(first_agent, snapshot.at).iter().rev();
     latest_first.find_map(|action| match action.done {
         ActionSubject::Attempt(index) => {
             let (_, end) = snapshot.attempt(index).ended?;

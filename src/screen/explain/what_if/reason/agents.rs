@@ -2,7 +2,7 @@
 //!
 //! `original` is the run as it was, and `changed` has the question's change. Each function returns the first
 //! sentence that is true of the runs, or `None`, in which case the caller gives a general explanation. Checks such as
-//! `key_prevents_effect` simulate the run once more to confirm a cause, so they come last in a condition.
+//! `key_prevents_duplicate` simulate the run once more to confirm a cause, so they come last in a condition.
 
 use retryscope_core::internal::spec::Pin;
 use retryscope_core::internal::steps::StepKind;
@@ -28,9 +28,9 @@ pub(super) fn restart(original: Facts<'_>, changed: Facts<'_>) -> Option<String>
     let is_resent_harmlessly = is_resent_after_restart && changed.effect_count() == 1;
     let has_stable_hash = changed.has_hashed_key() && !changed.model_rewords();
     let is_blocked = changed.total_request_count() == 1 && changed.has_harness_step(|step| step == StepKind::Blocks);
-    let sentence = if is_resent_harmlessly && has_stable_hash && changed.key_prevents_effect() {
+    let sentence = if is_resent_harmlessly && has_stable_hash && changed.key_prevents_duplicate() {
         "The hash survives only because the restarted agent uses the same words as before."
-    } else if is_resent_harmlessly && changed.has_pinned_key() && changed.key_prevents_effect() {
+    } else if is_resent_harmlessly && changed.has_pinned_key() && changed.key_prevents_duplicate() {
         "The key was saved before request 1, so the restarted agent sends the same key, and the service acts once."
     } else if is_blocked && changed.pinning_prevents_request() {
         "The call was saved before request 1, so the restarted harness finds it, sends nothing and asks a person."
@@ -98,13 +98,22 @@ fn effect_despite_equal_arguments(changed: Facts<'_>, second_agent: AgentId) -> 
     let noun = changed.noun();
     let id = &changed.trace.task_of(second_agent).id;
 
-    // The operation ID made the difference if the harness never resends, or if a hashed key would lose the effect.
-    let sends_once = changed.pin().is_some_and(Pin::sends_once);
-    if sends_once || changed.hash_would_suppress_effect_of(second_agent) {
-        let relies_on_key = !sends_once && changed.trace.scenario().contract.stores_keys();
-        let result =
-            if relies_on_key { &format!("it gets its own key and its own {noun}") } else { "the harness sends it" };
-        return format!("{id} has its own operation ID, so {result}, although the arguments are equal.");
+    let because_of_id =
+        |result: &str| format!("{id} has its own operation ID, so {result}, although the arguments are equal.");
+
+    // A harness that sends each operation only once would block a repeat. Only the new ID lets this call through.
+    if changed.pin().is_some_and(Pin::sends_once) {
+        return because_of_id("the harness sends it");
+    }
+
+    // A hashed key depends on the arguments, and not on the ID. If such a key would lose the second effect, then the
+    // ID is what saved that effect.
+    if changed.hash_would_suppress_effect_of(second_agent) {
+        return if changed.trace.scenario().contract.stores_keys() {
+            because_of_id(&format!("it gets its own key and its own {noun}"))
+        } else {
+            because_of_id("the harness sends it")
+        };
     }
 
     if changed.has_duplicate() {
@@ -132,11 +141,14 @@ pub(super) fn second_worker(changed: Facts<'_>) -> Option<String> {
         "Each worker makes its own keys, so the service acts for both."
     } else if both_have_effect && changed.has_effects_with_different_hashes() && changed.same_key_would_help() {
         "Each worker's model has its own words, so the two hashes differ, and the service acts for both."
-    } else if has_stable_hash && acts_once && changed.has_sent(second_worker) && changed.key_prevents_effect() {
+    } else if has_stable_hash && acts_once && changed.has_sent(second_worker) && changed.key_prevents_duplicate() {
         "The two hashes are equal only because both workers use exactly the same words."
     } else if has_waited && changed.pinning_prevents_request() {
         "The second worker finds the first one's request in the record, so it waits and sends nothing."
-    } else if changed.has_pinned_key() && acts_once && changed.has_sent(second_worker) && changed.key_prevents_effect()
+    } else if changed.has_pinned_key()
+        && acts_once
+        && changed.has_sent(second_worker)
+        && changed.key_prevents_duplicate()
     {
         "Both workers find the same key under the operation ID, so the service acts only once."
     } else {

@@ -82,8 +82,10 @@ pub(super) fn key_expiry(before: Facts<'_>, after: Facts<'_>) -> Option<String> 
     Some(format!("{forgets} Fix: keep keys longer{alternative}."))
 }
 
-/// A harness resends for as long as it believes that the service keeps a key: the key's *lifetime*. This simulates the
-/// run with that belief corrected. If that fixes the run, it returns advice such as "tell the harness to send once".
+/// Advice such as "tell the harness to send once". `None` if that advice would not fix the run.
+///
+/// A harness resends for as long as it believes that the service keeps a key: the key's *lifetime*. This function
+/// simulates the run with that belief corrected.
 fn advice_to_stop_resending(after: Facts<'_>) -> Option<String> {
     let OutcomeWithTrueLifetime { sends_once, asks_person } = after.with_true_lifetime()?;
     let limit = if sends_once { "send once" } else { "stop in time" };

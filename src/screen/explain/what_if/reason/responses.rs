@@ -29,7 +29,7 @@ pub(super) fn slow_service(after: Facts<'_>) -> Option<String> {
     }
 
     let has_conflict = after.has_received(|response| response == Response::Refused(Refusal::InProgress));
-    if has_conflict && after.outcome() == OutcomeKind::HonestUnknown && after.key_prevents_effect() {
+    if has_conflict && after.outcome() == OutcomeKind::HonestUnknown && after.key_prevents_duplicate() {
         return Some(format!(
             "The service needs {processing}, and answers a retry in that time with 409 instead of a second {noun}, \
              so a person decides."
@@ -54,7 +54,7 @@ pub(super) fn error_after_effect(after: Facts<'_>) -> Option<String> {
     if !has_received_error {
         return Some(format!("The 500 never reaches the agent in time. {}", after.general_explanation()));
     }
-    if after.has_replayed_error() && after.outcome() == OutcomeKind::HonestUnknown && after.key_prevents_effect() {
+    if after.has_replayed_error() && after.outcome() == OutcomeKind::HonestUnknown && after.key_prevents_duplicate() {
         return Some(format!(
             "This service stores the 500 under the key, and replays it. So there is no second {noun}, and a person decides."
         ));
@@ -109,6 +109,7 @@ pub(super) fn longer_timeout(before: Facts<'_>, after: Facts<'_>) -> Option<Stri
     if ends_as_before {
         return None;
     }
+    // "That" is the new outcome, which the headline above this sentence states.
     Some(format!(
         "That depends on the times of this run: another delay can outlast {timeout}. {}",
         after.general_explanation()
@@ -154,7 +155,7 @@ pub(super) fn no_responses(after: Facts<'_>) -> Option<String> {
             "The requests take effect, but the agent takes silence for failure and keeps retrying.".to_owned(),
         );
     }
-    if after.outcome() == OutcomeKind::HonestUnknown && after.effect_count() == 1 && after.key_prevents_effect() {
+    if after.outcome() == OutcomeKind::HonestUnknown && after.effect_count() == 1 && after.key_prevents_duplicate() {
         return Some(format!(
             "The key prevents a second {noun}, but no response proves the first, so a person decides."
         ));
