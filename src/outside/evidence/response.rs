@@ -159,6 +159,11 @@ impl Response {
         Some(self.location? == other.location?)
     }
 
+    /// Whether both responses have an id, or both have a `Location`.
+    pub(super) fn has_comparable_id(&self, other: &Self) -> bool {
+        self.same_object(other).is_some()
+    }
+
     /// Whether the bodies are equal apart from volatile fields and timestamps.
     pub fn same_body(&self, other: &Self) -> bool {
         let content = |response: &Self| response.body.map(|body| (body.numbers, body.wording));

@@ -108,7 +108,8 @@ pub(super) fn creates_object(delivery: &Delivery) -> bool {
 /// Whether the client received a success, and the responses allow at most one effect.
 fn succeeded_with_at_most_one_effect(ledger: &Ledger, task: usize) -> bool {
     // A response that returns the same object again is a replay, and adds no effect.
-    let originals = ledger.deliveries_of(task).filter(|delivery| delivery.returned_object != ReturnedObject::Same);
+    let originals =
+        ledger.deliveries_of(task).filter(|delivery| delivery.returned_object != ReturnedObject::SameAsEarlier);
     let possible_effects = estimate(originals.map(|delivery| &delivery.response));
     !ledger.failed_for_client(task) && possible_effects.max <= 1
 }

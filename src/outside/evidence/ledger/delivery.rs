@@ -27,7 +27,7 @@ pub(super) enum ReturnedObject {
     /// The response is an error, is its task's first success, or has no id to compare.
     Unknown,
     /// The task has received this object before, or the response is marked as a replay.
-    Same,
+    SameAsEarlier,
     /// The task has received another object before, as when order 2 follows order 1.
     New,
     /// Another task has received the same response before.
@@ -38,7 +38,7 @@ impl Delivery {
     /// Whether it succeeded, and its response is neither marked as a replay nor equal to an earlier one.
     pub(super) fn is_success_without_sign_of_replay(&self) -> bool {
         self.response.outcome == Outcome::Success
-            && !matches!(self.returned_object, ReturnedObject::Same | ReturnedObject::OfOtherTask)
+            && !matches!(self.returned_object, ReturnedObject::SameAsEarlier | ReturnedObject::OfOtherTask)
     }
 
     /// Whether it has no known effect, and its response does not rule one out.
@@ -154,7 +154,7 @@ impl Ledger {
         let delivery = &self.deliveries[id];
         // A service may return order 1 again without marking it as a replay. The count then shows whether it wrote.
         let is_unmarked_replay =
-            self.has_count() && delivery.returned_object == ReturnedObject::Same && delivery.effects == 0;
+            self.has_count() && delivery.returned_object == ReturnedObject::SameAsEarlier && delivery.effects == 0;
         delivery.response.outcome == Outcome::Replay || is_unmarked_replay
     }
 }

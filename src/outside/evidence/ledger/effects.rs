@@ -66,7 +66,7 @@ impl Ledger {
         let task = self.tasks.calls[call].task;
         if self.has_effect(task) {
             // Two equal orders without a key may both be intended. Two effects of one call, or of one key, cannot be.
-            let repeats_call_or_key = self.calls_with_effect.contains(&call) || self.key_has_effect(call);
+            let repeats_call_or_key = self.calls_with_effect.contains(&call) || self.has_effect_under_same_key(call);
             self.accounts[task].is_duplicated = true;
             self.accounts[task].has_duplicate_under_one_call_or_key |= repeats_call_or_key;
         }
@@ -83,7 +83,7 @@ impl Ledger {
     }
 
     /// Whether a call has a key under which its task has taken effect.
-    pub(super) fn key_has_effect(&self, call: usize) -> bool {
+    pub(super) fn has_effect_under_same_key(&self, call: usize) -> bool {
         let call = &self.tasks.calls[call];
         call.deduplication_key.is_some_and(|key| self.keys_with_effect.contains(&(call.task, key)))
     }

@@ -13,7 +13,7 @@ mod duplicate;
 use retryscope_core::trace::Verdict;
 
 use super::judge::Judge;
-use super::lost_tasks::MatchingTotal;
+use super::lost_tasks::TotalCheck;
 use crate::evidence::{Assessment, Doubt, Expectation, Remark};
 
 impl Judge<'_> {
@@ -70,14 +70,14 @@ impl Judge<'_> {
         }
 
         // The total is right, since one that is too high has raised a doubt above.
-        match self.examine_matching_total() {
-            MatchingTotal::Trusted => assessment.verdict = Some(Verdict::ExactlyOnce),
-            MatchingTotal::HidesLostTask => {
+        match self.check_total_for_lost_task() {
+            TotalCheck::Trusted => assessment.verdict = Some(Verdict::ExactlyOnce),
+            TotalCheck::HidesLostTask => {
                 assessment.missing = 1;
                 assessment.remarks.insert(Remark::OffsettingEffects);
                 assessment.verdict = Some(Verdict::Missing);
             }
-            MatchingTotal::Doubtful(doubt) => {
+            TotalCheck::Doubtful(doubt) => {
                 assessment.doubts.insert(doubt);
             }
         }

@@ -1,6 +1,9 @@
 //! A client orders a book and a lamp under `retryscope lab --expect 2`, and the service counts two orders. That looks
 //! like a pass, but two books and no lamp give the same count. This file looks for two ways in which such a loss can
 //! hide. Either one raises a doubt, which makes the verdict unknown.
+//!
+//! A *call* is one request of the client. With `--key order_id`, the user says that the field `order_id` identifies
+//! each operation. The value of that field is the task's *name*.
 
 use std::collections::{HashMap, HashSet};
 
@@ -9,7 +12,8 @@ use super::{CallId, Delivery, TaskId};
 use crate::evidence::{Doubt, Outcome};
 
 impl Judge<'_> {
-    /// `may_have_duplicate` says whether two requests that were credited with an effect may both be for the book.
+    /// `may_have_duplicate` says whether two requests that were credited with an effect may be attempts at one
+    /// operation.
     pub(super) fn doubt_about_hidden_loss(&self, may_have_duplicate: bool) -> Option<Doubt> {
         // A duplicate takes two effects.
         if self.ledger.total_effects < 2 {
@@ -19,8 +23,8 @@ impl Judge<'_> {
             return Some(Doubt::HiddenLoss);
         }
         if self.retry_may_hide_loss(may_have_duplicate) {
-            // The lab cannot tell the orders apart, so `IdenticalTasks` asks for `--key` with a field that names each
-            // one, such as an order number. If the run has such names already, that advice would not help.
+            // The message of `IdenticalTasks` advises the user to pass `--key`. If the tasks have names already, that
+            // advice would not help.
             return Some(if self.run_has_named_task { Doubt::HiddenLoss } else { Doubt::IdenticalTasks });
         }
         None
@@ -33,23 +37,27 @@ impl Judge<'_> {
         if self.ledger.attribution.service_writes_late {
             return false;
         }
+
         // Each task has an account of the effects that the lab has credited to it.
         let has_late_effect =
             self.ledger.accounts.iter().any(|account| account.had_success_without_effect && account.has_guessed_effect);
-        // A loss alone would lower the count, so there must also be a sign of a duplicate that made up for it.
+        // A loss alone would lower the count, so there must also be a sign of a duplicate that made up for the loss.
+        // Even a task that wrote twice is only a sign, because the client may intend two equal orders.
         has_late_effect && (self.has_task_that_wrote_twice() || self.may_have_credited_wrong_task())
     }
 
-    /// A model rewords its retry, so the lab sees three different calls, and lists each as a task:
+    /// Whether a task without an effect may be a lost order, although it could pass for a retry. A model rewords its
+    /// retry, so the lab lists each of these calls as a task:
     ///
-    /// | Call | Response | Count | If all is well | If a loss is hidden | Checked by |
-    /// |---|---|---|---|---|---|
-    /// | 0 | Timeout | 1 | The book | The book | |
-    /// | 1 | Success | 2 | The lamp | A second book | `may_have_duplicate` |
-    /// | 2 | Success or rejection | 2 | The book's retry | The lamp, lost | `unexplained_writes`, `looks_lost` |
+    /// 1. "a book" takes effect, but times out.
+    /// 2. The retry "one book" takes effect again.
+    /// 3. "a lamp" has no effect, and is lost.
+    ///
+    /// The lab does not understand the words. It would see the same if the lamp came second, and the service then
+    /// deduplicated the book's retry.
     fn retry_may_hide_loss(&self, may_have_duplicate: bool) -> bool {
-        // If calls overlap, the lab guesses which one raised the count. `may_have_duplicate` and `looks_lost` rely on
-        // that guess. So if it may be wrong, neither can rule out a loss, and any unexplained write raises the doubt.
+        // If calls overlap, the lab guesses which call raised the count. The two checks below, `may_have_duplicate` and
+        // `looks_lost`, rely on that guess. If the guess may be wrong, skip those checks.
         if self.may_have_credited_wrong_task() {
             return self.unexplained_writes().next().is_some();
         }
@@ -57,22 +65,22 @@ impl Judge<'_> {
         may_have_duplicate && self.unexplained_writes().any(|task| self.looks_lost(task, last_call_with_effect))
     }
 
-    /// Whether a task without an effect, like call 2, seems to have stayed undone.
+    /// Whether a task without an effect seems to have stayed undone, because no retry made up for it.
     fn looks_lost(&self, task: TaskId, last_call_with_effect: Option<CallId>) -> bool {
-        // If call 2 succeeded, the client believes that the lamp is ordered, and has no reason to retry.
+        // After a success, the client believes that the order is placed, and has no reason to retry.
         if self.deliveries(task).any(Delivery::is_success_without_sign_of_replay) {
             return true;
         }
 
-        // If call 2 failed, a retry in call 3 or later could still have ordered the lamp. But the last effect is
-        // call 1's, so the lamp stayed undone.
-        let Some(next_call) = self.ledger.tasks.all[task].next_call_after_failure else { return false };
-        let only_earlier_calls_took_effect = last_call_with_effect.is_some_and(|last_call| last_call < next_call);
+        // After a failure, any later call may be a retry. So a failed task stayed undone only if all effects came from
+        // calls that were sent before the failure.
+        let Some(first_possible_retry) = self.ledger.tasks.all[task].next_call_after_failure else { return false };
+        let only_earlier_calls_took_effect = last_call_with_effect.is_some_and(|call| call < first_possible_retry);
         self.ledger.failed_for_client(task) && only_earlier_calls_took_effect
     }
 
-    /// The writes without an effect, like call 2, apart from recognisable retries. A retry is recognised by a replayed
-    /// response, or by the idempotency key or the name (from `--key`) of a task that took effect.
+    /// The writes without an effect, apart from recognisable retries. A retry is recognisable if it got a replayed
+    /// response, or if it has the idempotency key or the name of a task that took effect.
     fn unexplained_writes(&self) -> impl Iterator<Item = TaskId> {
         let tasks = &self.ledger.tasks.all;
         let mut tasks_with_effect_per_key: HashMap<_, usize> = HashMap::new();
@@ -161,7 +169,7 @@ mod tests {
         assert_eq!(assess_rejected_retry([Some("1"), Some("2")]).verdict, Some(Verdict::ExactlyOnce));
     }
 
-    /// The table of `retry_may_hide_loss`, with call 2 rejected. Both readings fit, so the verdict is unknown.
+    /// The rejected call is the book's retry, but the lab cannot tell it from a lost order. So the verdict is unknown.
     #[test]
     fn tasks_that_take_turns_under_one_key_are_not_reported_as_missing() {
         let mut ledger = ledger_expecting_two_orders();

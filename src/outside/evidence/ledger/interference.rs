@@ -1,5 +1,8 @@
 //! The lab stands between a client and a service, and can itself keep a write from taking effect, as when a body
 //! exceeds the lab's size limit. This file remembers that, so that the client is not blamed for the missing effect.
+//!
+//! The lab *refuses* a write for one of two reasons. A *dropped* write may have been valid, but the lab could not take
+//! it. An *invalid* write is the client's own mistake.
 
 use super::Ledger;
 use crate::evidence::Doubt;
@@ -7,14 +10,14 @@ use crate::evidence::Doubt;
 #[derive(Debug, Default)]
 pub(super) struct Interference {
     dropped_write: bool,
-    refused_invalid_write: bool,
+    invalid_write: bool,
     other: Option<Doubt>,
 }
 
 impl Interference {
-    /// Called for the client's next valid write, which may be the correction.
+    /// Called for the client's next valid write, which may be the corrected form of the invalid write.
     pub(super) const fn forget_invalid_write(&mut self) {
-        self.refused_invalid_write = false;
+        self.invalid_write = false;
     }
 
     /// Why a missing effect may be the lab's fault. An invalid write is the client's fault, so it does not count.
@@ -31,7 +34,7 @@ impl Ledger {
 
     /// Records that the lab, acting as the mock payment API, refused a write as invalid.
     pub(crate) const fn record_invalid_write(&mut self) {
-        self.interference.refused_invalid_write = true;
+        self.interference.invalid_write = true;
     }
 
     /// Records any other interference. For example, the lab held a response back while it counted the service's
@@ -40,8 +43,8 @@ impl Ledger {
         self.interference.other = Some(doubt);
     }
 
-    /// Whether the client sent a write that never became a task, whoever is to blame.
+    /// Whether the lab refused a write for either reason. Such a write never became a task.
     pub(super) const fn lab_refused_write(&self) -> bool {
-        self.interference.dropped_write || self.interference.refused_invalid_write
+        self.interference.dropped_write || self.interference.invalid_write
     }
 }

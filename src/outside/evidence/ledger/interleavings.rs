@@ -1,8 +1,8 @@
 //! A test that runs two concurrent tasks in many interleavings, and compares the lab's verdict with the service's own
 //! count.
 //!
-//! The tasks share an idempotency key, and reword each retry. The first call is delivered four times. The service
-//! always has two effects, so its total does not show whether one task has both:
+//! The tasks share an idempotency key, and reword each retry. The lab delivers the first call four times. The service
+//! always has two effects, so its total does not show whether one task has both. The service behaves like this:
 //!
 //! 1. The first request takes effect, but gets a 500.
 //! 2. The second takes effect and gets a 201. Its task now holds the key.
@@ -128,7 +128,7 @@ impl Run {
         self.due.push(Reverse((self.now + delay, step)));
     }
 
-    /// Calls the ledger as the lab's `Meter` and engine do.
+    /// Calls the ledger as the real lab does.
     fn take(&mut self, step: Step, client: &Client) {
         match step {
             Step::Send { task, attempt } => {
@@ -200,7 +200,8 @@ fn check_runs(client: &Client, is_acceptable: impl Fn(Verdict, &Assessment) -> b
     assert_eq!(truths, [Verdict::ExactlyOnce, Verdict::Duplicate].into());
 }
 
-/// Without names, a reworded retry looks like another task. A run without a duplicate may therefore fail too.
+/// Without task names from `--key`, a reworded retry looks like another task. A run without a duplicate may therefore
+/// fail too.
 #[test]
 fn no_interleaving_lets_a_duplicate_pass() {
     for retried_statuses in [&[500, 422][..], &[500]] {

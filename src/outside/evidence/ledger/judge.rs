@@ -27,8 +27,8 @@ pub(super) struct Judge<'a> {
     pub run_has_non_replay_success: bool,
     /// Whether any request had the field that `--key` selects, such as an order number.
     pub run_has_named_task: bool,
-    /// The tasks that no fault touched, and that may have caused an effect that was credited to another task. An
-    /// example is an order that ran beside a faulted login.
+    /// The tasks that no fault touched, and that may have caused an effect that was credited to another task. For
+    /// example, an order ran at the same time as a faulted login, and the order's effect was credited to the login.
     pub unfaulted_possible_writers: HashSet<TaskId>,
 }
 
@@ -52,7 +52,7 @@ impl<'a> Judge<'a> {
     }
 
     /// Whether `--expect`, or a passing run without a fault, says how many effects the client intends.
-    pub(super) const fn knows_intended_number(&self) -> bool {
+    pub(super) const fn knows_intended_effect_count(&self) -> bool {
         matches!(self.ledger.expectation, Some(Expectation::Stated(_) | Expectation::FaultFree(_)))
     }
 
@@ -91,7 +91,7 @@ impl<'a> Judge<'a> {
         self.ledger.task_indices().any(|task| deliveries_with_effect(task) > 1)
     }
 
-    /// Whether two tasks took effect whose requests are equal, apart from their keys and times.
+    /// Whether two tasks with equal requests both took effect. The requests may differ in their keys and times.
     pub(super) fn equal_requests_took_effect(&self) -> bool {
         self.rerun_fingerprints_with_effect.len() < self.tasks_with_effect().count()
     }

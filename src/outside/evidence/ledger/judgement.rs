@@ -30,7 +30,7 @@ impl Ledger {
         }
         judge.add_doubts_about_whole_run(&mut assessment);
 
-        let nothing_took_effect = assessment.effective == 0;
+        let nothing_took_effect = judge.tasks_with_effect().next().is_none();
         assessment.verdict = if self.has_duplicated_task() {
             Some(Verdict::Duplicate)
         } else if !assessment.doubts.is_empty() {
@@ -59,9 +59,14 @@ impl Ledger {
 }
 
 impl Judge<'_> {
+    /// The facts that are known before the individual tasks are assessed.
     fn initial_assessment(&self) -> Assessment {
         let ledger = self.ledger;
-        let are_tasks_inferred = ledger.tasks.is_inferred && !self.knows_intended_number();
+        let are_tasks_inferred = ledger.tasks.is_inferred && !self.knows_intended_effect_count();
+        let identity_source = if are_tasks_inferred { Source::Inferred } else { Source::Observed };
+        let effects_source = if ledger.infers_effects_from_responses() { Source::Inferred } else { Source::Observed };
+        let mut idempotency_keys = ledger.tasks.all.iter().filter_map(|task| task.identity.key);
+
         Assessment {
             verdict: None,
             effective: self.tasks_with_effect().count(),
@@ -69,11 +74,10 @@ impl Judge<'_> {
             untested: Vec::new(),
             has_tested_effect: false,
             uncounted: Vec::new(),
-            // `--key` selects a field that names each task, such as an order number. It is not an idempotency key.
-            has_task_names_but_no_keys: self.run_has_named_task
-                && ledger.tasks.all.iter().all(|task| task.identity.key.is_none()),
-            identity: if are_tasks_inferred { Source::Inferred } else { Source::Observed },
-            effects: if ledger.infers_effects_from_responses() { Source::Inferred } else { Source::Observed },
+            // A task's name is a value that the user has chosen to identify it, such as its order number.
+            has_task_names_but_no_keys: self.run_has_named_task && idempotency_keys.next().is_none(),
+            identity: identity_source,
+            effects: effects_source,
             doubts: ledger.doubts.clone(),
             remarks: ledger.remarks.clone(),
         }
@@ -89,16 +93,21 @@ impl Judge<'_> {
 
         if self.needs_test(task_index) {
             assessment.untested.push(task.first_call);
-        } else {
-            // A run passes only if a fault hit a real write. Suppose that the fault hit a login, and an order ran
-            // beside it. If the login was credited with the order's effect by a guess, no write was tested.
-            let faults_hit_every_possible_writer = self.unfaulted_possible_writers.is_empty();
-            assessment.has_tested_effect |= !has_guessed_effect || faults_hit_every_possible_writer;
+            return;
+        }
+
+        // A fault hit this operation, and the task has an effect. Normally, that shows that a real write was tested.
+        // But suppose that the fault hit a login while an order was running too. The lab had to guess which request
+        // raised the count, and may have credited the order's effect to the login.
+        let untested_task_may_have_written = !self.unfaulted_possible_writers.is_empty();
+        let may_be_effect_of_untested_task = has_guessed_effect && untested_task_may_have_written;
+        if !may_be_effect_of_untested_task {
+            assessment.has_tested_effect = true;
         }
     }
 
-    /// A task without an effect is not always missing. It may need no effect, like a login, or its retry may have the
-    /// effect.
+    /// A task without an effect is not always missing. It may need no effect, like a login. Or the effect may have come
+    /// from a retry that looked different, and was therefore grouped as another task.
     fn assess_task_without_effect(&self, task: usize, assessment: &mut Assessment) {
         let first_call = self.ledger.tasks.all[task].first_call;
         let absence = self.explain_absence(task);
@@ -114,11 +123,14 @@ impl Judge<'_> {
                 assessment.missing += 1;
                 assessment.remarks.insert(Remark::ForeignReplay);
             }
-            Absence::Unknown(doubt) => _ = assessment.doubts.insert(doubt),
+            Absence::Unknown(doubt) => {
+                assessment.doubts.insert(doubt);
+            }
         }
 
         let still_needs_test = match absence {
             Absence::Retried => false,
+            // A read needs no test, unless it may really be a write whose effect was credited to another task.
             Absence::LikelyRead => self.unfaulted_possible_writers.contains(&task),
             Absence::Missing | Absence::MistakenForOtherTask | Absence::Unknown(_) => self.needs_test(task),
         };
@@ -134,8 +146,8 @@ impl Judge<'_> {
             assessment.doubts.insert(Doubt::Attribution);
         }
 
-        // A write that the lab refused, as for its size, never became a task. The run must not pass merely because the
-        // other writes are fine.
+        // A write that the lab refused, such as an oversized one, never became a task. The run must not pass merely
+        // because the other writes are fine.
         let has_other_writes = !self.ledger.tasks.all.is_empty();
         if self.ledger.lab_refused_write() && has_other_writes {
             assessment.doubts.insert(Doubt::Refused);

@@ -4,7 +4,8 @@
 //! refreshed token. The caller looks different, so the lab lists the retry as a second task. But both tasks have the
 //! same fingerprint (a hash) for `Link::SameKeyAndPayload`, so one lookup shows whether the retry took effect.
 //!
-//! A task's *name* is a value that identifies its operation, such as the order number under `--key order_id`.
+//! In this file, a *key* is always an idempotency key. A task may also have a *name*: a value that identifies its
+//! operation, such as an order number.
 
 use std::collections::{HashMap, HashSet};
 
@@ -24,8 +25,8 @@ use crate::evidence::{Fingerprint, Identity};
 /// | `SameRouteAndPayloadWithFreeText` | | same | | | stable |
 /// | `SameCallerAndPayload` | same | same | | | essential |
 /// | `SameExceptUuids` | same | same | | | stable, without UUIDs and the current time |
-/// | `SameKeyAndPayload` | | same | same | same, if any | essential |
-/// | `SameKeyAndPayloadOnAnyRoute` | same | | same | | stable |
+/// | `SameKeyAndPayload` | | same | same key, or else same name | same, if any | essential |
+/// | `SameKeyAndPayloadOnAnyRoute` | same | | same key, or else same name | | stable |
 /// | `SameCallerAndKey` | same | same endpoint, as in `PUT /orders/ID` | same | same, if any | |
 #[derive(Clone, Copy, Hash)]
 pub(super) enum Link {
@@ -63,11 +64,11 @@ impl Link {
             Self::SameRouteAndPayload => identity.route_and_essential_payload(),
             Self::SameRouteAndPayloadWithFreeText => Fingerprint::of((identity.route, identity.payload.stable)),
             Self::SameCallerAndPayload => Fingerprint::of((identity.caller, identity.route_and_essential_payload())),
-            // The outline covers both the route and the payload.
+            // `without_uuids` is a hash of both the route and the payload.
             Self::SameExceptUuids => Fingerprint::of((identity.caller, identity.outline.without_uuids)),
-            // In the next two links, the value that `--key` selects stands in for a missing idempotency key.
             Self::SameKeyAndPayload => {
-                Fingerprint::of((identity.deduplication_key()?, identity.name, identity.route_and_essential_payload()))
+                let key_or_name = identity.deduplication_key()?;
+                Fingerprint::of((key_or_name, identity.name, identity.route_and_essential_payload()))
             }
             Self::SameKeyAndPayloadOnAnyRoute => identity.keyed_payload()?,
             Self::SameCallerAndKey => {
@@ -90,7 +91,7 @@ pub(super) struct Links<'a> {
     ledger: &'a Ledger,
     /// The fingerprints of all failed tasks.
     failed: HashSet<Fingerprint>,
-    /// For each fingerprint, the last task that has it and took effect after a task with it had failed.
+    /// Maps a failed task's fingerprint to its last possible retry: a later task with that fingerprint and an effect.
     last_task_with_effect: HashMap<Fingerprint, usize>,
     /// The fingerprints of the failed tasks that took effect.
     failed_with_effect: HashSet<Fingerprint>,
@@ -137,7 +138,8 @@ impl<'a> Links<'a> {
         }
 
         for link in Link::ALL {
-            // This link restricts only the later task, which a fingerprint that both tasks share cannot express.
+            // `AnyUnnamedTask` requires the later task to have no name. Its fingerprint is the same for every task, so
+            // the name has to be checked here.
             if matches!(link, Link::AnyUnnamedTask) && identity.name.is_some() {
                 continue;
             }
@@ -172,16 +174,19 @@ impl<'a> Links<'a> {
 
     /// Whether a later task with an effect may be this failed task's retry.
     pub(super) fn may_have_been_retried(&self, task: usize) -> bool {
-        // A retry can change its payload, its credentials and even its route. Only two different names rule it out.
+        // A retry can change its payload, its credentials and even its route. So without a name to compare, any later
+        // task may be the retry.
         if self.ledger.identity(task).name.is_none() {
             return self.possible_retry_took_effect(task, Link::AnyTask);
         }
+
+        // A task with a different name is another operation, unless the client makes up a name for each attempt.
         let possible_retries = [
             Link::SameName,
             Link::AnyUnnamedTask,
-            // Even different names prove nothing if the client generates one for each attempt, either in a header...
+            // The client may send a made-up name in a header, and leave the payload unchanged.
             Link::SameCallerAndPayload,
-            // ...or as a UUID in the payload.
+            // The client may send a made-up name as a UUID in the payload.
             Link::SameExceptUuids,
         ];
         possible_retries.into_iter().any(|link| self.possible_retry_took_effect(task, link))

@@ -15,7 +15,8 @@ use super::judge::Judge;
 use super::links::Link;
 use crate::evidence::{Doubt, Outcome};
 
-pub(super) enum MatchingTotal {
+/// Whether a total of effects that equals the intended number can be trusted.
+pub(super) enum TotalCheck {
     Trusted,
     /// A duplicate has made up for a task without an effect.
     HidesLostTask,
@@ -23,37 +24,40 @@ pub(super) enum MatchingTotal {
 }
 
 impl Judge<'_> {
-    pub(super) fn examine_matching_total(&self) -> MatchingTotal {
+    pub(super) fn check_total_for_lost_task(&self) -> TotalCheck {
         if self.has_repeat_credited_to_rejected_task() {
-            return MatchingTotal::HidesLostTask;
+            return TotalCheck::HidesLostTask;
         }
 
         // The main rule: one operation may have taken effect twice, and another had no effect.
         let may_have_duplicate = self.may_have_duplicate();
         if may_have_duplicate {
-            // A write that the lab itself refused, as for its size, is lost although it never became a task.
+            // A write that the lab itself refused, such as an oversized one, is lost. It never became a task.
             if self.ledger.lab_refused_write() {
-                return MatchingTotal::HidesLostTask;
+                return TotalCheck::HidesLostTask;
             }
             let seemingly_lost = self.without_rewordings(self.unmatched_writes_without_effect());
             if !seemingly_lost.is_empty() {
+                // If each of these tasks may still be a retry, the loss is not proven.
                 return if self.all_have_weak_sign_of_retry(&seemingly_lost) {
                     // This doubt asks the user for a field that tells the operations apart.
-                    MatchingTotal::Doubtful(Doubt::IdenticalTasks)
+                    TotalCheck::Doubtful(Doubt::IdenticalTasks)
                 } else {
-                    MatchingTotal::HidesLostTask
+                    TotalCheck::HidesLostTask
                 };
             }
         }
 
-        // No task seems lost, but what passed for a retry may have been another user's order.
+        // No task seems lost so far. But a request that was taken for a retry may have been another user's order.
         if self.has_order_retried_only_by_other_caller() {
-            return MatchingTotal::Doubtful(Doubt::IdenticalTasks);
+            return TotalCheck::Doubtful(Doubt::IdenticalTasks);
         }
-        // Or the lab may have mistaken the lost lamp for a retry, or credited it with a second book that came late.
+
+        // A loss can hide in two more ways. The lamp's request may have been mistaken for a retry of the book. Or a
+        // late duplicate of the book may have been counted as the lamp's effect.
         match self.doubt_about_hidden_loss(may_have_duplicate) {
-            Some(doubt) => MatchingTotal::Doubtful(doubt),
-            None => MatchingTotal::Trusted,
+            Some(doubt) => TotalCheck::Doubtful(doubt),
+            None => TotalCheck::Trusted,
         }
     }
 
@@ -66,7 +70,7 @@ impl Judge<'_> {
             return false;
         }
         let mut always_rejected = ledger.task_indices().filter(|task| self.count_unrejected_deliveries(*task) == 0);
-        // A similar request may be the lamp's retry, and the lamp would then not be lost.
+        // The rejected task counts as lost only if the run has no similar request, which could be its retry.
         always_rejected.any(|task| ledger.accounts[task].has_guessed_effect && !self.has_similar_request(task))
     }
 
@@ -87,19 +91,20 @@ impl Judge<'_> {
     /// and Bob then orders a book twice. Either Bob's duplicate makes up for Ann's loss, or "Bob" is Ann after a new
     /// login, and she intends two books.
     fn has_order_retried_only_by_other_caller(&self) -> bool {
-        // Bob's two orders.
+        // Unless two equal orders took effect, there is no duplicate like Bob's to make up for Ann's loss.
         if !self.equal_requests_took_effect() {
             return false;
         }
 
-        let each_order_has_own_key = self.has_key_per_effect();
+        let each_effect_has_own_key = self.each_effect_has_own_key();
         let mut failed_orders = self.possibly_lost_writes().filter(|task| self.ledger.failed_for_client(*task));
         failed_orders.any(|order| {
             let took_effect_later_with = |link| self.links.possible_retry_took_effect(order, link);
             let anyone_resent_it = took_effect_later_with(Link::SameRouteAndPayload);
             let same_caller_resent_it = took_effect_later_with(Link::SameCallerAndPayload);
-            // Ann's idempotency key identifies her retry even after a new login.
-            let key_proves_retry = each_order_has_own_key && took_effect_later_with(Link::SameKeyAndPayload);
+            // Ann's idempotency key identifies her retry even after a new login. But an equal key proves nothing if
+            // the client uses one key for several orders.
+            let key_proves_retry = each_effect_has_own_key && took_effect_later_with(Link::SameKeyAndPayload);
             anyone_resent_it && !same_caller_resent_it && !key_proves_retry
         })
     }

@@ -3,6 +3,9 @@
 //! The lab groups the client's requests (*calls*) into a task if they look alike. For example, a client orders a book
 //! twice under different keys, and one order is counted. That looks like a retry that the service deduplicated. But if
 //! the client wanted two books, one is lost.
+//!
+//! The lab also groups calls that have the same *name*, which is the value of a field that the user has chosen. With
+//! `--key customer`, charges of 20 and of 35 for one customer are one task.
 
 use std::collections::HashSet;
 
@@ -16,7 +19,9 @@ impl Judge<'_> {
         let tasks = &self.ledger.tasks;
         let calls_of_tasks_with_one_effect =
             tasks.calls.iter().filter(|call| self.ledger.accounts[call.task].effects == 1);
-        // The client charged 20, received a success, and then charged 35 in what the lab took for the same task.
+
+        // The clearest case comes first. A client stops retrying once it has a success. So if it charges 20, receives a
+        // success, and then charges 35, the second call is probably a new operation.
         if calls_of_tasks_with_one_effect.clone().any(|call| tasks.has_changed_payload_despite_success(call)) {
             return Some(Doubt::ChangedPayload);
         }
@@ -25,13 +30,13 @@ impl Judge<'_> {
         for call in calls_of_tasks_with_one_effect {
             // The bond is what the call has in common with the first call of its task.
             let may_be_other_operation = match call.bond {
-                // The same key and the same payload, say.
+                // Nothing suggests a second operation. For example, both the key and the payload are the same.
                 Bond::Firm => false,
                 // A key proves nothing if the client uses it for several tasks.
                 Bond::OnlyKey => self.caller_and_key(call.task).is_some_and(|key| shared_keys.contains(&key)),
-                // The two books above, or charges of 20 and 35 that share only the field that `--key` selects. The
-                // later call may be a new operation if the client already had a success, or if the service never
-                // handled the first call.
+                // `OnlyPayload` is an equal request under a new key. `OnlyName` is a changed request under the same
+                // name, such as a charge of 35 after a charge of 20 has timed out. Either may be a new operation if the
+                // client already had a success, or if the service never handled the first call.
                 Bond::OnlyPayload | Bond::OnlyName => {
                     call.follows_success || !self.service_handled_first_call(call.task)
                 }
@@ -39,7 +44,8 @@ impl Judge<'_> {
                 Bond::OnlyCustomer => true,
             };
             if may_be_other_operation {
-                // The call is a new operation, or else a repeat (after a success) or a retry (before one).
+                // The lab cannot tell whether the call is a new operation or a resend. The doubt is named after the
+                // resend, which is a "repeat" if it follows a success, and otherwise a "retry".
                 return Some(if call.follows_success { Doubt::PossibleRepeat } else { Doubt::PossibleRetry });
             }
         }

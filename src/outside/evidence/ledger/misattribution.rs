@@ -1,9 +1,11 @@
 //! Checks whether a wrong guess about the cause of an effect could hide a duplicate.
 //!
-//! For example, the retry of task A overlaps with task B, and the count rises by one. The ledger credits that effect to
-//! B, which has none yet. But the service may as well have carried out A again, and lost B.
+//! For example, an order for a book has taken effect, and is sent again. This *repeat* runs at the same time as an
+//! order for a lamp, and the service's count of effects rises by one. The lab credits that effect to the lamp, which
+//! has none yet. But the service may as well have ordered a second book, and lost the lamp.
 //!
-//! The *count* is the service's total of effects. Requests that the lab could only count together are a *batch*.
+//! The book's order is the *repeated task*, and the lamp's is the *credited task*. A *delivery* is one arrival of a
+//! request at the service. Deliveries whose effects the lab could only count together are a *batch*.
 
 use std::collections::HashSet;
 
@@ -23,44 +25,49 @@ impl Judge<'_> {
             || self.has_overlapping_attempt_without_effect()
     }
 
-    /// The requests like A's retry: the task has an effect already, and the response does not rule out a second one.
+    /// The repeats that may have written again: their task has an effect, and their response does not rule out another.
     fn suspect_repeats(&self) -> impl Iterator<Item = &Delivery> {
         self.ledger.deliveries.iter().filter(|delivery| {
             let task_has_effect = self.ledger.has_effect(delivery.task);
-            task_has_effect && delivery.may_have_uncredited_effect() && delivery.returned_object != ReturnedObject::Same
+            task_has_effect
+                && delivery.may_have_uncredited_effect()
+                && delivery.returned_object != ReturnedObject::SameAsEarlier
         })
     }
 
-    /// Whether A's retry succeeded beside B, without a key by which the service could have deduplicated it.
+    /// Whether a repeat succeeded while another task was running, and had no key by which the service could have
+    /// deduplicated it.
     fn has_unprotected_repeat(&self) -> bool {
         self.suspect_repeats().any(|repeat| {
-            let is_protected =
-                self.ledger.tasks.calls[repeat.call].has_original_key && self.ledger.key_has_effect(repeat.call);
+            let is_protected = self.ledger.tasks.calls[repeat.call].has_original_key
+                && self.ledger.has_effect_under_same_key(repeat.call);
             repeat.overlaps_other_task && repeat.response.outcome == Outcome::Success && !is_protected
         })
     }
 
-    /// Whether B was given the effect without a success to confirm it, as after a 500, and A's retry could explain it.
+    /// Whether the credited task has no success to confirm its effect, and a repeat of another task could have caused
+    /// that effect. For example, the order for the lamp only got a 500.
     fn has_unconfirmed_guess(&self) -> bool {
         let Ledger { tasks, accounts, .. } = self.ledger;
         let repeated_tasks: HashSet<usize> = self.suspect_repeats().map(|repeat| repeat.task).collect();
-        self.tasks_with_guessed_effect().any(|task| {
+        self.tasks_with_guessed_effect().any(|credited_task| {
             // Under a shared key, a success confirms nothing, because it may be a replay of another task's response.
-            let is_confirmed = accounts[task].success_confirms_effect && !tasks.any_other_task_has_same_key(task);
-            !is_confirmed && repeated_tasks.iter().any(|repeated| *repeated != task)
+            let is_confirmed =
+                accounts[credited_task].success_confirms_effect && !tasks.any_other_task_has_same_key(credited_task);
+            !is_confirmed && repeated_tasks.iter().any(|repeated_task| *repeated_task != credited_task)
         })
     }
 
-    /// Whether B may not write at all. For example, B is `POST /login`, whose only effects are guesses, and A's retry
-    /// went to `POST /orders`.
+    /// Whether the credited task's endpoint is not known to write, and a repeat went to another endpoint. For example,
+    /// the lab guessed that `POST /login` caused an effect, and the repeat went to `POST /orders`.
     fn has_guess_on_unproven_endpoint(&self) -> bool {
         let ledger = self.ledger;
         let repeated_endpoints: HashSet<_> =
             self.suspect_repeats().map(|repeat| ledger.endpoint(repeat.task)).collect();
-        self.tasks_with_guessed_effect().any(|task| {
-            let endpoint = ledger.endpoint(task);
-            let is_proven = ledger.attribution.endpoints_with_certain_effect.contains(&endpoint);
-            !is_proven && repeated_endpoints.iter().any(|repeated| *repeated != endpoint)
+        self.tasks_with_guessed_effect().any(|credited_task| {
+            let endpoint = ledger.endpoint(credited_task);
+            let is_known_to_write = ledger.attribution.endpoints_with_certain_effect.contains(&endpoint);
+            !is_known_to_write && repeated_endpoints.iter().any(|repeated| *repeated != endpoint)
         })
     }
 
@@ -68,12 +75,12 @@ impl Judge<'_> {
         self.ledger.task_indices().filter(|task| self.ledger.accounts[*task].has_guessed_effect)
     }
 
-    /// Whether B may be a read, and A's retry got a replay in the same batch. A defective service may write again as
-    /// it replays.
+    /// Whether the credited task may be a read, and a repeat got a replay in the same batch. A replay normally has no
+    /// effect, but a defective service may write again as it replays.
     fn has_effect_credited_to_read_during_replay(&self) -> bool {
         let ledger = self.ledger;
         let replays = ledger.deliveries.iter().filter(|delivery| {
-            delivery.response.outcome == Outcome::Replay || delivery.returned_object == ReturnedObject::Same
+            delivery.response.outcome == Outcome::Replay || delivery.returned_object == ReturnedObject::SameAsEarlier
         });
         let batches_with_replay: HashSet<_> =
             replays.filter(|replay| replay.overlaps_other_task).map(|replay| replay.batch_start).collect();
@@ -84,6 +91,8 @@ impl Judge<'_> {
         })
     }
 
+    /// Whether a request succeeded without any sign of being a write. A key is such a sign, because a read has no need
+    /// to be deduplicated.
     fn may_be_read_only(&self, delivery: &Delivery) -> bool {
         let ledger = self.ledger;
         ledger.identity(delivery.task).deduplication_key().is_none()
@@ -92,18 +101,19 @@ impl Judge<'_> {
             && !ledger.attribution.endpoints_with_certain_effect.contains(&ledger.endpoint(delivery.task))
     }
 
-    /// Whether A's retry is listed as a task of its own, as when it carries a refreshed token, and succeeded beside B
-    /// with no sign of deduplication. That task has no effect, so `suspect_repeats` misses it.
+    /// A repeat that looks different, as with a refreshed token, is listed as a task of its own. That task has no
+    /// effect, so `suspect_repeats` misses it. This checks whether such a repeat succeeded while another task was
+    /// running, with no sign that the service deduplicated it.
     fn has_overlapping_attempt_without_effect(&self) -> bool {
-        self.ledger.task_indices().filter(|task| !self.ledger.has_effect(*task)).any(|task| {
-            let has_key = self.ledger.identity(task).key.is_some();
-            let looks_new = self.deliveries(task).any(|delivery| {
+        self.ledger.task_indices().filter(|task| !self.ledger.has_effect(*task)).any(|possible_repeat| {
+            let has_key = self.ledger.identity(possible_repeat).key.is_some();
+            let may_have_written = self.deliveries(possible_repeat).any(|delivery| {
                 // Under a key, a success without an id may be a replay that the service did not mark.
-                let has_own_id = delivery.response.id_and_body().is_some();
-                delivery.overlaps_other_task && delivery.is_success_without_sign_of_replay() && (has_own_id || !has_key)
+                let may_be_unmarked_replay = has_key && delivery.response.id_and_body().is_none();
+                delivery.overlaps_other_task && delivery.is_success_without_sign_of_replay() && !may_be_unmarked_replay
             });
-            // `Retried` means that this task is known to be an attempt at another task.
-            looks_new && matches!(self.explain_absence(task), Absence::Retried)
+            // `Retried` confirms that this task and another task are attempts at one operation.
+            may_have_written && matches!(self.explain_absence(possible_repeat), Absence::Retried)
         })
     }
 }

@@ -1,5 +1,6 @@
 //! If the user runs `retryscope lab` without `--count`, the lab cannot ask the service how many effects it has. This
-//! file infers them from the response to each *delivery*, which is one arrival of a request at the service.
+//! file infers them from the responses. A *call* is a request as the client sent it, and a *delivery* is one arrival of
+//! that call at the service.
 //!
 //! | A request gets | Its retry gets | Effects credited to the task's *account* |
 //! |---|---|---|
@@ -28,7 +29,7 @@ impl Ledger {
             let looks_like_new_write = returned_object == ReturnedObject::New || response.each_success_is_effect;
             // Few services mark their replays, and some build the response anew. So under a key that has taken effect,
             // even a different response proves no second effect.
-            if looks_like_new_write && !self.key_has_effect(call) {
+            if looks_like_new_write && !self.has_effect_under_same_key(call) {
                 self.credit_effect(delivery, Cause::ThisDelivery);
             }
         } else {
@@ -99,7 +100,8 @@ impl Ledger {
         // The task has an effect already. A replay of another object under another key reveals a second effect.
         // For example, key k1 returns order 1. Key k2 first gets 504, and then a replay of order 2.
         let Some(earlier_success) = account.first_success.filter(|first| *first != delivery) else { return false };
-        let has_key_without_effect = self.tasks.calls[call].deduplication_key.is_some() && !self.key_has_effect(call);
+        let has_key_without_effect =
+            self.tasks.calls[call].deduplication_key.is_some() && !self.has_effect_under_same_key(call);
         let names_other_object = response.same_object(&self.deliveries[earlier_success].response) == Some(false);
         has_key_without_effect && names_other_object
     }

@@ -28,11 +28,13 @@ impl ChangedRetries {
     /// Pairs a task that has just begun with the earlier task that it probably retries, if there is one.
     pub(super) fn add(&mut self, task_index: usize, tasks: &[Task]) {
         let identity = &tasks[task_index].identity;
+        // Each `insert` makes this task the latest, and returns the task that was the latest until now.
         let with_same_key = identity.deduplication_key().and_then(|key| self.latest_by_key.insert(key, task_index));
         let with_same_content = self.latest_by_content.insert(identity.outline.without_uuids, task_index);
         let previous = self.latest_by_endpoint.insert(identity.endpoint, task_index);
 
-        // A request that resembles the failed one replaces an earlier guess. A request that merely follows it does not.
+        // If this task resembles an unacknowledged task, it becomes that task's retry, and replaces any earlier guess.
+        // If it merely follows a failed task, it becomes the retry only if there is no guess yet.
         let mut similar = with_same_key.into_iter().chain(with_same_content);
         if let Some(first) = similar.find(|task| !tasks[*task].is_acknowledged()) {
             self.retry_by_task.insert(first, task_index);

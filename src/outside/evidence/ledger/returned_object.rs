@@ -5,10 +5,15 @@
 //!
 //! | The next delivery | Returns | Its [`ReturnedObject`] |
 //! |---|---|---|
-//! | Task A | Order 1 | `Same` |
+//! | Task A | Order 1 | `SameAsEarlier` |
 //! | Task A | Order 2 | `New` |
 //! | Task A | `{"ok": true}` | `Unknown` |
 //! | Task B | Order 1 | `OfOtherTask` |
+//!
+//! That first delivery of task A is itself `Unknown`, because there was no earlier response to compare with.
+//!
+//! A response identifies its object by an id in the body, or else by a `Location` header. If it has neither, the lab
+//! goes by the numbers in the body, such as the 1 in "Created order 1". `object_fingerprint` is a hash of that value.
 
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject, TaskId};
 use crate::evidence::{Outcome, Response};
@@ -24,19 +29,20 @@ impl Ledger {
         let returned_object = if self.was_returned_to_other_task(task, &response) {
             ReturnedObject::OfOtherTask
         } else if response.outcome == Outcome::Replay {
-            ReturnedObject::Same
+            ReturnedObject::SameAsEarlier
         } else {
             self.compare_within_task(delivery)
         };
 
-        // Across tasks, a match needs an id and an equal body.
+        // Remember the response for comparisons with other tasks, which require both an equal id and an equal body.
         if let Some(body) = response.id_and_body() {
             self.first_recipients.entry(body).or_insert(task);
         }
-        // Within a task, the id is enough, or else the `Location`, or else the numbers in the body.
+        // Remember the object for comparisons with this task's later responses.
         if let Some(object) = response.object_fingerprint() {
             self.returned_objects.insert((task, object));
         }
+        // An account holds what the lab knows about one task.
         self.accounts[task].first_success.get_or_insert(delivery);
         returned_object
     }
@@ -52,22 +58,26 @@ impl Ledger {
 
     fn compare_within_task(&self, delivery: DeliveryId) -> ReturnedObject {
         let Delivery { task, response, .. } = self.deliveries[delivery];
-        // A delivery can be registered twice if the client resumes its stream. It must not be compared with itself.
+        // Compare with the task's first success, unless that is this very delivery.
         let Some(first) = self.accounts[task].first_success.filter(|first| *first != delivery) else {
             return ReturnedObject::Unknown;
         };
         let first_response = &self.deliveries[first].response;
 
-        // If a task receives orders 1, 2 and 2, the third response differs from the first, but is not new.
+        // A new object must pass two tests. First, the task must not have received its fingerprint before.
         let is_unseen =
             response.object_fingerprint().is_some_and(|object| !self.returned_objects.contains(&(task, object)));
+        // Second, the response must clearly describe another object than the first success did. After "Created order
+        // 1", "Created order 2" does so. "Already done 5 s ago" does not, although its number is unseen too.
         if is_unseen && response.is_distinct_from(first_response) {
             return ReturnedObject::New;
         }
 
-        // The response shows no new object. With an id or a `Location` to go by, it therefore repeats one that the task
-        // has received. Without either, as in `{"ok": true}`, a second order would look just like the first.
-        let have_comparable_ids = response.same_object(first_response).is_some();
-        if have_comparable_ids { ReturnedObject::Same } else { ReturnedObject::Unknown }
+        // The response shows no new object. If there are ids to compare, the object is therefore an earlier one.
+        if response.has_comparable_id(first_response) {
+            return ReturnedObject::SameAsEarlier;
+        }
+        // Without ids, as in `{"ok": true}`, a second order would look just like the first.
+        ReturnedObject::Unknown
     }
 }

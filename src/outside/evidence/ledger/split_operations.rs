@@ -20,23 +20,24 @@ impl Judge<'_> {
         if self.tasks_with_effect().count() < 2 {
             return None;
         }
-        let may_have_changed_retry = self.failed_tasks_with_effect().any(|task| self.may_have_other_attempt(task));
-        if may_have_changed_retry || self.may_have_retried_on_other_route() {
+        let has_possible_rewording = self.failed_tasks_with_effect().any(|task| self.may_have_other_attempt(task));
+        if has_possible_rewording || self.may_have_failover_retry() {
             return Some(Doubt::PossibleRetry);
         }
         self.may_have_run_job_twice().then_some(Doubt::PossibleRepeat)
     }
 
+    /// Whether an earlier or a later task may be an attempt at the same operation as this failed task.
     fn may_have_other_attempt(&self, failed_task: usize) -> bool {
-        // The client probably saw a success, so only a closely related request is suspected of being a retry.
         if self.only_looked_like_error(failed_task) {
+            // The client probably saw a success, so only a closely related request is suspected of being a retry.
             return self.links.possible_retry_took_effect(failed_task, Link::SameRouteAndPayload)
                 || self.links.possible_retry_took_effect(failed_task, Link::SameCallerAndKey);
         }
         self.may_itself_be_retry(failed_task) || self.links.may_have_been_retried(failed_task)
     }
 
-    /// A retry can fail too. If "one book" also gets no response, its other attempt came before it.
+    /// Whether this failed task may itself be the retry of an earlier failed task.
     fn may_itself_be_retry(&self, failed_task: usize) -> bool {
         let task = &self.ledger.tasks.all[failed_task];
         // Requests with a name, such as the order number under `--key order_id`, are grouped by that name. A rewording
@@ -49,14 +50,15 @@ impl Judge<'_> {
     fn only_looked_like_error(&self, task: usize) -> bool {
         let ledger = self.ledger;
         // A delivery is one arrival of a request at the service.
-        let mut deliveries = self.deliveries(task);
-        let (Some(delivery), None) = (deliveries.next(), deliveries.next()) else { return false };
+        let [only_delivery] = ledger.accounts[task].deliveries[..] else { return false };
+        let delivery = &ledger.deliveries[only_delivery];
         let status = delivery.response.status;
 
         let is_ambiguous_2xx = delivery.response.outcome == Outcome::Ambiguous && matches!(status, Some(200..=299));
-        // "201 Created" is clear enough. Another 2xx counts only if this endpoint never gave a clearer success.
+        // "201 Created" is a success whatever its body says. Another 2xx may simply be how this endpoint reports a
+        // success. But if the endpoint has also given a clear success, its successes do not look like this response.
         let may_be_normal_success = status == Some(201) || !self.successful_endpoints.contains(&ledger.endpoint(task));
-        // No fault kept the response from the client, and the client reported no failure at the end of the run.
+        // The client seems to have accepted the response if no fault interfered, and the client reported no failure.
         let client_accepted_it = !ledger.tasks.all[task].was_faulted && !ledger.has_client_failed;
         let count_confirms_it = delivery.effects == 1 && !delivery.overlaps_other_task;
         is_ambiguous_2xx && may_be_normal_success && client_accepted_it && count_confirms_it

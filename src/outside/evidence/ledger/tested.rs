@@ -13,26 +13,38 @@ impl Judge<'_> {
         if self.ledger.tasks.all[task].was_faulted || self.has_payload_of_faulted_task(task) {
             return false;
         }
-        // From its payload alone, "one book" may as well be a second order.
-        if !self.knows_intended_number() {
+
+        // No fault touched this task, which may be a reworded retry or a second order. To tell those apart, the lab
+        // must know how many effects the client intends, as from `--expect 1`. Without that number, list the task.
+        if !self.knows_intended_effect_count() {
             return true;
         }
 
-        // With an intended number, as from `--expect 1`, the total will show a lost order. Only a task with an effect
-        // then needs a test, unless it looks like the retry of the attempt that the fault hit.
-        self.ledger.has_effect(task) && !self.follows_faulted_attempt(task)
+        // A task without an effect may be a failed attempt, which needs no test of its own. It may also be a lost
+        // order, but the lab catches that when it compares the total of effects with the intended number.
+        if !self.ledger.has_effect(task) {
+            return false;
+        }
+
+        // A task with an effect needs a test, unless it looks like the retry of the attempt that the fault hit.
+        !self.follows_faulted_attempt(task)
     }
 
-    /// Whether a task failed under a fault with this task's route and payload, apart from fields such as `note`.
+    /// Whether another task with the same route and payload was hit by a fault, and failed. The comparison ignores
+    /// free-text fields such as `note`.
     fn has_payload_of_faulted_task(&self, task: usize) -> bool {
-        // A request may have a name, such as an order number in a header. Equal payloads are then one operation only if
-        // their keys and their names are equal too. `SameKeyAndPayload` compares all three.
-        let has_name = self.ledger.identity(task).name.is_some();
-        let link = if has_name { Link::SameKeyAndPayload } else { Link::SameCallerAndPayload };
+        // A name is a value that identifies an operation, such as an order number in a header.
+        let link = if self.ledger.identity(task).name.is_some() {
+            // Besides the payload, the two tasks must have the same idempotency key and the same name.
+            Link::SameKeyAndPayload
+        } else {
+            // Besides the payload, the two tasks must have the same caller, as shown by their credentials.
+            Link::SameCallerAndPayload
+        };
         self.links.matches_failed_task_with_fault(task, link)
     }
 
-    /// Whether the previous task is the same write, which failed under a fault and had no effect.
+    /// Whether this task seems to retry the previous task, which was hit by a fault and failed without an effect.
     fn follows_faulted_attempt(&self, task: usize) -> bool {
         let ledger = self.ledger;
         let Some(previous) = task.checked_sub(1) else { return false };
@@ -45,8 +57,8 @@ impl Judge<'_> {
             return false;
         }
 
-        // A request with other fields, such as a dry run, is another write. But a retry that keeps its key may add a
-        // field.
+        // A retry normally has the same field names as its first attempt, whereas a dry run, say, has an extra field.
+        // If the idempotency key is the same, the request counts as a retry even with other fields.
         let has_same_fields = ledger.identity(previous).outline.shape == ledger.identity(task).outline.shape;
         let has_same_key = ledger.identity(previous).has_same_key(ledger.identity(task)) == Some(true);
         ledger.endpoint(previous) == ledger.endpoint(task) && (has_same_fields || has_same_key)

@@ -22,7 +22,7 @@ impl Ledger {
         let looks_like_second_write = match returned_object {
             // The first attempt got order 1, and the retry got order 2.
             ReturnedObject::New => true,
-            ReturnedObject::Same | ReturnedObject::OfOtherTask => false,
+            ReturnedObject::SameAsEarlier | ReturnedObject::OfOtherTask => false,
             // The response shows nothing, but a retry without its original key probably wrote again.
             ReturnedObject::Unknown => !self.tasks.calls[call].has_original_key,
         };

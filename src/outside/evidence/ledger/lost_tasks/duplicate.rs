@@ -20,13 +20,14 @@ impl Judge<'_> {
             return true;
         }
 
-        // This suspects tasks 0 and 2 above. It also suspects two tasks that differ only in their route or a `run_id`.
+        // Two tasks with an effect are suspected if the first failed, as "a book" did. They are also suspected if they
+        // differ only in their route, or in a field such as `run_id`.
         let two_tasks_may_be_one = self.doubt_if_two_tasks_are_one().is_some();
         two_tasks_may_be_one && !self.retries_clear_suspicion()
     }
 
     fn retries_clear_suspicion(&self) -> bool {
-        // Without a task like 0, the suspicion comes from the route or the `run_id`, and no retry can clear it.
+        // If no failed task took effect, the suspicion comes from the route or the `run_id`. No retry can clear that.
         if self.failed_tasks_with_effect().next().is_none() {
             return false;
         }
@@ -36,7 +37,7 @@ impl Judge<'_> {
     /// Whether the task right after a failed task, which is taken for its retry, succeeded without an effect.
     fn has_deduplicated_retry(&self, task: usize) -> bool {
         let ledger = self.ledger;
-        // If the lab had to guess which request caused the effect, it cannot be sure that the retry had none.
+        // If the lab only guessed that the failed task caused its effect, that effect may really be the retry's.
         if ledger.accounts[task].has_guessed_effect {
             return false;
         }

@@ -12,19 +12,21 @@ use crate::evidence::ledger::links::Link;
 
 impl Judge<'_> {
     /// The tasks that should have written, but have neither an effect nor a match.
+    ///
+    /// One kind of match is a *rerun*: a job runs again, and sends the same request with a new key and the new time.
     pub(super) fn unmatched_writes_without_effect(&self) -> Vec<usize> {
-        let trusts_ids = self.do_ids_separate_orders();
+        let no_tasks_share_an_id = self.no_tasks_share_an_id();
         let is_accounted_for = |task| {
             self.effect_may_be_credited_elsewhere(task)
-                // A rerun needs no failure: a job runs again, and sends its request with a new key and time.
                 || self.is_rerun_of_task_with_effect(task)
                 || self.its_retry_took_effect(task)
-                || self.its_first_attempt_took_effect(task, trusts_ids)
+                || self.its_first_attempt_took_effect(task, no_tasks_share_an_id)
         };
         self.possibly_lost_writes().filter(|task| !is_accounted_for(*task)).collect()
     }
 
-    /// If a request ran beside another task's, or was queued, the lab may have credited its effect to the wrong task.
+    /// The lab may have credited a request's effect to the wrong task if two tasks ran at the same time, or if the
+    /// service only queued the request (`Accepted`).
     fn effect_may_be_credited_elsewhere(&self, task: usize) -> bool {
         self.deliveries(task).any(|delivery| {
             (delivery.overlaps_other_task || delivery.response.outcome == Outcome::Accepted)
@@ -32,30 +34,34 @@ impl Judge<'_> {
         })
     }
 
-    /// This task failed, and its payload later took effect on the same route, or under the same key on another route.
+    /// Whether this task failed, and a later task with the same payload took effect. The later task must also have the
+    /// same route or the same key.
     fn its_retry_took_effect(&self, task: usize) -> bool {
         self.ledger.failed_for_client(task)
             && (self.links.possible_retry_took_effect(task, Link::SameRouteAndPayload)
                 || self.links.possible_retry_took_effect(task, Link::SameKeyAndPayloadOnAnyRoute))
     }
 
-    /// This task is the retry in the example at the top.
-    fn its_first_attempt_took_effect(&self, task: usize, trusts_ids: bool) -> bool {
-        // Each of these includes the key, or a name such as the order number.
+    /// Whether this task is a deduplicated retry: it matches a task that failed, but took effect all the same.
+    fn its_first_attempt_took_effect(&self, task: usize, no_tasks_share_an_id: bool) -> bool {
+        // These links compare the idempotency key, or a name such as the order number. Either identifies an operation.
         let strong_links = [Link::SameKeyAndPayload, Link::SameKeyAndPayloadOnAnyRoute, Link::SameName];
         if strong_links.into_iter().any(|link| self.links.possible_original_took_effect(task, link)) {
             return true;
         }
 
-        // An equal payload alone may also be a second order. If the failed task created order 1, a deduplicated retry
-        // would get order 1 too. So a task that got an id of its own is not a retry.
-        let has_own_id = trusts_ids && self.succeeded_with_id(task);
-        !has_own_id && self.links.possible_original_took_effect(task, Link::SameCallerAndPayload)
+        // Only the caller and the payload are left to compare, and a second order could have those too. The response
+        // tells the two cases apart: a retry gets the first order's id again, and a second order gets a new id. If no
+        // tasks in the run share an id, any id that this task received is new.
+        let received_new_id = no_tasks_share_an_id && self.succeeded_with_id(task);
+        if received_new_id {
+            return false;
+        }
+        self.links.possible_original_took_effect(task, Link::SameCallerAndPayload)
     }
 
-    /// Normally, each task that got an id got a different one. If any task received another task's object, that no
-    /// longer holds. As a heuristic, no id in the run then proves a separate order.
-    fn do_ids_separate_orders(&self) -> bool {
+    /// Whether the service never returned the same object, such as order 1, to two tasks.
+    fn no_tasks_share_an_id(&self) -> bool {
         self.ledger.deliveries.iter().all(|delivery| delivery.returned_object != ReturnedObject::OfOtherTask)
     }
 

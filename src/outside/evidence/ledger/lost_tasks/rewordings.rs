@@ -1,16 +1,21 @@
 //! A client intends to order a book and a lamp, and `retryscope lab --expect 2` has counted two effects. But it has
 //! seen three different payloads, and lists each as a task. Is the task without an effect lost, or only reworded?
 //!
-//! | Task | The client saw | Effect | If all is well | If the lamp is lost |
-//! |---|---|---|---|---|
-//! | 0 | A timeout | Yes | "a book" | "a book" |
-//! | 1 | An error | No | The retry "one book" | "a lamp" |
-//! | 2 | A success | Yes | "a lamp" | The retry "one book", a duplicate |
+//! A task has *failed* if its client received no success. In this run, all is well:
 //!
-//! The lab does not understand the words, so these rules are heuristics. The more alike tasks 0 and 2 are, the likelier
-//! the last column is, and the more evidence task 1 needs to count as a retry.
+//! 1. "a book" takes effect, but fails with a timeout.
+//! 2. The retry "one book" gets an error, and has no effect.
+//! 3. "a lamp" takes effect.
 //!
-//! A task has *failed* if its client received no success.
+//! In this run, the lamp is lost:
+//!
+//! 1. "a book" takes effect, but fails with a timeout.
+//! 2. "a lamp" gets an error, and has no effect.
+//! 3. The retry "one book" takes effect, which is a duplicate.
+//!
+//! The lab does not understand the words, so its rules are heuristics. The more alike the two tasks with an effect are,
+//! the likelier they are a duplicate. The task without an effect then needs more evidence to count as a retry.
+//!
 //! A [`Link`] names what two tasks must have in common to be taken for attempts at one operation.
 
 use std::collections::HashSet;
@@ -27,8 +32,8 @@ impl Judge<'_> {
             return tasks;
         }
 
-        // If task 2 is nearly equal to task 0, task 2 is the likelier retry. To count as a retry too, task 1 must then
-        // have an earlier task's idempotency key.
+        // If a failed task and a nearly equal later task both took effect, the later task is probably the real retry. A
+        // task without an effect then counts as a further retry only if it has an earlier task's idempotency key.
         let must_reuse_key = self.slightly_changed_retry_took_effect();
         let has_constant_key = self.has_constant_key();
         let may_be_rewording = |task| {
@@ -56,21 +61,27 @@ impl Judge<'_> {
         })
     }
 
-    /// Task 1 may also be a first attempt: "a lamp" fails without an effect, and "one lamp" then takes effect.
+    /// Whether the task may be a first attempt whose reworded retry took effect. For example, "a lamp" fails without an
+    /// effect, and "one lamp" then takes effect.
     fn may_be_first_wording(&self, task: usize) -> bool {
         self.ledger.failed_for_client(task) && self.links.may_have_been_retried(task)
     }
 
-    /// Task 1 has the key of task 0. But a client with one key for everything would give that key to the lamp too. For
-    /// such a client, the key counts only if its latest use had failed.
+    /// Whether the task has the idempotency key of a failed task that took effect.
     fn key_suggests_retry(&self, task: usize, has_constant_key: bool) -> bool {
-        let key_counts = !has_constant_key || self.ledger.tasks.all[task].follows_failure_under_key;
-        key_counts && self.links.possible_original_took_effect(task, Link::SameCallerAndKey)
+        // A client with one key for everything gives that key to new orders too. For such a client, the key suggests a
+        // retry only if the previous request with that key failed.
+        if has_constant_key && !self.ledger.tasks.all[task].follows_failure_under_key {
+            return false;
+        }
+        self.links.possible_original_took_effect(task, Link::SameCallerAndKey)
     }
 
+    /// Whether the task comes right after a failed task, or got the kind of response that a retry gets.
     fn position_or_response_suggests_retry(&self, task_index: usize) -> bool {
         let task = &self.ledger.tasks.all[task_index];
-        // A name, such as the order number under `--key order_id`, marks the task as an operation of its own.
+        // A name is a value that identifies an operation, such as an order number. Requests are grouped by their names,
+        // so a named task is taken for an operation of its own.
         if task.identity.name.is_some() {
             return false;
         }
@@ -93,7 +104,7 @@ impl Judge<'_> {
         let ledger = self.ledger;
         let mut calls = HashSet::new();
         let mut writes = ledger.deliveries.iter().filter(|delivery| delivery.effects > 0);
-        // If a request can write several rows, both effects may have come from one copy.
+        // The check needs every request to write a single row. Otherwise, one copy alone may have caused both effects.
         let are_single_rows =
             writes.clone().all(|delivery| delivery.effects == 1 && !ledger.is_bulk_request(delivery.task));
         are_single_rows && writes.any(|delivery| !calls.insert(delivery.call))

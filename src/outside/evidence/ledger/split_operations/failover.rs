@@ -37,7 +37,7 @@ impl RetryPattern {
 }
 
 impl Judge<'_> {
-    pub(super) fn may_have_retried_on_other_route(&self) -> bool {
+    pub(super) fn may_have_failover_retry(&self) -> bool {
         self.has_repeat_with_same_name() || self.has_repeat_between_attempts()
     }
 
@@ -69,7 +69,8 @@ impl Judge<'_> {
                 return true;
             }
 
-            // Then remember it as a possible A. A client that kept its key in call 2 would keep it in call 1 too.
+            // Then remember this task as a possible A. If A's last call kept the original key, the client would keep
+            // that key on a backup route too. So B must then have A's key. Otherwise, B may have any key.
             let kept_its_key = tasks.calls[task.last_call].has_original_key;
             last_call_by_pattern.insert(if kept_its_key { same_key } else { any_key }, task.last_call);
         }
