@@ -39,14 +39,14 @@ pub(super) enum Relation {
     /// The same operation, from the same working directory.
     SameOperation,
     /// The same operation, from another working directory.
-    SameOperationElsewhere,
+    SameOperationInOtherDirectory,
     /// Other arguments, which may be a rewording, from the same working directory.
     OtherArguments,
 }
 
 impl Relation {
     pub(super) const fn is_repeat(self) -> bool {
-        matches!(self, Self::SameOperation | Self::SameOperationElsewhere)
+        matches!(self, Self::SameOperation | Self::SameOperationInOtherDirectory)
     }
 }
 
@@ -126,7 +126,7 @@ impl Case<'_> {
             // It helps to wait for a running call: its result may make the warning unnecessary, or the warning can
             // quote the result. The exception is a call from another directory, whose result is never quoted.
             let is_worth_waiting =
-                earlier.state == State::Running && reason.relation != Relation::SameOperationElsewhere;
+                earlier.state == State::Running && reason.relation != Relation::SameOperationInOtherDirectory;
             if self.can_wait && is_worth_waiting {
                 return Decision::Wait;
             }
@@ -151,7 +151,11 @@ impl Case<'_> {
 
         let is_same_directory = record.is_from_directory(self.client.directory);
         if self.call.is_same_operation(record) {
-            return Some(if is_same_directory { Relation::SameOperation } else { Relation::SameOperationElsewhere });
+            return Some(if is_same_directory {
+                Relation::SameOperation
+            } else {
+                Relation::SameOperationInOtherDirectory
+            });
         }
         // Other arguments may be a rewording, unless `--identity` has told the two calls apart.
         let has_other_identity = self.call.identity.is_some() && record.identity.is_some();

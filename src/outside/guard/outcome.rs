@@ -102,8 +102,9 @@ pub(super) fn task_lifetime(task: &Value) -> Option<i64> {
     Some((milliseconds * 1_000.0) as i64)
 }
 
-/// Whether the error response to a poll says that the server does not know the task.
-pub(super) fn is_unknown_task(response: &Message) -> bool {
+/// Whether an error response may mean "not found". This does not check what was not found. In the response to a poll,
+/// it is taken to be the task.
+pub(super) fn may_mean_not_found(response: &Message) -> bool {
     let error = &response.json["error"];
     // MCP prescribes the code `INVALID_PARAMS`. But if the server's task store throws an exception, the SDK sends its
     // default code, so the message, such as "Task not found", has to be read too.

@@ -11,8 +11,10 @@
 //! 1. The module `client` reads the request, and submits it to the [`Coordinator`], which makes the decisions.
 //! 2. The coordinator records the call and returns [`Action::Send`], which [`Proxy::perform`] carries out.
 //! 3. The module `server` reads the response, and passes its outcome to the coordinator, which returns
-//!    [`Action::Reply`].
-//! 4. [`Proxy::deliver`] writes the reply, and tells the coordinator whether it reached the client.
+//!    [`Action::Reply`]. That action holds an [`Answer`], which says what to tell the client. It also holds a
+//!    [`Receipt`], which says what to record in the journal once the client has been told.
+//! 4. The proxy turns the answer into a [`Reply`], which is a line of JSON. [`Proxy::deliver`] writes that line, and
+//!    hands the receipt back to the coordinator.
 
 mod client;
 mod discovery;
@@ -50,18 +52,19 @@ use super::tools::Catalog;
 
 /// The limit on guarded requests without a reply, and on sends without a response.
 const OPEN_CALLS_MAX: usize = 256;
-/// How often a waiting request looks for news from other processes.
+/// Several guard processes can share the journal. This is how often a waiting request looks there for their changes.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// How often the journal is checked for a Stop in another process, and for outcomes that settle an open question to the
-/// user.
+/// How often the journal is checked for two things: a Stop through another guard process, and the outcome of a call
+/// that the user is being asked about.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 const PURGE_INTERVAL: Duration = Duration::from_secs(10);
 /// How long running writes may take after the client has left.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long the server may take to exit.
+/// How long the server may take to exit after its input is closed.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long the server may take after a signal. Clients kill the guard 2 s after they have asked it to exit.
-const SIGNAL_TIMEOUT: Duration = Duration::from_secs(1);
+/// The limit on each of the last waits before the server is killed. It is short, because clients kill the guard 2 s
+/// after they have asked it to exit.
+const GRACE_PERIOD: Duration = Duration::from_secs(1);
 
 /// Runs the guard until the client leaves, the server exits or `signal` holds a signal's number.
 ///
@@ -111,7 +114,8 @@ struct Proxy<'a> {
     discovery: Discovery,
     /// The forms that ask the user whether a call took effect.
     questions: Questions,
-    /// The guarded calls that the server has, by the guard's id. A client may reuse the id of a call that it cancelled.
+    /// The sends that have no response yet, by the id that the guard chose. The client's id would not be unique,
+    /// because a client may reuse the id of a request that it has cancelled.
     sends: HashMap<Value, OpenSend>,
     /// The client's other requests that have no response yet, by their id.
     relayed: HashMap<Value, Relayed>,
@@ -143,7 +147,7 @@ struct OpenSend {
 #[derive(Clone, Copy)]
 enum Relayed {
     ToolList,
-    /// Its success may remove the cause of another call's error, as "create folder" does for "write file".
+    /// A write that is safe to repeat, and so is not guarded.
     IdempotentWrite {
         sent_at: Timestamp,
     },
@@ -160,19 +164,19 @@ impl Proxy<'_> {
             self.disconnect_client();
         }
 
-        // Some servers abandon their work at the end of their input, so it stays open while writes run.
+        // Some servers abandon their work when their input is closed, so let the running writes finish first.
         self.relay_while(DRAIN_TIMEOUT, |proxy| proxy.has_open_calls() && proxy.caught_signal().is_none());
         self.transport.close_server_input();
         self.relay_while(EXIT_TIMEOUT, |proxy| proxy.caught_signal().is_none() && !proxy.has_server_finished());
 
         let (time_to_exit, descendants) = if self.is_server_open && !self.has_server_finished() {
             self.transport.terminate_server();
-            self.relay_while(SIGNAL_TIMEOUT, |_| true);
+            self.relay_while(GRACE_PERIOD, |_| true);
             // A server whose output is still open has ignored the signal, and gets no more time to exit.
-            let time_to_exit = if self.is_server_open { Duration::ZERO } else { SIGNAL_TIMEOUT };
+            let time_to_exit = if self.is_server_open { Duration::ZERO } else { GRACE_PERIOD };
             (time_to_exit, Descendants::Kill)
         } else {
-            (SIGNAL_TIMEOUT, Descendants::KeepIfServerExits)
+            (GRACE_PERIOD, Descendants::KeepIfServerExits)
         };
 
         self.abandon_sends();
@@ -197,8 +201,8 @@ impl Proxy<'_> {
             || self.discovery.is_listing()
     }
 
-    /// Whether the server has exited, and all its messages are handled. The end of its output cannot be relied on to
-    /// show that, because a process that the server started may keep the pipe open.
+    /// Whether the server has exited, and all its messages are handled. The server's output may still be open then,
+    /// because a process that the server started may have inherited the pipe.
     fn has_server_finished(&mut self) -> bool {
         !self.has_open_calls() && self.was_last_receive_empty && self.transport.has_server_exited()
     }
@@ -228,9 +232,10 @@ impl Proxy<'_> {
                 polled_at = Instant::now();
             }
             if stops_checked_at.elapsed() >= CHECK_INTERVAL {
-                // A person may have stopped a call through another guard process.
-                let unknown_reason = None;
-                self.forward_stops(unknown_reason);
+                // A person may have stopped a call through another guard process. The journal records that Stop, but
+                // not the reason that the client gave.
+                let cancellation_reason = None;
+                self.forward_stops(cancellation_reason);
                 self.close_settled_questions();
                 stops_checked_at = Instant::now();
             }
@@ -287,12 +292,16 @@ impl Proxy<'_> {
         ReplyWriter { request, journal: self.journal_path }.write(answer)
     }
 
-    /// Writes a reply, and records whether it reached the client. The receipt says what the client learns from it.
+    /// Writes a reply, and records whether it reached the client.
     fn deliver(&mut self, reply: Reply, receipt: Receipt) {
-        // The time is taken first, because the client's next call may arrive before the write returns.
+        // Take the time first. The client may read the reply and make its next call before `send_to_client` returns,
+        // and that call must count as later than the reply.
         let replied_at = now();
-        // A reply conveys its answer unless that answer is a background job's handle, which this client cannot use.
-        if self.send_to_client(reply.line) && reply.conveys_answer {
+        let was_written = self.send_to_client(reply.line);
+
+        // The answer may be the handle of a background job. A client that does not support such jobs gets an error
+        // instead. That client has not received the answer, so the reply counts as lost.
+        if was_written && reply.conveys_answer {
             self.coordinator.note_reply_written(&mut self.journal, receipt, replied_at);
         } else {
             self.coordinator.note_reply_lost(&mut self.journal, &receipt);
@@ -315,7 +324,7 @@ impl Proxy<'_> {
     }
 }
 
-/// Clients keep a server's standard error in their logs.
+/// Writes to standard error, which clients keep in their logs.
 fn warn(problem: &str) {
     // One write, because the server shares this stream.
     _ = io::stderr().write_all(format!("retryscope guard: {}\n", Text::new(problem)).as_bytes());

@@ -40,8 +40,7 @@ pub(super) type DirectoryId = i64;
 pub(super) const SECOND: i64 = 1_000_000;
 pub(super) const NEVER: Timestamp = Timestamp::MAX;
 const LONG_AGO: Timestamp = 0;
-/// The value of [`Record::request_deadline`] once the latest request has been answered or cancelled. Such a
-/// deadline has always passed, so the call is not awaited.
+/// The value of [`Record::request_deadline`] once the latest request has been answered or cancelled.
 const NO_OPEN_REQUEST: Timestamp = LONG_AGO;
 /// How long a stored result may answer a retry, counted from the call's first send.
 pub(super) const REPLAY_PERIOD: i64 = 600 * SECOND;
@@ -76,23 +75,24 @@ pub(super) struct Client {
 pub(super) struct Record {
     pub(super) id: CallId,
     pub(super) tool: String,
-    /// The digest of the arguments, without the idempotency key. The guard takes equal digests for one operation.
+    /// The digest of the arguments, without the idempotency key. Calls with equal digests count as the same operation.
     pub(super) operation: String,
-    /// The digest of the arguments that `--identity` names. An operation with an identity may run only once.
+    /// With `--identity`, the user names the arguments that identify an operation, which may then run only once. This
+    /// is the digest of those arguments.
     pub(super) identity: Option<String>,
     /// The digests of the answers to the server's requests for input, such as "yes" to "Confirm?".
     pub(super) inputs: Option<String>,
-    /// The first call's idempotency key, as JSON.
+    /// The idempotency key, as JSON. Every send of this call uses it.
     pub(super) key: Option<String>,
-    /// Whether a person found that an earlier call with this key had no effect. If they find the same for this call,
-    /// the next one gets another key, because the service may have stored an error under it.
+    /// Whether a person has found that an earlier call with this key had no effect. After two such findings, the guard
+    /// replaces the key, because the service may have stored an error under it.
     pub(super) has_key_failed_before: bool,
-    /// `None` in a call from format version 1, which counts in every directory.
+    /// `None` if the call was recorded in journal format 1. Such a call matches every directory.
     pub(super) directory: Option<DirectoryId>,
-    /// `None` in a call from format versions 1 to 3, which matches no environment.
+    /// `None` if the environment is not known, as in journal formats 1 to 3. Such a call matches no environment.
     pub(super) environment: Option<Fingerprint>,
     pub(super) state: State,
-    /// Whether the call was made under `--strict`.
+    /// Whether the call was made with `--strict`, which makes a person check every outcome that is in doubt.
     pub(super) is_strict: bool,
     pub(super) started_at: Timestamp,
     /// The ID of the *task*, MCP's background job, that the server started for this call.
@@ -104,15 +104,14 @@ pub(super) struct Record {
     pub(super) sender: ProcessId,
     /// The number of the latest send.
     pub(super) latest_send: u32,
-    /// Whether an earlier send may have taken effect, so that an error from the latest one proves nothing.
+    /// Whether the call was sent again although an earlier send may have taken effect.
     pub(super) is_resent: bool,
-    /// When a call that is still running starts to count as `Unknown`, unless a request for it is open. It is [`NEVER`]
-    /// until the client shows that it has stopped waiting.
+    /// When the guard stops expecting the server's response. This is [`NEVER`] until the client stops waiting.
     pub(super) overdue_at: Timestamp,
 
     /// The process that has the client's latest request.
     pub(super) latest_attempt_process: ProcessId,
-    /// The number of that request. Only its delivery counts, because it supersedes the earlier ones.
+    /// The number of the latest request. Only a reply to this request can mark the result as seen.
     pub(super) latest_attempt: u32,
     /// When the client is presumed to give up on that request. [`NO_OPEN_REQUEST`] once it is answered or cancelled.
     pub(super) request_deadline: Timestamp,
@@ -122,16 +121,20 @@ pub(super) struct Record {
     /// When the result reached the client.
     pub(super) seen_at: Option<Timestamp>,
 
-    /// If a request may be a retry but cannot get this call's result, the guard does not send it, and answers with a
-    /// *warning*. If the client asks again, that request is sent. These are the warnings so far.
+    /// The *warnings* that clients have got about this call. A warning is an error reply that says "an earlier call may
+    /// have taken effect". The guard gives it in place of sending a possible retry. If the client then asks again, the
+    /// request is sent.
     pub(super) warnings: Vec<Warning>,
     /// The end of the *warning period*, in which a repeat first gets a warning. It starts when the client gets a reply
     /// that invites a retry, such as an error. See [`delivery`].
     pub(super) warn_until: Option<Timestamp>,
-    /// Until when the result may answer a retry. `None` once another write has been sent or has ended, because that
-    /// write may undo this one at any moment until it ends.
+    /// Until when the result may answer a retry. `None` means that the result is out of date, as the result of "light
+    /// on" is after "light off".
+    ///
+    /// Another write can take effect at any moment while it runs. So this field is cleared when another write is sent,
+    /// and also when another write ends.
     pub(super) replay_until: Option<Timestamp>,
-    /// Whether a warning has shown the result. A client that still calls again then means a new write.
+    /// Whether a warning has quoted the result. A client that calls again after reading it wants a new write.
     pub(super) was_shown_in_warning: bool,
 }
 
@@ -147,9 +150,13 @@ impl Record {
         }
     }
 
-    /// Whether a person must resolve this call if it fails, or if the user presses the client's Stop button. Normally a
-    /// warning will do. But a warning lets the next repeat through, which `--strict` and `--identity` forbid, and a
-    /// failed resend says nothing about the first send.
+    /// Whether a person must check this call if it fails, or if the user presses the client's Stop button.
+    ///
+    /// Normally the guard only warns once, and then lets a repeat through. That is not enough in three cases:
+    ///
+    /// - With `--strict`, the user has asked for a person to check.
+    /// - With `--identity`, the operation must never run twice.
+    /// - After a resend, the failure says nothing about the first send, whose outcome is still unknown.
     const fn treats_failure_as_unknown(&self) -> bool {
         self.is_strict || self.identity.is_some() || self.is_resent
     }

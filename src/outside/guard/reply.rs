@@ -89,6 +89,9 @@ impl ReplyWriter<'_> {
     }
 
     /// Passes on the response to the earlier `call`. If this request cannot read that response, an error describes it.
+    ///
+    /// `status_phrase` ends a sentence such as "This call was not sent, because it is the same as call 7, which *had
+    /// already ended*."
     fn replay(&self, call: CallLabel, response: &Message, status_phrase: &str) -> Reply {
         let result = &response.json["result"];
         let task = task_id(result);

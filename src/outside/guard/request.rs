@@ -71,8 +71,7 @@ impl ToolRequest {
         self.requires_task() || self.message.meta()[META_CAPABILITIES]["extensions"][TASKS_EXTENSION].is_object()
     }
 
-    /// What the reader of responses needs to know about the call.
-    pub(super) fn for_reader(&self) -> reader::Call<'_> {
+    pub(super) fn tool_and_arguments(&self) -> reader::Call<'_> {
         reader::Call { tool: Some(self.tool_name()), arguments: Some(&self.message.json["params"]["arguments"]) }
     }
 
@@ -84,8 +83,7 @@ impl ToolRequest {
         // but they still need a digest of their own.
         let arguments = members(text).unwrap_or_else(|| [(String::new(), text)].into());
 
-        // The guard's own key is used if the client sent none. It is also passed on as a spare, in case the journal
-        // shows that the client's key keeps failing. Keys and arguments stay raw JSON text throughout.
+        // The generated key is used if the client sent none.
         let generated_key = self.tool.key.as_ref().map(generate_key);
         let key = match &self.key_name {
             Some(name) => non_empty_argument(&arguments, name).map(str::to_owned).or_else(|| generated_key.clone()),
@@ -99,6 +97,7 @@ impl ToolRequest {
             identity: options.identity_arguments(self.tool_name()).and_then(|names| identity_digest(&arguments, names)),
             inputs: input_response_digests(&params),
             key,
+            // This is a spare, in case the journal shows that the client's key keeps failing.
             generated_key,
             arrived_at: self.arrived_at,
         }
@@ -144,6 +143,8 @@ fn input_response_digests(params: &BTreeMap<String, &str>) -> Option<String> {
         return None;
     }
 
+    // If the guard resends a call, the server asks again, with a new `requestState`. The digest without the state can
+    // then still show that the answers are the same.
     let with_state = digest(&json!([answers, state]).to_string());
     let without_state = digest(&json!(answers).to_string());
     Some(AnswerDigests { with_state: &with_state, without_state: &without_state }.encode())
@@ -187,6 +188,7 @@ fn generate_key(argument: &KeyArgument) -> String {
         return (random() >> 10).to_string();
     }
     let hex = digest(&format!("{} {}", random(), random()));
+    // The quotes make the text a JSON string.
     match argument.length_max {
         Some(length) if length < UUID_LENGTH => format!("\"{hex:.length$}\""),
         _ => format!("\"{}-{}-4{}-8{}-{}\"", &hex[..8], &hex[8..12], &hex[13..16], &hex[17..20], &hex[20..]),

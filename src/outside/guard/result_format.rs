@@ -77,6 +77,7 @@ fn is_timestamp(value: &Value) -> bool {
     let text = value.as_str().unwrap_or_default();
     let Ok(time) = DateTime::parse_from_rfc3339(text) else { return false };
     let is_leap_second = time.nanosecond() >= 1_000_000_000;
+    // chrono is more lenient. It also accepts a Unicode minus sign (U+2212), lower case, and a space in place of `T`.
     text.is_ascii() && !text.contains(['t', 'z', ' ']) && !is_leap_second
 }
 

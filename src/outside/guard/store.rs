@@ -3,8 +3,8 @@
 //! A [`Store`] runs transactions, and each transaction reads and writes a [`Table`]. The real journal implements both
 //! with `SQLite`, and the tests implement them in memory. Several guard processes can share one journal.
 //!
-//! Most writes are an [`Update`], such as "call 7 has finished, with this response". [`update`] applies those in the
-//! same way for both implementations.
+//! Most changes to the journal are an [`Update`], such as "call 7 has finished, with this response". The module
+//! [`update`] applies them in the same way for both implementations.
 
 mod update;
 
@@ -39,10 +39,14 @@ pub(super) struct Payload {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Target {
     Call(CallId),
-    /// The call that returned the id of this *task*, MCP's background job, to this client.
-    BackgroundTask(String, Client),
-    /// All calls with a [`Record::warn_until`]. Until that time, the guard answers a repeat of the call with a warning
-    /// before it lets one through. For example, an error starts such a period of 10 minutes.
+    /// The call that started a *task*, which is MCP's background job. Task ids are not unique, so the `client` that
+    /// asks about the task helps to find the right call.
+    BackgroundTask {
+        task_id: String,
+        client: Client,
+    },
+    /// All calls that have a *warning period* ([`Record::warn_until`]). For example, for 10 minutes after a call fails,
+    /// a client that repeats the call first gets a warning.
     AllWithWarningPeriod,
 }
 
@@ -70,6 +74,7 @@ impl Update {
     }
 }
 
+/// The records of the calls to one server.
 pub(super) trait Table {
     /// The records that can affect `call`, oldest first. It may include others of the same tool.
     fn records_affecting(&self, call: &NewCall) -> Result<Vec<Record>>;
@@ -79,16 +84,17 @@ pub(super) trait Table {
     fn payload(&self, id: CallId) -> Result<Payload>;
     /// Returns the new id, which was never used before.
     fn insert(&mut self, record: &Record, arguments: &str) -> Result<CallId>;
-    /// Saves a record, and restarts its retention.
+    /// Saves a record. The time until the record expires starts again.
     fn save(&mut self, record: &Record) -> Result<()>;
     fn set_arguments(&mut self, id: CallId, arguments: &str) -> Result<()>;
     fn set_response(&mut self, id: CallId, response: Option<&str>) -> Result<()>;
-    /// Stops the results of this server's calls from answering retries, except that of `write`. A write may undo other
-    /// calls: after "light on" and "light off", another "light on" must not get the first result.
-    fn mark_results_outdated_except(&mut self, write: Option<CallId>) -> Result<()>;
+    /// Marks the stored result of every call except `spared` as outdated, so that it is not replayed to a retry.
+    ///
+    /// This is needed because a write may undo other calls. After "light on" and "light off", another "light on" must
+    /// not get the first result.
+    fn mark_results_outdated_except(&mut self, spared: Option<CallId>) -> Result<()>;
     fn is_alive(&self, process: ProcessId) -> bool;
 
-    /// Like [`Self::mark_results_outdated_except`], for a write that has no record.
     fn mark_all_results_outdated(&mut self) -> Result<()> {
         self.mark_results_outdated_except(None)
     }
@@ -102,9 +108,8 @@ pub(super) trait Table {
     /// is unknown.
     fn with_current_state(&self, mut record: Record, now: Timestamp) -> EarlierCall {
         let is_alive = |process| self.is_alive(process);
-        // Guard A sends call 7, an identical request through guard B waits for it too, and A dies. B's client still
-        // waits, but A's client has lost its request, and may retry in other words. A could not record that, so the
-        // call is marked as abandoned here, which makes such a retry get a warning.
+        // If the guard that sent the call has died, its client may have got no result, and may send a reworded retry.
+        // This flag makes such a retry get a warning. A dead guard cannot set the flag, so it is set here.
         record.client_may_have_given_up |= !is_alive(record.sender);
         EarlierCall { state: record.state_at(now, is_alive), is_awaited: record.is_awaited(now, is_alive), record }
     }

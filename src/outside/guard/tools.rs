@@ -101,7 +101,7 @@ pub(super) struct Tool {
     is_read_only: bool,
     /// Whether it has `idempotentHint`, and takes no key or request ID.
     is_idempotent: bool,
-    /// For writing a result of the guard's own.
+    /// If a person confirms that a call took effect, the guard makes up a result for its retry, in this shape.
     pub(super) output_shape: OutputShape,
     /// For checking the server's results.
     pub(super) output_schema: Option<Rc<OutputSchema>>,

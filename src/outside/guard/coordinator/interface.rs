@@ -117,7 +117,7 @@ impl Obstacle {
             self.reason.withheld_until == WithheldUntil::Resolved && self.earlier.state == State::Unknown;
         // The question would show the call's arguments. A call from another working directory may belong to another
         // project, so its arguments are never shown.
-        needs_person && self.reason.relation != Relation::SameOperationElsewhere
+        needs_person && self.reason.relation != Relation::SameOperationInOtherDirectory
     }
 }
 

@@ -27,7 +27,8 @@ impl<M: Clone> Coordinator<M> {
         now: Timestamp,
     ) {
         let process = self.settings.client.process;
-        let change = Change::TaskPolled { process, deadline: now + self.settings.client_timeout, lifetime_micros };
+        let client_deadline = now + self.settings.client_timeout;
+        let change = Change::TaskPolled { process, client_deadline, lifetime_micros };
         // Polls are frequent, and would flood the backlog. Dropping this update only makes the guard more cautious.
         self.commit_unless_backlogged(store, Update::new(self.task_target(task_id), change));
     }
@@ -72,7 +73,7 @@ impl<M: Clone> Coordinator<M> {
     }
 
     const fn task_target(&self, id: String) -> Target {
-        Target::BackgroundTask(id, self.settings.client)
+        Target::BackgroundTask { task_id: id, client: self.settings.client }
     }
 
     /// Skips the update if the backlog has one of the same kind for the same task. Otherwise a client that repeats a

@@ -118,7 +118,7 @@ fn warn_other() -> Decision {
 }
 
 fn warn_elsewhere() -> Decision {
-    withhold(Relation::SameOperationElsewhere, WithheldUntil::Warned)
+    withhold(Relation::SameOperationInOtherDirectory, WithheldUntil::Warned)
 }
 
 fn decide(operation: &str, client: Client, policy: Policy, earlier: &EarlierCall) -> Decision {

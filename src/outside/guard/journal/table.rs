@@ -93,7 +93,7 @@ impl Table for CallsTable<'_> {
         let server = &self.server.digest;
         match target {
             Target::Call(id) => self.query("id = ?", [id]),
-            Target::BackgroundTask(task, _) => self.query("server = ? AND task = ?", [server, task]),
+            Target::BackgroundTask { task_id, .. } => self.query("server = ? AND task = ?", [server, task_id]),
             Target::AllWithWarningPeriod => self.query("server = ? AND held_until IS NOT NULL", [server]),
         }
     }

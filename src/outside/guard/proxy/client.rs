@@ -73,7 +73,7 @@ impl Proxy<'_> {
     fn relay(&mut self, message: Message, kind: Relayed) {
         // A relayed write may undo guarded calls, so their stored results must no longer be replayed. After a relayed
         // `delete(a)`, an old "created" must not answer another `create(a)`.
-        self.note_relayed_write_starts(&message);
+        self.outdate_results_before_relayed_write(&message);
         if message.is_request() && self.relayed.len() < RELAYED_MAX {
             self.relayed.insert(message.id().clone(), kind);
         }
@@ -94,6 +94,8 @@ impl Proxy<'_> {
         // means that recording the choice failed, and that the client has been told.
         let Some(request) = self.apply_attached_choice(request) else { return };
 
+        // Two things are limited: the messages that await the server's response (`sends`), and the client's requests
+        // that await the guard's reply (`pending_count`).
         if self.sends.len() >= OPEN_CALLS_MAX {
             self.abandon_overdue_sends();
         }
@@ -106,8 +108,8 @@ impl Proxy<'_> {
         self.submit(Rc::new(request));
     }
 
-    /// Cancels a request within the guard. Returns whether that request is guarded or still held back, so that the
-    /// server never saw its id.
+    /// Cancels a request within the guard. Returns `true` if the request is guarded or still held back. In both cases,
+    /// the server has never seen the request's id.
     fn cancel_request(&mut self, params: &Value) -> bool {
         let id = &params["requestId"];
         self.relayed.remove(id);

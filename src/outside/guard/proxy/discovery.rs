@@ -24,7 +24,8 @@ pub(super) enum Discovery {
         started: Instant,
         /// The id of the request for the current page.
         request_id: Value,
-        /// Makes the guard's requests look like the client's, because both use one connection.
+        /// The client's protocol version, capabilities and name, copied from the `_meta` of its call. The guard's
+        /// requests carry them too, because the guard and the client share one connection.
         session: Box<Session>,
         /// The calls that wait for the list, with their arrival times.
         held: Vec<(Message, Timestamp)>,

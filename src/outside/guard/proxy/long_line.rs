@@ -1,14 +1,18 @@
-//! Passes a message of more than 256 KiB from the server on in pieces, unless the guard needs to read it.
+//! Handles a message of more than 256 KiB from the server. Such a message arrives in pieces.
 //!
-//! Each message is one line. A result of many megabytes, such as a file's content, should not have to fit in memory.
-//! The message's `id` says which request it answers, and so whether the guard needs it. [`IdScanner`] looks for that ID
-//! while the pieces arrive.
+//! Each message is one line. A result of many megabytes, such as a file's content, should not have to fit in memory. So
+//! the guard *streams* the pieces straight to the client if it can. If it needs to read the message, it *collects* the
+//! pieces. If a message is meant only for the guard but is too long to collect, the guard *discards* it.
 //!
-//! | The request was | Up to [`MESSAGE_BYTES_MAX`] (16 MiB) | Longer |
+//! The choice depends on the message's `id`, which [`IdScanner`] looks for while the pieces arrive. When the guard
+//! checks a client's write for repeats, it passes that write to the server under an id of its own. This is called a
+//! *send*. The client's other requests are *relayed* unchanged, and keep their ids.
+//!
+//! | The message responds to | Up to [`MESSAGE_BYTES_MAX`] (16 MiB) | Longer |
 //! |---|---|---|
-//! | The guard's: a write that it tracks (a *send*), or its own `tools/list` | Collect | Discard |
-//! | The client's, for the list of tools or about a background task | Collect | Stream |
-//! | Any other request that was *relayed* from the client | Stream | Stream |
+//! | A send, or the guard's own `tools/list` | Collect | Discard |
+//! | A relayed `tools/list`, or a relayed request about a *task* (MCP's background job) | Collect | Stream |
+//! | Any other relayed request | Stream | Stream |
 
 use std::io::{self, Write as _};
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
@@ -68,8 +72,9 @@ impl Proxy<'_> {
 
     /// Stops tracking a request whose response was streamed or discarded. The outcome of a send becomes unknown.
     fn end_request_unread(&mut self, id: &Value) {
-        // A write to an idempotent tool is relayed, but may have undone a tracked one.
-        self.note_relayed_write_end(id);
+        // The request may be a relayed write, such as an idempotent "delete file". After that write, the stored result
+        // of an earlier "create file" is out of date, and must not be replayed to a second "create file".
+        self.outdate_results_after_relayed_write(id);
         self.relayed.remove(id);
         self.background_task_requests.remove(id);
         if let Some(send) = self.sends.remove(id) {
@@ -112,7 +117,8 @@ impl Proxy<'_> {
             return Handling::Collect;
         }
 
-        // If in doubt, stream the message. The client ignores it if the id turns out to be the guard's.
+        // Discard the message only if it cannot be for the client. Streaming it by mistake does no harm, because the
+        // client ignores a response with one of the guard's ids.
         let may_be_for_client = !self.relayed.is_empty();
         if may_be_for_guard && !may_be_for_client { Handling::Discard } else { Handling::Stream }
     }

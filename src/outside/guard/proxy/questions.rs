@@ -38,7 +38,7 @@ pub(super) struct Questions {
 
 #[derive(Debug)]
 struct Question {
-    /// The call whose outcome is unknown.
+    /// The call whose outcome is unknown. A call can be sent more than once, so this also says which send is meant.
     subject: SendId,
     asked_at: Timestamp,
     calls: Vec<HeldCall>,
@@ -111,9 +111,11 @@ impl Proxy<'_> {
         }
     }
 
-    /// Shares an open question if it is younger than `wait_max` (at most 4 s) and another call still waits for it, as
-    /// with parallel calls. Otherwise asks again, because the client may have dropped the question without telling the
-    /// guard.
+    /// Holds the call until the user has decided about `subject`.
+    ///
+    /// Parallel calls should cause only one question. So the call is added to an open question if that question is
+    /// recent (at most 4 s old) and another call still waits for it. Otherwise the guard asks again, because the client
+    /// may have dropped the old question without saying so.
     fn hold_for_question(&mut self, subject: SendId, params: &Value, call: HeldCall) {
         let open_id = self.questions.open_question_id(subject);
         if let Some(question) = open_id.as_ref().and_then(|id| self.questions.open.get_mut(id)) {

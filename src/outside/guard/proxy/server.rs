@@ -3,22 +3,26 @@
 //! A *guarded* call is a write that the guard checks for repeats, and a *send* is its message to the server, under an
 //! id that the guard chose. The response to a send goes to the coordinator, which records it and says who gets a reply.
 //! The client's other requests, including idempotent writes, were *relayed* unchanged, and so are their responses.
+//!
+//! A *task* here is MCP's background job. The server responds with the task's id, and the result is fetched later.
 
 use serde_json::Value;
 
 use super::{OpenSend, Proxy, Relayed, warn};
 use crate::evidence::reader::Call;
 use crate::guard::outcome::{classify, revise_if_sdk_may_throw};
-use crate::guard::record::{Outcome, now};
+use crate::guard::record::{Outcome, Timestamp, now};
 use crate::mcp::message::Message;
 
 impl Proxy<'_> {
     pub(super) fn on_server_line(&mut self, line: String) {
         let message = Message::parse(line);
-        // A relayed write that ends, with any result, may have undone guarded calls. A line may be a batch of
-        // responses.
-        for response in message.items().filter(|item| item.get("method").is_none()) {
-            self.note_relayed_write_end(&response["id"]);
+        // The line holds either one message or a batch of messages.
+        let responses = message.items().filter(|item| item.get("method").is_none());
+        for response in responses {
+            // After a relayed "delete file", the stored result of an earlier "create file" is out of date, and must
+            // not be replayed to a second "create file". Even a write that reports an error may have had that effect.
+            self.outdate_results_after_relayed_write(&response["id"]);
         }
         if message.is_response() { self.on_response(message) } else { self.on_other_message(message) }
     }
@@ -29,7 +33,9 @@ impl Proxy<'_> {
             warn(&warning);
         }
 
-        self.finish_relayed_request(&response);
+        if let Some(Relayed::IdempotentWrite { sent_at }) = self.relayed.remove(response.id()) {
+            self.lift_warnings_if_successful(&response, sent_at);
+        }
 
         if let Some(send) = self.sends.remove(response.id()) {
             self.finish_send(&send, Some(&response));
@@ -44,13 +50,14 @@ impl Proxy<'_> {
         }
     }
 
-    /// A relayed write that succeeds may have removed the cause of an earlier failure. After "create folder", the
-    /// repeat of a failed "write file" needs no warning.
-    fn finish_relayed_request(&mut self, response: &Message) {
-        let Some(Relayed::IdempotentWrite { sent_at }) = self.relayed.remove(response.id()) else { return };
+    /// Takes the response to a relayed write. If a client repeats a guarded call that failed, such as "write file", it
+    /// normally gets a warning first. But a successful write, such as "create folder", may have removed the cause of
+    /// the failure. The repeat then needs no warning.
+    fn lift_warnings_if_successful(&mut self, response: &Message, sent_at: Timestamp) {
+        let call_without_details = Call::default();
         // Only success matters here, and `--strict` only changes how errors are read.
         let is_strict = false;
-        if classify(response, Call::default(), is_strict) == Outcome::Success {
+        if classify(response, call_without_details, is_strict) == Outcome::Success {
             self.coordinator.note_relayed_success(&mut self.journal, sent_at);
         }
     }
@@ -60,7 +67,8 @@ impl Proxy<'_> {
             Some("notifications/tools/list_changed") => self.forget_tools(),
             Some("notifications/progress") => return self.on_progress(message),
             Some("notifications/tasks" | "notifications/tasks/status") => return self.on_task_notification(message),
-            // A request from the server, such as a question to the user, may come from any tool that is running.
+            // A request from the server, such as a question to the user, suggests that a tool has started to run. The
+            // request does not say which tool, so every send is marked.
             Some(method) if method != "ping" && message.is_request() => {
                 for send in self.sends.values_mut() {
                     send.has_server_made_request = true;
@@ -91,14 +99,17 @@ impl Proxy<'_> {
         let request = &send.request;
         let may_be_clients_error = send.has_server_made_request && !response.json["error"].is_null();
         let lacks_result_type = request.requires_result_type() && response.json["result"]["resultType"].is_null();
-        let outcome = match classify(response, request.for_reader(), self.options.strict) {
-            // A running tool may ask the client something, and return the client's error as its own. That looks like a
-            // rejection, although the tool may already have had an effect.
+        let outcome = match classify(response, request.tool_and_arguments(), self.options.strict) {
+            // `Rejected` means that the call had no effect. But a tool that is already running may ask the client
+            // something, get an error, and return that error as its own. This only looks like a rejection. So it
+            // becomes `Failed`, which does not rule out an effect.
             Outcome::Rejected if may_be_clients_error => Outcome::Failed,
             // The Python SDK throws on a result without `resultType`, so the model may see an error.
             Outcome::Success if lacks_result_type => Outcome::SuccessButSdkMayThrow,
             outcome => outcome,
         };
+
+        // An SDK also throws if the result's content is malformed, or does not fit the tool's output schema.
         revise_if_sdk_may_throw(outcome, response, request.tool.output_schema.as_deref())
     }
 
@@ -118,8 +129,10 @@ impl Proxy<'_> {
         }
     }
 
-    /// Passes on a progress notification. For a guarded call, each request that now waits gets a copy with its own
-    /// token. For example, the first request may have timed out, so that only its retry is still listening.
+    /// Passes on a progress notification, whose token says which request it is about.
+    ///
+    /// A send carries the token of one request. That request may have timed out, and its retry has another token. So
+    /// each request that now waits for the call gets a copy of the notification, with that request's own token.
     fn on_progress(&mut self, progress: Message) {
         let token = &progress.json["params"]["progressToken"];
         let send = self.sends.values().find(|send| !token.is_null() && send.request.progress_token() == token);

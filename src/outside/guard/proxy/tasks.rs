@@ -19,7 +19,7 @@ use serde_json::Value;
 use super::{OPEN_CALLS_MAX, Proxy};
 use crate::evidence::reader::{Call, INVALID_PARAMS};
 use crate::guard::coordinator::TaskEnd;
-use crate::guard::outcome::{classify, is_unknown_task, revise_if_sdk_may_throw, task_lifetime};
+use crate::guard::outcome::{classify, may_mean_not_found, revise_if_sdk_may_throw, task_lifetime};
 use crate::guard::output_schema::OutputSchema;
 use crate::guard::record::{Outcome, Timestamp, now};
 use crate::guard::reply::Reply;
@@ -77,7 +77,7 @@ impl Proxy<'_> {
         }
     }
 
-    /// A client that stops waiting for a task's result may retry the call.
+    /// Records that the client has stopped waiting for a task. Its next tool call may then be a retry.
     pub(super) fn cancel_task_request(&mut self, id: &Value) {
         if let Some(request) = self.background_task_requests.remove(id) {
             self.coordinator.note_task_abandoned(&mut self.journal, request.task, now());
@@ -87,16 +87,19 @@ impl Proxy<'_> {
     pub(super) fn on_task_response(&mut self, request: TaskRequest, response: Message) {
         if request.method == Method::Result {
             let mut end = self.read_tool_response(&request.task, &response);
-            // "Task t1 not found" means that the result is lost, whereas "file not found" is the tool's own error.
-            if error_mentions_task(&response, &request.task) && is_unknown_task(&response) {
+            // If the server has forgotten the task, the result is lost. `read_tool_response` recognises that by the
+            // standard error code, but some servers use a generic code and only say "Task t1 not found". The message
+            // must mention the task, because "file not found" would be the tool's own error.
+            if error_mentions_task(&response, &request.task) && may_mean_not_found(&response) {
                 end.outcome = Outcome::Unknown;
             }
             return self.deliver_task_end(request, end, response);
         }
 
         let Some(report) = member(&response.text, "result") else {
-            // The request failed. That says nothing about the task, unless the server has forgotten the task.
-            if is_unknown_task(&response) {
+            // `tasks/get` or `tasks/cancel` has failed. Such an error never comes from the tool, so here any "not
+            // found" means that the server has forgotten the task. Other errors say nothing about the task.
+            if may_mean_not_found(&response) {
                 self.coordinator.note_task_lost(&mut self.journal, request.task, response.text.clone());
             }
             self.send_to_client(response.text);
@@ -114,8 +117,8 @@ impl Proxy<'_> {
         self.send_to_client(response.text);
     }
 
-    /// Records the task's end and passes the response on. Unlike `send_to_client`, `deliver` then uses the receipt to
-    /// record that the client has seen the result.
+    /// Records the task's end, and passes the response on. `finish_task` returns a receipt, with which `deliver`
+    /// records whether the result has reached the client.
     fn deliver_task_end(&mut self, request: TaskRequest, end: TaskEnd, response: Message) {
         let id = response.id().to_string();
         let receipt = self.coordinator.finish_task(&mut self.journal, request.task, end, id, request.arrived_at);
@@ -152,12 +155,14 @@ impl Proxy<'_> {
             return None;
         }
 
-        // A task may have taken effect before it failed, or after it was cancelled, so both count as a tool's error.
+        // A task that failed or was cancelled may still have taken effect. So the response gets the code `Internal`, as
+        // if the tool had thrown an exception. It must not look like a rejection, which would mean no effect.
         let cause = fields["statusMessage"].as_str().map(|cause| format!(": {cause}")).unwrap_or_default();
         let response =
             rpc::error(ErrorCode::Internal, &Value::Null, &format!("the task has the status {status}{cause}"));
         let mut end = self.read_tool_response(task, &Message::parse(response.to_string()));
-        // A cancelled task counts as stopped by a person, unless its message says more, such as that it timed out.
+        // A cancelled task normally counts as stopped by a person. But if its message gives a more specific outcome, as
+        // "timed out" gives `Unknown`, that outcome is kept.
         if status == "cancelled" && matches!(end.outcome, Outcome::Failed | Outcome::ErrorWithoutCause) {
             end.outcome = Outcome::Stopped;
         }
@@ -167,10 +172,12 @@ impl Proxy<'_> {
     /// Reads the outcome from the response to `tasks/result`, or from one that was built from a status report.
     fn read_tool_response(&self, task: &str, response: &Message) -> TaskEnd {
         let error = &response.json["error"];
-        let outcome = classify(response, Call::default(), self.options.strict);
+        let call_without_details = Call::default();
+        let outcome = classify(response, call_without_details, self.options.strict);
 
-        // The server may be rejecting the poll and not the tool call, as when the task has expired. The tool may then
-        // have run, and its result is lost.
+        // A rejection normally proves that the tool did not run. Here, the server may only be rejecting the client's
+        // poll. For example, `INVALID_PARAMS` is the standard error code for a task that the server has forgotten. The
+        // tool may then have run, so the outcome is unknown.
         let may_be_about_poll = error["code"] == INVALID_PARAMS || (outcome == Outcome::Rejected && !error.is_null());
         let outcome = if may_be_about_poll {
             Outcome::Unknown

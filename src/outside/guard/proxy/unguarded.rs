@@ -1,5 +1,5 @@
-//! Tells the journal of guarded calls about writes that the guard *relays* unchanged, such as calls to an idempotent
-//! tool.
+//! Marks the stored results in the journal as outdated when the guard *relays* a write: passes it on unchecked, as it
+//! does for an idempotent tool.
 //!
 //! Such a write may undo a guarded call. For example, a client calls `add_label`, times out, calls the idempotent
 //! `remove_label`, and then calls `add_label` again. The first result is now out of date, and must not answer the third
@@ -23,7 +23,7 @@ pub(super) struct OpenWrites {
 
 impl Proxy<'_> {
     /// Call this before a message, which may be a batch, goes to the server.
-    pub(super) fn note_relayed_write_starts(&mut self, message: &Message) {
+    pub(super) fn outdate_results_before_relayed_write(&mut self, message: &Message) {
         for call in message.items().filter(|item| item["method"] == "tools/call") {
             if call["params"]["name"].as_str().is_some_and(|name| self.catalog.only_reads(name, self.options)) {
                 continue;
@@ -40,7 +40,7 @@ impl Proxy<'_> {
     }
 
     /// Call this for each response from the server.
-    pub(super) fn note_relayed_write_end(&mut self, id: &Value) {
+    pub(super) fn outdate_results_after_relayed_write(&mut self, id: &Value) {
         let ids = &mut self.relayed_writes.ids;
         if let Some(index) = ids.iter().rposition(|open| open == id) {
             ids.remove(index);

@@ -1,8 +1,9 @@
 //! The guard has sent a tool call, and keeps a [`Record`] of it in the journal. This file lists the events that can
 //! follow, and applies them to that record.
 //!
-//! A call numbers the client's requests for it (*attempts*), and the guard's messages to the server (*sends*). For
-//! example, a client asks for an email, which is attempt 1 and send 1:
+//! The record counts two things: the client's requests (*attempts*), and the guard's messages to the server (*sends*).
+//! A call can have several sends if the user passes `--trust-keys`, which says that the server honours idempotency
+//! keys. For example, a client asks for an email, which is attempt 1 and send 1:
 //!
 //! | Event | Change |
 //! |---|---|
@@ -12,8 +13,8 @@
 //! | The server returns a success for send 2. | `SendEnded` |
 //! | The guard passes that success to the client. | `ReplyDelivered` for attempt 2 |
 //!
-//! The guard uses the record to recognise later retries. It may answer one with a *warning*, "an earlier call may have
-//! taken effect", and send it only if the client tries again.
+//! The guard uses the record to recognise later retries. It may answer a retry with a *warning*: "an earlier call may
+//! have taken effect". The request then goes to the server only if the client tries again.
 
 use super::{Client, DirectoryId, NEVER, Outcome, ProcessId, Record, Resolution, State, Timestamp};
 
@@ -28,9 +29,13 @@ pub(in crate::guard) enum Change {
 
     /// A request has reached the client's presumed timeout. Some clients give up without telling the guard.
     DeadlinePassed,
-    /// The client cancelled a request or left, or the reply did not reach it. This does not end the call. If the server
-    /// is still silent at `overdue_at`, the outcome is unknown. `NEVER` sets no new limit.
-    ClientGaveUp { attempt: Option<u32>, overdue_at: Timestamp },
+    /// The client cancelled a request or left, or the reply did not reach it. This does not end the call.
+    ClientGaveUp {
+        attempt: Option<u32>,
+        /// The time limit for the server's response, after which the outcome counts as unknown. If the record already
+        /// has a limit, the earlier of the two applies.
+        overdue_at: Timestamp,
+    },
     /// A person pressed the client's Stop button, to end the call. A `ClientGaveUp` for their request follows.
     StopPressed { process: ProcessId, send: u32 },
     /// A person has checked whether the call took effect.
@@ -41,8 +46,14 @@ pub(in crate::guard) enum Change {
     /// Another write, from this working directory, has succeeded. Old journals did not store the directory.
     LaterWriteSucceeded { directory: Option<DirectoryId>, sent_at: Timestamp },
 
-    /// The call has started a *task*, MCP's background job. The client has asked about it, and it is still running.
-    TaskPolled { process: ProcessId, deadline: Timestamp, lifetime_micros: Option<i64> },
+    /// The client has asked about the call's *task*, MCP's background job, and the task is still running.
+    TaskPolled {
+        process: ProcessId,
+        /// When the client is presumed to have given up, unless it polls again.
+        client_deadline: Timestamp,
+        /// How long the server keeps the task, if the server has said so.
+        lifetime_micros: Option<i64>,
+    },
     /// The client has cancelled the task.
     TaskCancelled,
     /// The server no longer knows the task.
@@ -83,11 +94,11 @@ impl Record {
             Change::LaterWriteSucceeded { .. } => self.warn_until = None,
 
             // The guard that polls takes over the task, and its client is waiting again.
-            Change::TaskPolled { process, deadline, lifetime_micros } => {
+            Change::TaskPolled { process, client_deadline, lifetime_micros } => {
                 self.sender = process;
                 self.overdue_at = NEVER;
                 self.set_task_lifetime(lifetime_micros);
-                self.begin_attempt(process, deadline);
+                self.begin_attempt(process, client_deadline);
             }
             Change::TaskCancelled => self.end_task(State::Stopped),
             Change::TaskLost => self.end_task(State::Unknown),

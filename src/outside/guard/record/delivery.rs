@@ -1,19 +1,22 @@
 //! Records whether a call's result has reached the client, and whether that result invites a retry.
 //!
-//! A client that reads "sent" and calls again wants a second email. A client that reads an error and calls again is
-//! retrying, although the first email may have gone out. So such a reply starts a *warning period*, which ends at
-//! `warn_until`. In that period, the guard answers a possible retry with a warning, and sends it if the client tries
-//! again.
+//! Suppose that a call sends an email. Until the client has *seen* the result (`seen_at`), an identical request counts
+//! as a retry. A client that has read "sent" and calls again wants a second email.
 //!
-//! Outside that period, an identical request is a new write if the result counts as *seen*, or the call had no effect.
+//! But a client that reads an error and calls again is retrying, although the first email may have gone out. So an
+//! error starts a *warning period*, which ends at `warn_until`. In that period, the guard answers a possible retry with
+//! a warning, and forwards the request only if the client repeats it.
 //!
-//! | The reply | Its state | Sets `seen_at` | Sets `warn_until` |
+//! | The reply | State | Counts as seen | Starts a warning period |
 //! |---|---|---|---|
-//! | A success, in time | `has_result` | Yes | No |
-//! | A success after the client's presumed timeout (`is_late`) | `has_result` | Yes | Yes |
-//! | An ordinary error, a success on which an SDK may throw, or "still running" | `has_result` | Yes | Yes |
-//! | "Error executing tool send", which names no cause | `may_hide_timeout` | No | Yes |
-//! | A rejection, which had no effect, or an explicit "timed out", which a person must check | Neither | No | No |
+//! | A success, in time | `Succeeded` | Yes | No |
+//! | A success after the client's presumed timeout (`is_late`) | `Succeeded` | Yes | Yes |
+//! | A malformed success, which the client's SDK may turn into an error | `SucceededButSdkMayThrow` | Yes | Yes |
+//! | "Still running" | `RepliedStillRunning` | Yes | Yes |
+//! | "Disk full" | `Failed` | Yes | Yes |
+//! | "Error executing tool", which may hide a timeout | `ErrorWithoutCause` | No | Yes |
+//! | "Invalid arguments" | `Rejected` | No | No: the call had no effect, so a retry is safe |
+//! | "Timed out" | `Unknown` | No | No: retries are refused until a person has checked |
 
 use super::{DirectoryId, Record, SECOND, State, Timestamp};
 
@@ -38,6 +41,7 @@ impl Record {
                 || matches!(self.state, State::Failed | State::SucceededButSdkMayThrow | State::RepliedStillRunning);
             self.warn_until = if may_cause_retry { Some(at + WARNING_PERIOD) } else { None };
         } else if self.state.may_hide_timeout() {
+            // A vague error invites a retry, but does not tell the client what happened. So the result stays unseen.
             self.warn_until = Some(at + WARNING_PERIOD);
         }
     }
@@ -55,7 +59,8 @@ impl Record {
         if matches!(self.state, State::RepliedStillRunning | State::SucceededButSdkMayThrow) {
             return false;
         }
-        // An old journal did not store the write's working directory.
+        // Only a write from this call's working directory counts. Old journals did not store directories, so a write
+        // without one is assumed to match.
         let is_same_directory = directory.is_none_or(|directory| self.is_from_directory(directory));
         is_same_directory && self.seen_at.is_some_and(|seen_at| seen_at < sent_at)
     }

@@ -2,12 +2,15 @@
 //! record in the journal get?
 //!
 //! For example, call 7 sends an email, and the server responds "disk full". That [`Outcome`] makes the state `Failed`.
-//! The email may still have gone out, so the guard answers a repeat with one *warning*, and sends it only if the client
-//! tries again. After "timed out", the state is `Unknown` instead. Repeats are then refused until a person *resolves*
-//! the call, by saying whether it took effect.
+//! The email may still have gone out, so the guard answers a repeat with one *warning*, and forwards the request only
+//! if the client tries again.
 //!
-//! With `--trust-keys`, a call without a result is *resent* under its idempotency key. Its *sends* are numbered, and
-//! each may get a response.
+//! After the error "timed out", the state is `Unknown` instead. Repeats are then refused until a person *resolves* the
+//! call, by saying whether it took effect. If the response is not marked as an error, the same words may be mere data,
+//! such as a line from a log. That outcome is `ReadsLikeTimeout`, and a warning is enough.
+//!
+//! The option `--trust-keys` says that the server honours idempotency keys. A call without a result can then be
+//! *resent* under its key. The *sends* of a call are numbered, and each may get a response.
 
 use super::{Outcome, ProcessId, Record, Resolution, State};
 
@@ -37,8 +40,8 @@ impl Record {
             | Outcome::SuccessButSdkMayThrow
             | Outcome::RepliedStillRunning
             | Outcome::BackgroundTask { .. } => false,
-            // One warning is normally enough, but not after a resend, or if the user passed `--strict` or `--identity`
-            // (run each operation only once).
+            // One warning is normally enough after a failure. A person is needed only if the call was resent, or the
+            // user has asked for more caution with `--strict` or `--identity`.
             Outcome::Failed | Outcome::ReadsLikeTimeout | Outcome::ErrorWithoutCause => {
                 self.treats_failure_as_unknown()
             }
@@ -72,24 +75,34 @@ impl Record {
         }
     }
 
-    /// Whether the call ends if a person presses Stop in the client of the guard `process`.
+    /// Whether the call ends if a person presses Stop in the client of `stopping_guard`.
     ///
-    /// Several guards share the journal. Suppose that guard A sent call 7, and the latest attempt, an identical request
-    /// through guard B, now waits for it too. A Stop through one guard would cost the other's client its result. So the
-    /// call runs on while that other client waits.
-    pub(super) fn can_stop(&self, process: ProcessId) -> bool {
-        // The record tracks only B's request. Assume that A's client still waits, unless some client may have given up.
-        let sender_waits_elsewhere = self.sender != process && !self.client_may_have_given_up;
-        let latest_attempt_waits_elsewhere = self.latest_attempt_process != process && self.has_open_request();
-        self.state == State::Running && !sender_waits_elsewhere && !latest_attempt_waits_elsewhere
+    /// Several guards share the journal, so two clients can wait for one call. One uses the guard that sent the call
+    /// (`sender`). The other has made an identical request through its own guard (`latest_attempt_process`). A Stop in
+    /// either client must not take the result away from the other.
+    pub(super) fn can_stop(&self, stopping_guard: ProcessId) -> bool {
+        if self.latest_attempt_process != stopping_guard && self.has_open_request() {
+            return false;
+        }
+        // The record tracks only the latest request. So the sender's client is assumed to wait until there is a sign
+        // that some client has given up.
+        let is_senders_client_waiting = !self.client_may_have_given_up;
+        if self.sender != stopping_guard && is_senders_client_waiting {
+            return false;
+        }
+        self.state == State::Running
     }
 
     /// Records a person's finding on whether the call took effect.
     pub(super) fn resolve(&mut self, resolution: Resolution) {
-        let is_news_to_client = resolution == Resolution::NotApplied || !self.state.has_confirmed_effect();
-        if is_news_to_client {
-            self.seen_at = None;
+        // If the person only confirms a known success, whatever the client has seen is still true. Any other finding
+        // replaces the call's result, and the client has not seen the new one.
+        let confirms_known_success = resolution == Resolution::Applied && self.state.has_confirmed_effect();
+        if !confirms_known_success {
+            self.mark_result_unseen();
         }
+
+        // The call is settled. No request counts as waiting for it, and the period in which repeats get a warning ends.
         self.close_request();
         self.warn_until = None;
         self.state = match resolution {
@@ -98,8 +111,8 @@ impl Record {
         };
     }
 
-    /// Notes how long the server keeps the call's background task. This counts from the start of the call. The task was
-    /// created later, so the expiry errs on the early side.
+    /// Notes when the server may forget the call's background task. The lifetime really starts when the server creates
+    /// the task. The guard counts from the start of the call instead, so its estimate is a little early.
     pub(super) fn set_task_lifetime(&mut self, lifetime_micros: Option<i64>) {
         if let Some(lifetime_micros) = lifetime_micros {
             self.task_expires_at = Some(self.started_at.saturating_add(lifetime_micros));

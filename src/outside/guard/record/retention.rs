@@ -3,17 +3,20 @@
 //! There are two limits. New calls are compared with the record until [`Record::ignored_from`], and the record is
 //! deleted at [`Record::expires_at`]. For a call that sends an email:
 //!
-//! | The server's response | State | Ignored | Deleted |
+//! | The server's response | State | Compared with new calls | Kept |
 //! |---|---|---|---|
-//! | An explicit error, "timed out" | `Unknown` | Never | Not before a person checks for the email |
-//! | "Invalid arguments" | `Rejected` | At once | After 10 seconds |
-//! | An error that only *may* be a timeout | `ErrorWithoutCause` | Never | After 7 days |
-//! | "Sent", which the client missed | `Succeeded` | Never | After 7 days |
-//! | "Disk full", which the client saw | `Failed` | After 10 minutes | After 10 minutes |
-//! | "Sent", which the client saw | `Succeeded` | At once: a repeat is a second email | After 10 seconds |
+//! | An explicit error, "timed out" | `Unknown` | As long as it is kept | At least until a person checks for the email |
+//! | "Invalid arguments" | `Rejected` | No | For 10 seconds |
+//! | An error that only *may* be a timeout | `ErrorWithoutCause` | As long as it is kept | For 7 days |
+//! | "Sent", which the client missed | `Succeeded` | As long as it is kept | For 7 days |
+//! | "Disk full", which the client saw | `Failed` | For 10 minutes | For 10 minutes |
+//! | "Sent", which the client saw | `Succeeded` | No: a repeat is a second email | For 10 seconds |
 //!
-//! Those 10 minutes end at `warn_until`. An email may have gone out before the error, so until then a repeat first gets
-//! a warning.
+//! Those 10 minutes are the *warning period*, which ends at `warn_until`. An email may have gone out before the error,
+//! so in that period a repeat first gets a warning.
+//!
+//! Two options make records last longer. `--strict` makes a person check every outcome that is in doubt. `--identity`
+//! names the arguments that identify an operation, which may then run only once.
 
 use super::{LONG_AGO, NEVER, Record, SECOND, State, Timestamp};
 
@@ -41,25 +44,22 @@ impl Record {
 
     /// Whether this call can block others until it finishes or a person resolves it. Deleting its record would silently
     /// lift that block.
+    #[expect(clippy::match_same_arms, reason = "each arm has its own reason")]
     pub(in crate::guard) const fn is_unresolved(&self) -> bool {
         match self.state {
             // There is no outcome yet.
             State::Running | State::BackgroundTask | State::Unknown => true,
-            // Under options such as `--strict`, a person must check a call that was stopped or failed. A stopped call
-            // is still stored as `Stopped`, so the options are tested here. A failed call is stored as `Unknown`.
+            // The user has pressed the client's Stop button. That is treated like a failure: a warning is normally
+            // enough, but with an option such as `--strict`, a person must check the call.
             State::Stopped => self.treats_failure_as_unknown(),
             // `--strict` blocks other calls to the tool until the client has seen the response.
             State::Succeeded | State::SucceededButSdkMayThrow | State::RepliedStillRunning => {
                 self.is_strict && self.seen_at.is_none()
             }
-            // A repeat needs at most a warning, or a person has already checked the call.
-            State::Failed
-            | State::ReadsLikeTimeout
-            | State::ErrorWithoutCause
-            | State::NeedsInput
-            | State::Rejected
-            | State::Applied
-            | State::NotApplied => false,
+            // A repeat needs only a warning. A failure that needs a person is stored as `Unknown` instead.
+            State::Failed | State::ReadsLikeTimeout | State::ErrorWithoutCause => false,
+            // The call had no effect, or a person has already checked it.
+            State::NeedsInput | State::Rejected | State::Applied | State::NotApplied => false,
         }
     }
 

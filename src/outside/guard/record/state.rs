@@ -78,7 +78,7 @@ impl State {
     }
 }
 
-/// What a response proves about a call. Each variant is described at the state that [`Self::state`] gives it.
+/// What a response proves about a call. For the meaning of a variant, see the matching [`State`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) enum Outcome {
     Success,

@@ -1,8 +1,8 @@
 //! Remembers which clients have been warned about a call.
 //!
-//! Suppose that call 7 sends an email, and a person stops it. The next request may be its retry, so the guard does not
-//! send that request, but answers with a *warning*: "Call 7 may have taken effect". Call 7's record keeps a
-//! [`Warning`], so that the client gets through if it tries again.
+//! Suppose that call 7 sends an email, and a person stops it. The next request may be its retry, even if the arguments
+//! differ. So the guard does not send that request, but answers with a *warning*: "Call 7 may have taken effect". Call
+//! 7's record keeps a [`Warning`], so that the client gets through if it tries again.
 //!
 //! A *repeat* is a request with the same arguments as the call. Other requests get warnings too, because they may be
 //! reworded retries.
@@ -85,7 +85,7 @@ impl Record {
 
     /// Whether `warning` is taken to have gone to `client`. This is a heuristic, because clients have no ID.
     fn counts_for(&self, warning: &Warning, client: Client) -> bool {
-        // The client still uses the guard process that had the call's latest attempt, so that process identifies it.
+        // The call's latest attempt came through this client's guard process, so the process ID identifies the client.
         if client.process == self.latest_attempt_process {
             return warning.process == client.process;
         }

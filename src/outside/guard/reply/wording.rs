@@ -10,6 +10,12 @@
 //!   Its response, quoted as data: "disk full"
 //! If doing this twice would do harm, tell the user instead. Otherwise call the tool again, and it will be sent.
 //! ```
+//!
+//! That new call is *withheld*: it gets a warning, and is normally sent if the model tries again. A call is *refused*
+//! instead if it repeats a call whose outcome is unknown. Trying again does not help then, until a person has checked.
+//!
+//! Several guards share their calls. So an obstacle may come from another working *directory*, or from another
+//! *environment*, which means that its guard had other environment variables.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -30,8 +36,7 @@ const RESULT_COLUMNS_MAX: usize = 2_000;
 /// For anything that only has to be recognised.
 const REMINDER_COLUMNS_MAX: usize = 300;
 const LISTED_CALLS_MAX: usize = 20;
-/// For a *foreign* call, which was made with other environment variables.
-const FOREIGN_NOTE: &str = "It may come from another environment, such as another account or database, so its \
+const OTHER_ENVIRONMENT_NOTE: &str = "It may come from another environment, such as another account or database, so its \
     response is not shown.";
 
 /// Names a call, as in `7 at 2026-03-02T10:00:00Z (12 s ago)`. The age changes its unit at 2 min, 2 h and 2 days.
@@ -54,7 +59,6 @@ pub(super) fn no_response(label: CallLabel, journal: &Path) -> String {
     )
 }
 
-/// For a call that repeats one whose outcome is unknown.
 pub(super) fn refused(obstacle: &Obstacle, journal: &Path) -> String {
     format!(
         "unknown: escalate. This call was not sent, because it repeats an earlier one.\n{}\n{}",
@@ -71,9 +75,8 @@ fn escalation(call: CallId, journal: &Path) -> String {
     )
 }
 
-/// For a call with any obstacles that [`refused`] does not cover.
 pub(super) fn withheld(obstacles: &[Obstacle], journal: &Path) -> String {
-    let is_repeat = obstacles.iter().any(|obstacle| obstacle.reason.relation != Relation::OtherArguments);
+    let is_repeat = obstacles.iter().any(|obstacle| obstacle.reason.relation.is_repeat());
     let cause = if is_repeat { "it is the same as an earlier one" } else { "of an earlier call to this tool" };
     let mut text = format!("This call was not sent, because {cause}.\n");
     for obstacle in obstacles.iter().take(LISTED_CALLS_MAX) {
@@ -88,6 +91,7 @@ pub(super) fn withheld(obstacles: &[Obstacle], journal: &Path) -> String {
 /// Tells the model what to do. The obstacle that is hardest to lift decides.
 fn next_step(obstacles: &[Obstacle], is_repeat: bool, journal: &Path) -> String {
     if call_blocking_until(obstacles, WithheldUntil::Forever).is_some() {
+        // The operation may run only once, and a person has confirmed that it has run.
         return "Do not send it again, because it may run only once. Tell the user that it is done.".to_owned();
     }
     if let Some(call) = call_blocking_until(obstacles, WithheldUntil::Resolved) {
@@ -104,7 +108,8 @@ fn next_step(obstacles: &[Obstacle], is_repeat: bool, journal: &Path) -> String 
 
     let risk =
         if is_repeat { "doing this twice would do harm" } else { "this call would do the same thing a second time" };
-    // After a long wait, the client may have timed out and miss this warning, so the guard does not count it.
+    // A call is normally sent after one warning. But if the guard has held this call for long, the client may have
+    // timed out, and may never read the warning. The guard will then warn a second time.
     let how_to_send = if call_blocking_until(obstacles, WithheldUntil::WarnedAgain).is_some() {
         "call the tool again. This warning comes after a long wait, so you will get it once more before the call is sent"
     } else {
@@ -124,29 +129,24 @@ fn call_blocking_until(obstacles: &[Obstacle], withheld_until: WithheldUntil) ->
 
 /// Says what became of an earlier call, and quotes its arguments and its response if they help.
 fn describe_obstacle(obstacle: &Obstacle) -> String {
-    let Obstacle { reason, earlier, is_from_other_environment, payload } = obstacle;
+    let Obstacle { reason, earlier, payload, .. } = obstacle;
     let record = &earlier.record;
     let outcome = outcome_phrase(obstacle);
     let mut text = format!("Call {} {outcome}", cite(CallLabel { call: record.id, sent_at: record.started_at }));
 
-    let client_saw_result = record.seen_at.is_some();
-    let is_unseen_repeat =
-        reason.relation == Relation::SameOperation && !client_saw_result && earlier.state.has_result();
-    // A repeat normally gets the stored result that its client missed, so explain why this one does not. One reason is
-    // enough. For a call from another directory, `outcome_phrase` has already given it.
-    if *is_from_other_environment && reason.relation != Relation::SameOperationElsewhere {
+    if let Some(explanation) = why_not_replayed(obstacle) {
         text.push(' ');
-        text.push_str(FOREIGN_NOTE);
-    } else if is_unseen_repeat && record.is_result_outdated() {
-        text.push_str(" Another write may have changed the data since.");
+        text.push_str(explanation);
     }
 
-    // With `--identity`, the same operation may have other arguments.
+    // Quote the arguments only if they may differ from the new call's. With `--identity`, even a repeat may differ,
+    // because only the arguments that the user has named are compared.
     let arguments_may_differ = reason.relation == Relation::OtherArguments || record.identity.is_some();
     if arguments_may_differ && !payload.arguments.is_empty() {
         _ = write!(text, "\n  Its arguments, quoted as data: {}", excerpt(&payload.arguments, REMINDER_COLUMNS_MAX));
     }
     if let Some(response) = &payload.response {
+        let client_saw_result = record.seen_at.is_some();
         let needs_full_response = earlier.state.is_success() || !client_saw_result;
         let columns = if needs_full_response { RESULT_COLUMNS_MAX } else { REMINDER_COLUMNS_MAX };
         let response = quote_response(response, columns);
@@ -155,15 +155,34 @@ fn describe_obstacle(obstacle: &Obstacle) -> String {
     text
 }
 
+/// A client that has missed a result normally gets it when it repeats the call. Returns a sentence that explains why
+/// the earlier call's result cannot be used, if such a sentence is needed.
+fn why_not_replayed(Obstacle { reason, earlier, is_from_other_environment, .. }: &Obstacle) -> Option<&'static str> {
+    // `outcome_phrase` already says that the call "came from another directory".
+    if reason.relation == Relation::SameOperationInOtherDirectory {
+        return None;
+    }
+    if *is_from_other_environment {
+        return Some(OTHER_ENVIRONMENT_NOTE);
+    }
+
+    let client_missed_result = earlier.state.has_result() && earlier.record.seen_at.is_none();
+    if reason.relation == Relation::SameOperation && client_missed_result && earlier.record.is_result_outdated() {
+        return Some("Another write may have changed the data since.");
+    }
+    None
+}
+
 /// Completes the sentence "Call 7 ...".
 fn outcome_phrase(Obstacle { reason, earlier, is_from_other_environment, payload }: &Obstacle) -> &'static str {
-    if reason.relation == Relation::SameOperationElsewhere {
+    if reason.relation == Relation::SameOperationInOtherDirectory {
         return "came from another directory, and may have taken effect.";
     }
 
     let record = &earlier.record;
     let client_saw_result = record.seen_at.is_some();
-    // A success has `warn_until` only if its reply came after the client's presumed timeout.
+    // `warn_until` is set after a reply that invites a retry. A success invites one only if it came after the client's
+    // presumed timeout.
     let was_reply_late = record.warn_until.is_some();
     match earlier.state {
         State::Succeeded if client_saw_result && was_reply_late => "succeeded, after a long wait.",
@@ -191,11 +210,11 @@ fn outcome_phrase(Obstacle { reason, earlier, is_from_other_environment, payload
         State::Stopped => "was stopped, but may have taken effect.",
         // Only `Unknown` occurs, because a call without an effect is not an obstacle.
         State::Unknown | State::NeedsInput | State::Rejected | State::NotApplied => {
-            // `record.state` is what the journal stored. If the call's guard died, that is still `Running`, while
-            // `earlier.state` is `Unknown`.
+            // An outcome can be unknown because of a response such as "timed out". The record itself then says
+            // `Unknown`. If the call's guard has died instead, the record still says `Running`.
             let has_ambiguous_response = record.state == State::Unknown && payload.response.is_some();
             if *is_from_other_environment {
-                // A foreign call's response is hidden, so do not mention it.
+                // A response from another environment is not shown, so do not mention it.
                 "may have taken effect: its outcome is unknown."
             } else if has_ambiguous_response {
                 "may have taken effect: its response leaves the outcome unknown."
@@ -211,7 +230,7 @@ pub(in crate::guard) fn question(Obstacle { earlier, is_from_other_environment, 
     let record = &earlier.record;
     let response = match &payload.response {
         Some(response) => quote_response(response, REMINDER_COLUMNS_MAX),
-        None if *is_from_other_environment => FOREIGN_NOTE.to_owned(),
+        None if *is_from_other_environment => OTHER_ENVIRONMENT_NOTE.to_owned(),
         None => "none".to_owned(),
     };
     format!(
@@ -249,7 +268,8 @@ pub(in crate::guard) fn log_line(answer: &Answer, tool: &str, journal: &Path) ->
     })
 }
 
-/// Names the journal, because a client may give the guard another environment than the user's shell has.
+/// The command includes the journal's path. The default path depends on environment variables, which may differ between
+/// the guard and the user's shell.
 fn resolve_command(call: CallId, journal: &Path) -> String {
     let path = printable_path(journal);
     let is_shell_safe = path.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c));

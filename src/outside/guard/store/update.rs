@@ -8,21 +8,22 @@
 //! 2. Call 7's record gets its new state, and its response is stored for a retry.
 //! 3. Call 7 may have fixed the cause of a failed "write file". The guard would have answered a repeat of that call
 //!    with a warning, and now sends it at once.
+//!
+//! A call can also start a *background task*, an MCP job whose result the client fetches later. An update about such a
+//! task has only the task's id, so the call must be found first.
 
 use super::{Result, Table, Target, Update};
 use crate::guard::record::{Change, Client, Record, Resolution};
 
 pub(super) fn apply(journal: &mut (impl Table + ?Sized), update: &Update) -> Result<()> {
-    let mut records = journal.select(&update.target)?;
-    if let Target::BackgroundTask(_, client) = &update.target {
-        let task_call = choose_task_call(journal, records, client);
-        records = Vec::from_iter(task_call.map(|record| forbid_replay_unless_local(record, client)));
-    }
+    let records = select_records(journal, &update.target)?;
 
-    // Step 1 applies even if the call's own record has expired or ignores this change. `TaskLost` is an end too: the
-    // server no longer knows the call's background task. Both changes select at most one record.
-    if matches!(update.change, Change::SendEnded { .. } | Change::TaskLost) {
-        journal.mark_results_outdated_except(records.first().map(|record| record.id))?;
+    // Step 1, when a call ends. The call may have undone others even if its own record has expired.
+    let ends_call = matches!(update.change, Change::SendEnded { .. } | Change::TaskLost);
+    if ends_call {
+        // Such an update is about a single call, so there is at most one record.
+        let ended_call = records.first().map(|record| record.id);
+        journal.mark_results_outdated_except(ended_call)?;
     }
 
     records.into_iter().try_for_each(|record| apply_to_record(journal, record, update))
@@ -54,11 +55,20 @@ fn apply_to_record(journal: &mut (impl Table + ?Sized), mut record: Record, upda
     }
 }
 
+fn select_records(journal: &(impl Table + ?Sized), target: &Target) -> Result<Vec<Record>> {
+    let records = journal.select(target)?;
+    let Target::BackgroundTask { client, .. } = target else { return Ok(records) };
+
+    let Some(record) = choose_task_call(journal, records, client) else { return Ok(Vec::new()) };
+    Ok(vec![forbid_replay_unless_local(record, client)])
+}
+
 /// Guesses which call `client` means when it asks about a background task, such as task "1". Several guards share the
 /// journal, and each one's server may number its tasks from 1.
 ///
-/// A call is *local* to a client with the same working directory and environment variables. A restart may change those,
-/// so a client can also mean any call whose guard (`sender`) has exited.
+/// A call is *local* if it was made with the client's working directory and environment variables. A client that has
+/// restarted may have another directory or other variables. So any call whose guard (`sender`) has exited is a
+/// candidate too.
 fn choose_task_call(journal: &(impl Table + ?Sized), with_task_id: Vec<Record>, client: &Client) -> Option<Record> {
     let candidates = with_task_id.into_iter().filter(|record| {
         record.sender == client.process || record.is_local_to(client) || !journal.is_alive(record.sender)

@@ -40,7 +40,7 @@ impl<M> Admission<'_, M> {
             }
             let mut obstacle = self.obstacle(reason, find_call(earlier_calls, reason.call)?);
             // A call from another working directory may belong to another project, so it is never quoted.
-            if obstacles.len() < QUOTED_CALLS_MAX && reason.relation != Relation::SameOperationElsewhere {
+            if obstacles.len() < QUOTED_CALLS_MAX && reason.relation != Relation::SameOperationInOtherDirectory {
                 self.add_quotation(&mut obstacle)?;
             }
             obstacles.push(obstacle);

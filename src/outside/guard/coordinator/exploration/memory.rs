@@ -47,7 +47,7 @@ impl Table for MemoryJournal {
             Target::Call(id) => record.id == *id,
             Target::AllWithWarningPeriod => record.warn_until.is_some(),
             // The checker's server starts no background jobs.
-            Target::BackgroundTask(..) => false,
+            Target::BackgroundTask { .. } => false,
         };
         Ok(self.calls.values().map(|stored| &stored.record).filter(is_selected).cloned().collect())
     }

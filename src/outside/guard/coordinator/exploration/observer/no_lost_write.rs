@@ -63,7 +63,7 @@ impl Observer {
     pub(super) fn results_shown_in_warning(&self, request_index: usize, answer: &Answer) -> Writes {
         let mut shown = NO_WRITES;
         for obstacle in obstacles(answer) {
-            let is_from_other_directory = obstacle.reason.relation == Relation::SameOperationElsewhere;
+            let is_from_other_directory = obstacle.reason.relation == Relation::SameOperationInOtherDirectory;
             let is_result_hidden = is_from_other_directory || self.is_from_other_environment(obstacle, request_index);
             if obstacle.earlier.state.has_result() && !is_result_hidden {
                 shown |= self.writes_of_call(obstacle.earlier.record.id);
