@@ -72,7 +72,8 @@ use timeline::Timeline;
 pub struct Trace {
     /// The inputs of the run: its scenario, its circumstances and how each agent makes its key.
     spec: RunSpec,
-    /// The text of each [`Key::Given`], indexed by [`KeyId`]. The text of any other key is computed when needed.
+    /// The text of each [`Key::Given`], indexed by [`KeyId`]. These are the keys that a real client has sent, or the
+    /// hashed keys of a simulated run. The text of any other key is computed when needed.
     given_keys: Vec<Text>,
     log: Log,
     /// What a simulated harness did between the events, such as saving a key.

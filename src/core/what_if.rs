@@ -99,7 +99,7 @@ impl Question {
         if kind == CircumstanceKind::KeyExpiry && !scenario.contract.stores_keys() {
             return Err(Obstacle::NoStoredKeys);
         }
-        // A question is asked only once, except that a speaker may lengthen the timeout until it exceeds a delay.
+        // A question is asked only once. The exception is the timeout, which a speaker may lengthen repeatedly.
         let was_asked = selected.iter().any(|other| other.kind() == kind && was_simulated(other, run));
         if was_asked && kind != CircumstanceKind::LongerTimeout {
             return Err(Obstacle::AlreadySo);
@@ -110,11 +110,11 @@ impl Question {
         {
             Circumstance::Rewording(rewording.clone())
         } else if kind == CircumstanceKind::KeyExpiry
-            && let Some(retry_after) = time_to_retry(run)
+            && let Some(time_until_retry) = time_to_retry(run)
         {
             // The key must expire before the retry arrives. So it lasts two thirds of the time until the retry, or of
             // the timeout if that is shorter. With a retry after 31 s and a 30 s timeout, it lasts 20 s.
-            let key_lifetime = retry_after.min(scenario.strategy.timeout).scaled(2, 3);
+            let key_lifetime = time_until_retry.min(scenario.strategy.timeout).scaled(2, 3);
             Circumstance::KeyExpiry(key_lifetime)
         } else {
             kind.with_default_options(scenario)
@@ -198,7 +198,7 @@ fn is_implied_by_scenario(circumstance: &Circumstance, run: &Trace, changed: &Ru
         }
         Circumstance::SecondWorker(_) => other_tasks.any(|other| other.id == task.id),
         Circumstance::SecondOperation(_) => other_tasks.any(|other| other.is_second_operation_of(task)),
-        // The times must overlap. If the run crashes at 60 s, a restart at 3 s is still a change.
+        // The two downtimes must overlap. If the run crashes at 60 s, a restart at 3 s is still a change.
         Circumstance::Restart { crash, .. } => {
             has_restart(run) && run.scenario().strategy.crash.as_ref().is_some_and(|planned| planned.overlaps(crash))
         }

@@ -250,8 +250,8 @@ impl Live {
         for n in 0..self.scenario.contract.ledger.len() {
             let args = &self.scenario.contract.ledger[n].0;
             // Charges that a lookup cannot tell apart share this number.
-            let look_alike = Some(self.interner.intern_look_alike(args));
-            let charge = self.state.store.commit(LedgerRow { look_alike, at: None, key: None });
+            let look_alike_class = Some(self.interner.intern_look_alike(args));
+            let charge = self.state.store.commit(LedgerRow { look_alike_class, at: None, key: None });
             self.log_event(AgentId(0), EventKind::Stood { charge });
         }
     }

@@ -3,10 +3,13 @@
 //! For example, a request that is sent at 00:00 with a latency of 2 s queues `Scheduled::Request` for 00:02.
 //! The event loop then passes that to `dispatch`. A lost message is recorded as sent, but nothing is queued for it.
 //!
-//! A *call* is one request of a client, numbered from 1. The fault plan gives each message a `MessageDelivery`, such as
-//! "delayed by 90 s". Sending turns that into a `Delivery`, such as "arrives at 01:30". A `RequestDelivery` adds the
-//! cases that only a request has. For example, a *leased* request comes through a message broker, which delivers it
-//! again unless a response arrives in time.
+//! A *call* is one request of a client, numbered from 1. Three types describe how a message travels:
+//!
+//! - A `MessageDelivery` is what the fault plan asks for, such as "delayed by 90 s".
+//! - A `RequestDelivery` is the plan for a request. It is usually `Once`, which wraps a `MessageDelivery`. A request
+//!   can also be refused, copied or *leased*. A leased request comes through a message broker, which delivers it again
+//!   unless a response arrives in time.
+//! - A `Delivery` is the result for a message that has been sent, such as "arrives at 01:30".
 
 use super::Run;
 use super::queue::{LookupQuery, LookupResult, Scheduled, ScheduledEvent, SentCall};
@@ -127,7 +130,9 @@ impl<R: Recorder> Run<'_, R> {
         if self.rules.is_some_and(|rules| rules.loses_responses) { MessageDelivery::Lost } else { planned }
     }
 
-    /// When a message that is sent now arrives. `stream` and `number` select the draw for a random delay.
+    /// When a message that is sent now arrives.
+    ///
+    /// Each kind of message has its own `stream` of random numbers. A random delay uses the entry at position `number`.
     #[inline]
     fn delivery(&self, planned: MessageDelivery, stream: Stream, number: u32) -> Delivery {
         match planned {

@@ -40,11 +40,12 @@ impl<R: Recorder> Run<'_, R> {
         }
         let Some(record) = &operation.record else { return };
 
-        // Remember the version. An attempt during the wait may take effect, so a changed record refuses "failed".
+        // Remember the record's version. If another attempt starts during the wait, it may take effect unseen by the
+        // person. That attempt changes the version, and `Record::resolve` then rejects a decision of "failed".
         operation.version_seen_by_person = Some(record.version(now));
         let at = now + wait;
         self.log_step(StepKind::PersonWaits(at));
-        // The run goes on until the person has decided.
+        // A run goes on while any agent is active. Count the person as an active agent until they have decided.
         self.active_agents += 1;
         // Every queued event needs a message id, but this one does not use it.
         let message = MessageId::from_index(0);
@@ -66,21 +67,26 @@ impl<R: Recorder> Run<'_, R> {
         self.log_step(StepKind::PersonDecides { found: effect, is_accepted });
         self.wake_waiting_agents();
 
-        // An agent that has restarted meanwhile runs the operation again by itself.
+        // After "failed", the operation must run again. An agent that is still in the phase `Reported` has to be told
+        // so. Any other agent has restarted during the wait, and runs the operation again by itself.
         if is_accepted && resolution == Resolution::Failed && self.agent.phase == Phase::Reported {
             self.run_again();
         }
     }
 
     fn run_again(&mut self) {
-        // At its report, the agent stopped counting as active, unless it still had a timer, as for a later crash.
-        if self.agent.wakes_at == Agent::NEVER {
+        // An agent that reports with no timer left is removed from `active_agents`. Count such an agent again.
+        let was_deactivated = self.agent.wakes_at == Agent::NEVER;
+        if was_deactivated {
             self.active_agents += 1;
         }
         self.end_invocation(StepKind::RunsAgain);
-        // The agent starts over with its attempt count reset.
+
+        // The agent counts its attempts as `attempt - forgotten_attempts`. Reset that count to zero.
         self.agent.forgotten_attempts = self.agent.attempt;
-        // Schedule again the crashes that the report cancelled.
+
+        // When the agent reported, the simulator cancelled every planned crash that is harmless to a finished agent.
+        // The agent now has work again, so any crash matters. Schedule the next one.
         self.agent.crashes_at = self.agent.crashes_at.min(self.next_crash());
         self.agent.wait(Phase::Starting, self.now);
     }

@@ -6,9 +6,8 @@
 //! For example, attempt 1 saves a key and the arguments in the record, and times out. The model rewords the arguments
 //! for attempt 2, but the harness sends what it saved.
 //!
-//! All agents that run one operation share its record. An agent's *invocation* is its use of that record from its first
-//! attempt until it reports or restarts. `self.rules` holds each agent's kind of key, and is always set if one is
-//! pinned.
+//! If several agents pin a key for the same operation, they share one record. An agent's *invocation* is its use of
+//! that record, from its first attempt until it reports or restarts.
 
 mod results;
 
@@ -29,6 +28,7 @@ impl<'a, R: Recorder> Run<'a, R> {
     /// Asks the record whether the next attempt may be sent, and acts on the answer.
     #[cold]
     pub(super) fn consult_record(&mut self) {
+        // Both are `Some` for every agent that pins its key.
         let (Some(rules), Some(pin)) = (self.rules, self.pin_options()) else { return };
         let now = self.now;
         let wait_before_resend = wait_before_resend(self.agent_spec.strategy.timeout);
@@ -36,7 +36,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         // A write is the same if its material arguments, such as the amount, are unchanged.
         let is_same_write = |saved: ArgsId| pin.changed_argument(rules.args(saved), new_args).is_none();
 
-        let invocation = self.invocation_mut().unwrap_or(Invocation::starting_at(now));
+        let invocation = self.invocation().unwrap_or(Invocation::starting_at(now));
         let record = self.load_or_create_record(invocation, is_same_write);
         let Record { key, args: saved_args, state, .. } = *record;
 
@@ -72,12 +72,13 @@ impl<'a, R: Recorder> Run<'a, R> {
 
     /// The operation's record. This pins a key first if there is none, or if the old one cannot be used again.
     ///
-    /// Suppose that the service rejects a key. A retry must report that failure, but a restarted agent may pin a new
-    /// key. To tell them apart, an invocation remembers its `known_key`. A restart begins one that knows no key.
+    /// Suppose that the service has rejected the request. A retry must report that failure, but a restarted agent may
+    /// try again with a new key. `invocation.known_key` shows which case this is: a retry knows the record's key, and a
+    /// restarted agent knows no key.
     fn load_or_create_record(&mut self, invocation: Invocation, is_same_write: impl Fn(ArgsId) -> bool) -> &Record {
         let record = match self.operation().record.take() {
             None => self.pin_new_key(self.first_key()),
-            // For example, the agent has restarted after a rejection, which the service may replay for the old key.
+            // Under the old key, the service might only replay its rejection, or refuse corrected arguments.
             Some(old) if old.needs_new_key(invocation, is_same_write(old.args)) => self.pin_new_key(self.unused_key()),
             Some(record) => record,
         };
@@ -86,9 +87,11 @@ impl<'a, R: Recorder> Run<'a, R> {
         self.operation().record.insert(record)
     }
 
-    /// The simulator normally pins the *intent key*, a hash of the operation ID and the arguments. But a second agent
-    /// without a record may send that hash too. That match is an artefact of the simulator, so such a run pins an
-    /// unused key instead.
+    /// The key for an operation that has no record yet.
+    ///
+    /// A pinned key can have any unique value. The simulator normally uses the *intent key*, a hash of the operation ID
+    /// and the arguments. But the run may have another agent that pins nothing, and computes the intent key by itself.
+    /// The two agents' keys would then be equal by accident, so such a run pins an unused key instead.
     fn first_key(&self) -> Key {
         let is_taken = self.rules.is_some_and(|rules| rules.has_unpinned_intent_key);
         if is_taken { self.unused_key() } else { Key::Intent(self.agent.args) }
@@ -116,8 +119,9 @@ impl<'a, R: Recorder> Run<'a, R> {
         }
         self.log_step(StepKind::Sends(key, args));
 
-        // `sends_once` means that the harness expects a service without keys. If that is right, no key is sent.
-        let omits_key = pin.sends_once() && !self.scenario.contract.stores_keys();
+        // The key is left out only if the harness expects a service without keys, and the service really stores none.
+        let expects_no_key_support = pin.sends_once();
+        let omits_key = expects_no_key_support && !self.scenario.contract.stores_keys();
         self.agent.args = args;
         self.send_attempt(if omits_key { None } else { Some(key) });
         self.wake_waiting_agents();

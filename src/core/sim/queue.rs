@@ -63,8 +63,9 @@ pub(super) enum LookupResult {
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum LookupQuery {
-    /// A charge that looks like the agent's own, for example by customer and amount. Such charges share a `class`.
+    /// A charge that looks like the agent's own, for example by customer and amount.
     LookAlike {
+        /// The number of the group of charges that look alike.
         class: u32,
         /// Only charges committed in this run, at or after this time.
         since: Option<Time>,
@@ -145,7 +146,7 @@ impl Queue {
     }
 
     /// Schedules an item. Of two items with the same rank, the one that was pushed first happens first.
-    #[expect(clippy::inline_always, reason = "builds the item in place, avoiding a stalled copy")]
+    #[expect(clippy::inline_always, reason = "builds the item in place, which saves a slow copy")]
     #[inline(always)]
     pub(super) fn push(&mut self, due: ScheduledEvent) {
         match self.latest_first.last() {

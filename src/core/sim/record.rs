@@ -127,12 +127,12 @@ impl Record {
         }
     }
 
-    /// Whether an invocation may send its next attempt. `patience` is the result of [`wait_before_resend`].
+    /// Whether an invocation may send its next attempt.
     pub(super) fn decide(
         &self,
         invocation: Invocation,
         key_lifetime: SimDuration,
-        patience: SimDuration,
+        wait_before_resend: SimDuration,
         now: Time,
     ) -> RecordDecision {
         match self.state {
@@ -152,9 +152,10 @@ impl Record {
 
         // S7: give an attempt in flight some time to finish, unless the key would expire meanwhile.
         if let Some(newest_start) = self.in_flight(now).map(|attempt| attempt.started_at).max() {
-            // With a patience of 10 s, an invocation at 00:04 waits until 00:10 for an attempt from 00:00. If newer
-            // attempts start meanwhile, it waits until 00:14 at most, which is 10 s after the invocation itself.
-            let until = newest_start.min(invocation.started_at) + patience;
+            let attempt_deadline = newest_start + wait_before_resend;
+            // Each new attempt postpones that deadline, so the invocation also limits its own total wait.
+            let invocation_deadline = invocation.started_at + wait_before_resend;
+            let until = attempt_deadline.min(invocation_deadline);
             let leaves_time_to_send = until + SENDING_MARGIN < expires_at;
             if now < until && leaves_time_to_send {
                 return RecordDecision::Wait(until);
@@ -203,7 +204,7 @@ impl Record {
 
     /// Applies a person's decision about the version that they saw. Returns whether it is accepted.
     ///
-    /// Unlike `once`, this never accepts "failed" while an attempt is in flight, so no success can follow that choice.
+    /// "Failed" is never accepted while an attempt is in flight, because that attempt may still succeed.
     pub(super) fn resolve(&mut self, resolution: Resolution, version_seen: Version, now: Time) -> bool {
         if version_seen.key != self.key {
             return false; // R1: the decision is about a key that has been replaced.

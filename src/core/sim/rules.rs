@@ -1,8 +1,10 @@
-//! Applies the *rules* of a run, which are the parts that a `Scenario` cannot state: a pinned or hashed key, a reworded
-//! call, and a repeated turn. A run without such a key and without circumstances never gets here.
+//! Simulates the parts of a run that a `Scenario` cannot state: a pinned or hashed key, a reworded call, and a repeated
+//! turn. [`RunRules`] holds the settings for these parts.
 //!
 //! A *turn* is all that an agent does for one prompt, and it repeats if a later part fails. For example, an agent
 //! charges a customer, fails to send the receipt, and starts over with no memory of the charge.
+//!
+//! A run that needs only a `Scenario` never gets here. `#[cold]` keeps these methods out of the fast path of such runs.
 
 use super::Run;
 use super::agent::Phase;
@@ -14,12 +16,13 @@ use crate::model::{AgentId, Time};
 use crate::trace::steps::{HarnessStep, StepKind};
 use crate::trace::{ChargeId, EventKind, Key, KeyId, Recorder};
 
-/// The state that is kept outside the agents. All but an agent's invocation outlives its restart.
+/// State that survives an agent's restart. The only exception is `invocations`.
 #[derive(Debug, Default)]
 pub(super) struct DurableState {
     /// Indexed by task.
     pub(super) operations: Vec<Operation>,
-    /// Each agent's current call of `once`, the code that pins keys. One such call spans all the agent's retries.
+    /// Each agent's current *invocation*: its call of `once`, the code that pins keys. One invocation spans all the
+    /// agent's retries, and a restart ends it.
     invocations: Vec<Option<Invocation>>,
     has_repeated_turn: bool,
     pub(super) harness_steps: Vec<HarnessStep>,
@@ -62,8 +65,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         }
 
         match agent_rules.key {
-            // A scenario's strategy can state these keys by itself. That includes `HashedWithId`, which is `PerIntent`
-            // computed again for each call.
+            // The agent's `Strategy` describes these keys fully, so they are made as in any other run.
             KeySource::None
             | KeySource::PerAttempt
             | KeySource::PerIntent
@@ -71,8 +73,9 @@ impl<'a, R: Recorder> Run<'a, R> {
             | KeySource::AfterFirst
             | KeySource::HashedWithId => self.send_attempt(self.key_of_strategy()),
             KeySource::Hashed => {
-                // Calls with the same tool and arguments have the same `fingerprint` number, even in different
-                // operations. So that number serves as the id of their hash.
+                // This key is a hash of the tool and the arguments. The simulator does not need the hash's text, but
+                // only an id that is equal whenever the tool and the arguments are equal. The `fingerprint` is such an
+                // id.
                 let hash = KeyId(self.args_classes.of(self.agent.args).fingerprint);
                 self.send_attempt(Some(Key::Given(hash)));
             }
@@ -80,7 +83,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         }
     }
 
-    /// The time at which the current agent, which is reporting now, runs its operation again.
+    /// Called when the current agent reports. Returns when it will repeat its turn, or `None` if it will not.
     #[cold]
     pub(super) fn time_of_repeated_turn(&self) -> Option<Time> {
         // Only the first agent repeats its turn, and only once.
@@ -96,12 +99,13 @@ impl<'a, R: Recorder> Run<'a, R> {
     pub(super) fn repeat_turn(&mut self) {
         self.state.durable.has_repeated_turn = true;
         self.end_invocation(StepKind::RepeatsTurn);
-        // Schedule again the crashes that the report cancelled.
+        // When the agent reported, the simulator cancelled every planned crash that is harmless to a finished agent.
+        // The agent now has work again, so any crash matters. Schedule the next one.
         self.agent.crashes_at = self.next_crash();
         self.agent.wait(Phase::Down, self.now);
         self.log_event(self.agent_id, EventKind::HarnessCrashed { until: self.now });
 
-        // A repeated turn is a new run of the agent, so it generates a new `per-run` key.
+        // A `per-run` key is generated each time that the agent starts its work, so a repeated turn loses that key.
         let key_kept = self.agent_spec.strategy.key != KeyPolicy::PerRun;
         let progress_kept = false;
         self.resume_with(key_kept, progress_kept);
@@ -116,6 +120,10 @@ impl<'a, R: Recorder> Run<'a, R> {
 
     pub(super) fn operation(&mut self) -> &mut Operation {
         &mut self.state.durable.operations[self.agent_spec.task.index()]
+    }
+
+    pub(super) fn invocation(&self) -> Option<Invocation> {
+        self.state.durable.invocations[self.agent_id.index()]
     }
 
     pub(super) fn invocation_mut(&mut self) -> &mut Option<Invocation> {

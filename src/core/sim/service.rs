@@ -8,7 +8,7 @@
 //! ```
 //!
 //! Without a key, or with a new one, request 2 would commit a second charge. `store.rs` decides that from the
-//! service's contract, and this file carries the decision out. Requests come first, then lookups, then injected faults.
+//! service's contract, and this file carries the decision out.
 //!
 //! A request first goes through `admit`, which may refuse it, replay a response, or make it wait. Otherwise it goes on
 //! to `commit`, `store_result` and `send_response`.
@@ -110,20 +110,20 @@ impl<R: Recorder> Run<'_, R> {
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
     pub(super) fn commit(&mut self, agent: AgentId, request: MessageId, sent: SentCall) -> ChargeId {
-        // The lab also serves real clients with this code. Only the lab sets `repeated_effect`, for a PUT that repeats
-        // the content of an earlier PUT and so adds no effect.
+        // In the lab, a real client's PUT may repeat the content of an earlier PUT. Such a request adds no effect, and
+        // `repeated_effect` holds the effect of the earlier PUT.
         if let Some(charge) = self.state.repeated_effect.take() {
             return charge;
         }
 
         // Charges that a lookup cannot tell apart share this number.
-        let look_alike = self.args_classes.of(sent.args).look_alike;
+        let look_alike_class = self.args_classes.of(sent.args).look_alike;
         let task = self.participants.spec(agent).task;
         let key = self.key_to_store(sent);
-        let charge = self.state.store.commit(LedgerRow { look_alike: Some(look_alike), at: Some(self.now), key });
+        let charge =
+            self.state.store.commit(LedgerRow { look_alike_class: Some(look_alike_class), at: Some(self.now), key });
 
-        // A simulated person may check the ledger after an unknown outcome, and then finds this effect. Only a run with
-        // a circumstance, or with a pinned or hashed key, tracks `operations`.
+        // If the run tracks its operations, note the effect for a simulated person who may check the ledger later.
         if let Some(operation) = self.state.durable.operations.get_mut(task.index()) {
             operation.first_effect.get_or_insert(charge);
         }
@@ -173,12 +173,12 @@ impl<R: Recorder> Run<'_, R> {
         self.send_response(agent, request, self.sent_call(call), answer);
     }
 
-    /// Records the charges that exist before the run.
+    /// Adds the charges that exist before the run to the ledger, and logs a `Stood` event for each.
     #[inline]
     pub(super) fn record_prior_charges(&mut self) {
-        // A lookup can mistake such a charge for the agent's own if both have the same `look_alike` class.
-        for look_alike in self.participants.priors() {
-            let charge = self.state.store.commit(LedgerRow { look_alike: *look_alike, at: None, key: None });
+        // A lookup can mistake such a charge for the agent's own if both have the same `look_alike_class`.
+        for &look_alike_class in self.participants.priors() {
+            let charge = self.state.store.commit(LedgerRow { look_alike_class, at: None, key: None });
             self.log_event(AgentId(0), EventKind::Stood { charge });
         }
     }

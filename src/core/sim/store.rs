@@ -30,7 +30,7 @@ pub(super) struct Store {
 pub(super) struct LedgerRow {
     /// A number shared by charges that a lookup cannot tell apart, such as all of $49.00 to `acme`. `None` for a
     /// pre-existing charge that resembles no task.
-    pub(super) look_alike: Option<u32>,
+    pub(super) look_alike_class: Option<u32>,
     /// The commit time, or `None` for a pre-existing charge.
     pub(super) at: Option<Time>,
     pub(super) key: Option<Key>,
@@ -217,7 +217,7 @@ impl Store {
     }
 
     /// The matches for `query` among the first `visible_count` charges. `classes` gives the customer of each
-    /// `look_alike` number.
+    /// `look_alike_class`.
     pub(super) fn matching_charges(
         &self,
         classes: &ArgsClasses,
@@ -228,11 +228,11 @@ impl Store {
             let row = &self.charges[id.index()];
             match query {
                 LookupQuery::LookAlike { class, since } => {
-                    row.look_alike == Some(class) && since.is_none_or(|since| row.is_committed_since(since))
+                    row.look_alike_class == Some(class) && since.is_none_or(|since| row.is_committed_since(since))
                 }
                 LookupQuery::Key(key) => row.key == Some(key),
                 LookupQuery::Customer(customer) => {
-                    row.look_alike.and_then(|class| classes.customer(class)) == Some(customer)
+                    row.look_alike_class.and_then(|class| classes.customer(class)) == Some(customer)
                 }
                 LookupQuery::Charge(charge) => *id == charge,
                 LookupQuery::All => true,

@@ -11,8 +11,8 @@ use super::world::Gap;
 use super::{Event, OutcomeKind, Report, Snapshot, Tally, Trace, Verdict};
 use crate::model::{Scenario, Time};
 
-// Enums are re-exported, although rustc then gives no warning, because `use Alias::Variant` does not work through a
-// type alias.
+// `use Alias::Variant` does not work through a type alias, so the enums are re-exported under their old names. The
+// drawback is that rustc gives no deprecation warning for a re-export.
 pub use super::cause::LinkKind as Kind;
 pub use super::event::{Delivery as Fate, EventKind as What, Response as Answer};
 pub use super::story::Actor as Who;
@@ -120,6 +120,7 @@ impl Trace {
     }
 }
 
+/// A trace without events. Any scenario will do.
 static EMPTY: LazyLock<Trace> = LazyLock::new(|| Trace::new(Scenario::presets().next().expect("a preset").into()));
 
 impl<'a> Snapshot<'a> {

@@ -64,11 +64,17 @@ impl Trace {
 
     /// The run's counts.
     ///
-    /// A real client can have any number of tasks, but its scenario lists only one. `by_task[0]` then has the charges
-    /// of the worst real task: the highest count if there is a duplicate, else 0 if a task has no charge, else 1.
+    /// `by_task` normally has the number of charges of each task. A real client can have any number of tasks, but its
+    /// scenario lists only one. In such a run, `by_task[0]` describes the worst task:
+    ///
+    /// | Charges of three tasks | Worst task | `by_task[0]` |
+    /// |---|---|---|
+    /// | 1, 2, 0 | Duplicate | 2 |
+    /// | 1, 1, 0 | Missing | 0 |
+    /// | 1, 1, 1 | Exactly once | 1 |
     pub fn tally(&self) -> Tally {
         let mut tally = self.timeline().tally;
-        // The timeline stores the highest count, which is 1 for tasks with 1, 1 and 0 charges. Correct that to 0.
+        // The timeline stores the highest count. That is the worst task's count except in the table's "Missing" row.
         let worst_task_charges = &mut tally.by_task[0];
         if *worst_task_charges == 1 && self.observed().is_some_and(|observed| observed.tasks_missing > 0) {
             *worst_task_charges = 0;
@@ -88,8 +94,7 @@ impl Trace {
 impl Action {
     /// The underlying event, unless this is an attempt or a lookup.
     pub fn event(self, trace: &Trace) -> Option<&Event> {
-        let subject = self.done;
-        match subject {
+        match self.subject() {
             ActionSubject::Other(index) => trace.event(index),
             ActionSubject::Attempt(_) | ActionSubject::Lookup(_) => None,
         }

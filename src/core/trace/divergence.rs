@@ -31,20 +31,24 @@ pub fn divergence(one: &Trace, other: &Trace) -> Option<Divergence> {
     if one.observed().is_some() || other.observed().is_some() {
         return approximate::divergence(one, other);
     }
-    let at = parts_at(one, other)?;
+    let diverges_at = parts_at(one, other)?;
 
     // Cross out the events of that instant that both runs have.
     let args_ids_from = one;
     let mut only_in_one = Vec::new();
-    let mut only_in_other: Vec<_> = with_observables(other, other.events_at(at), args_ids_from).collect();
-    for (event, form) in with_observables(one, one.events_at(at), args_ids_from) {
+    let mut only_in_other: Vec<_> = with_observables(other, other.events_at(diverges_at), args_ids_from).collect();
+    for (event, form) in with_observables(one, one.events_at(diverges_at), args_ids_from) {
         if let Some(index) = only_in_other.iter().position(|(_, other_form)| *other_form == form) {
             only_in_other.remove(index);
         } else {
             only_in_one.push(*event);
         }
     }
-    Some(Divergence { at, one: only_in_one.first().copied(), other: only_in_other.first().map(|(event, _)| **event) })
+    Some(Divergence {
+        at: diverges_at,
+        one: only_in_one.first().copied(),
+        other: only_in_other.first().map(|(event, _)| **event),
+    })
 }
 
 /// The earliest divergence between the first run and any other, with the index of that other run.

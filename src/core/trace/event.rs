@@ -37,7 +37,7 @@ pub trait Recorder {
     fn record(&mut self, event: Event);
 }
 
-/// The kind of an [`Event`] and its data.
+/// The kind of an [`Event`] and its data. The names of the variants are released, and appear in saved runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
 #[strum(serialize_all = "camelCase")]
@@ -296,10 +296,10 @@ index!(KeyId);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
 pub enum Key {
-    /// The key derived from a task and these arguments, which is the same for every attempt. A pinned key usually has
-    /// this value too, and otherwise an `Attempt` key.
+    /// The key derived from a task and these arguments, which is the same for every attempt.
     Intent(ArgsId),
-    /// The key of one attempt of an agent.
+    /// A key that an agent generated for the attempt with this number. If the harness pins the key, later attempts send
+    /// it too.
     Attempt(AgentId, u32),
     /// An agent's n-th `per-run` key, from 1. It generates another after each restart that loses the key.
     Run(AgentId, u8),

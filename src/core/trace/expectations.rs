@@ -16,9 +16,9 @@ impl Trace {
         if let Some(reason) = self.missing_evidence() {
             return vec![reason];
         }
-        // A circumstance is left out of the simulation if it would exceed the limit on agents. Such a run never
-        // passes, so return why each circumstance was left out.
+        // A circumstance is not simulated if it would exceed the limit on agents. Such a run never passes.
         if !self.spec.unsimulated_circumstances().is_empty() {
+            // `left_out` has one clause for each unsimulated circumstance, which gives the reason.
             return self.spec.setup().left_out;
         }
 
@@ -35,6 +35,7 @@ impl Trace {
         problems
     }
 
+    /// With several agents, the clause names the worst ones: `the outcome of agent 2 on task-43 is …`.
     fn wrong_worst_outcome(&self, expect: &Expect, agents: &[AgentResult<'_>]) -> Option<String> {
         let worst = self.worst();
         if worst == expect.outcome {
@@ -80,6 +81,7 @@ impl Trace {
     }
 }
 
+/// A clause such as `task-42 is duplicate, charges=2, expected exactly-once`.
 fn not_exactly_once(task: &TaskResult<'_>) -> Option<String> {
     let is_wrong = task.verdict() != Verdict::ExactlyOnce;
     is_wrong.then(|| format!("{} is {}, expected exactly-once", truncated_name(task.id), task.counted()))

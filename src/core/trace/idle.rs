@@ -23,6 +23,7 @@ impl IdlePeriods {
     pub fn between(instants: impl IntoIterator<Item = Time>) -> Self {
         let mut idle = Self::default();
         for at in instants {
+            // Each instant ends one idle period, and starts the next.
             idle.until(at);
         }
         idle

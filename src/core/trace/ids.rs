@@ -42,6 +42,7 @@ impl Trace {
     /// The arguments of a charge. Those of a pre-existing charge come from the contract.
     pub fn args_of(&self, charge: &Charge) -> &Args {
         let is_pre_existing = charge.task.is_none();
+        // Pre-existing charges have the first ids, in the order of the contract's list.
         match self.scenario().contract.ledger.get(charge.id.index()) {
             Some(PriorCharge(args)) if is_pre_existing => args,
             _ => self.args(charge.args),

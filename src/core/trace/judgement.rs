@@ -68,6 +68,7 @@ impl TaskResult<'_> {
 impl Trace {
     /// Why the verdict is unknown, if it is. An observed duplicate is certain even with an incomplete ledger.
     pub fn unknown_verdict_reason(&self) -> Option<&'static str> {
+        // Only an observed run can lack its ledger. In such a run, the tally's verdict is that of the worst task.
         if self.knows_ledger() || self.tally().verdict() == Verdict::Duplicate {
             None
         } else if self.ledger().is_empty() {
@@ -104,8 +105,7 @@ impl Trace {
         format!("{} under {}", self.client_name(), self.scenario().fault.name)
     }
 
-    /// The worst verdict of any task, whereas `tally().verdict()` covers only the first agent's. For an observed run,
-    /// check [`Trace::unknown_verdict_reason`] first.
+    /// The worst verdict of any task. For an observed run, check [`Trace::unknown_verdict_reason`] first.
     pub fn verdict(&self) -> Verdict {
         let task_verdict = |agent| self.tally().verdict_of(self.task_id_of(agent));
         self.agents().map(task_verdict).max().unwrap_or(Verdict::Missing)

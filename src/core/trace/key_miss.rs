@@ -36,7 +36,8 @@ pub fn why_not_deduplicated(trace: &Trace, duplicate: &Charge, original: &Charge
     "the service did not find the key".to_owned()
 }
 
-/// When the service started on a charge's request: on arrival, or after holding it.
+/// When the service started to process a charge's request. That is normally on arrival. But the service may first
+/// *hold* the request, while another request with the same key is in progress.
 fn processing_start(trace: &Trace, charge: &Charge) -> Option<Time> {
     let arrived_at = trace.message(charge.request?).arrives_at()?;
     let held_until = trace.during(arrived_at, charge.at).iter().rev().find_map(|event| match event.what {

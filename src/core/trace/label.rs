@@ -39,7 +39,8 @@ impl Trace {
     pub fn message_label(&self, id: MessageId) -> String {
         let message = self.message(id);
         let noun = names::noun(message.payload).long;
-        let request = message.answers().unwrap_or(id);
+        let in_reply_to = message.answers();
+        let request = in_reply_to.unwrap_or(id);
         let suffix = self.timeline().repeats.suffix(request);
         format!("{noun} {}{suffix}", self.message_number(id))
     }
@@ -109,10 +110,12 @@ impl Repeats {
         }
         let attempts = &mut self.by_agent[agent.index()];
 
-        // Most requests start a new attempt, which needs no search. A real client's attempts can come in any order.
-        let is_new = attempts.last().is_none_or(|last| last.attempt < attempt);
-        let index = if is_new { attempts.len() } else { attempts.partition_point(|entry| entry.attempt < attempt) };
-        if is_new || attempts[index].attempt != attempt {
+        // Most requests start an attempt with a higher number than all before, which belongs at the end. Otherwise
+        // search the list: the request may be a resend, or a real client's attempts may come out of order.
+        let is_after_last = attempts.last().is_none_or(|last| last.attempt < attempt);
+        let index =
+            if is_after_last { attempts.len() } else { attempts.partition_point(|entry| entry.attempt < attempt) };
+        if is_after_last || attempts[index].attempt != attempt {
             attempts.insert(index, AttemptRequests { attempt, sent: 0 });
         }
         &mut attempts[index].sent

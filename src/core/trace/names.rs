@@ -2,10 +2,6 @@
 //!
 //! A message is named in two ways. Its [`noun`] gives only its kind, as in "response 2". [`of_message`] gives its
 //! content, such as "conflict". Each name has several lengths, and a screen picks the longest that fits.
-//!
-//! The word *refused* is narrower than the type [`Refusal`], which is any response to a request that was not processed.
-//! The word means that the service rejected the key or the arguments, which no retry can change. A 409 is called a
-//! *conflict* instead, because a client that gives up when it is refused still retries after a 409.
 
 use crate::model::{Effect, Strategy};
 use crate::trace::{Message, MessageId, Notice, Payload, Refusal, Report, Response, Trace};
@@ -17,7 +13,7 @@ pub struct Names {
     pub explained: &'static [&'static str],
     /// The ordinary name, such as `rate limited`.
     pub long: &'static str,
-    /// At most 8 columns, such as `429`, for the screen that compares runs side by side.
+    /// A name of at most 8 columns, such as `429`, for places with little space.
     pub short: &'static str,
 }
 
@@ -55,8 +51,8 @@ const LOOKUP_ERROR: Names = names("lookup error", "error");
 const PROGRESS: Names = Names { long: "progress", short: "progress", explained: &["progress: keeps waiting"] };
 const CANCELLATION: Names = names("cancellation", "cancel");
 
-/// The kind of a message. `long` starts its label, and `short` is a single word that is used alone. For example, a
-/// redelivered request has the label `request 1 (copy)` and the single word `copy`.
+/// The kind of a message. A label starts with the `long` name, as in `request 1 (copy)`. The `short` name is shown
+/// without a number or a suffix, so for a redelivered request it is `copy`.
 pub const fn noun(payload: Payload) -> Names {
     match payload {
         Payload::Request { copy_of: None, .. } => names("request", "request"),
@@ -97,10 +93,12 @@ pub const fn of_response(response: Response) -> Names {
     }
 }
 
-/// A group of refusals that share a name.
+/// A group of refusals that share a name on screen. A [`Refusal`] is any response to a request that was not processed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum RefusalKind {
+    /// The service rejected the key or the arguments, which no retry can change.
     Refused,
+    /// A 409. It has its own name, because a client that gives up when it is "refused" still retries after a 409.
     Conflict,
     Unavailable,
     RateLimited,
@@ -191,12 +189,14 @@ pub fn refusal_clause(refusal: Refusal, request: &str) -> String {
     }
 }
 
-/// A strategy's title on a screen: the one that its preset states, or else its name in words.
+/// A strategy's title on a screen. That is normally its name with spaces, such as `naive retry`. A preset can state
+/// another title: `pinned-intent-key` is shown as `pinned key`.
 pub fn of_strategy(strategy: &Strategy) -> String {
     strategy.preset_title().map_or_else(|| strategy.title(), str::to_owned)
 }
 
-/// The first agent's strategy title or, for a run observed on real systems, its source.
+/// The title of the first agent's strategy. A run that was observed on real systems is named after its source instead,
+/// such as the name of a log file.
 pub fn of_client(trace: &Trace) -> String {
     if trace.observed().is_some() { trace.client_name() } else { of_strategy(&trace.scenario().strategy) }
 }

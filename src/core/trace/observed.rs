@@ -9,6 +9,9 @@ use super::event::MessageId;
 use crate::model::Text;
 use crate::model::by_name::is_default;
 
+/// The source of an observed run that has not named one.
+const DEFAULT_SOURCE: &str = "a record";
+
 /// What is and is not known about an observed run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -20,7 +23,7 @@ pub struct Observed {
     /// Whether a report from the client would have been observed.
     #[serde(default = "known", skip_serializing_if = "is_known")]
     pub report_known: bool,
-    /// Whether the service's idempotency contract is known.
+    /// Whether the service's idempotency contract is known. The released name calls the contract a "promise".
     #[serde(default = "known", skip_serializing_if = "is_known")]
     pub promise_known: bool,
     /// How many of the run's tasks are known to have had no effect.
@@ -56,12 +59,13 @@ impl Trace {
     /// Marks the run as observed, replacing any earlier description.
     pub fn observe(&mut self, observed: Observed) {
         self.observed = Some(Arc::new(observed));
+        // The cached timeline depends on what was observed, so discard it.
         self.timeline = OnceLock::new();
     }
 
     /// Edits the description of an observed run, creating it if needed.
     pub fn amend(&mut self, change: impl FnOnce(&mut Observed)) {
-        let mut observed = self.observed().cloned().unwrap_or_else(|| Observed::whole(Text::new("a record")));
+        let mut observed = self.observed().cloned().unwrap_or_else(|| Observed::whole(Text::new(DEFAULT_SOURCE)));
         change(&mut observed);
         self.observe(observed);
     }
@@ -86,8 +90,7 @@ impl Trace {
         if self.knows_contract() { self.spec.warnings() } else { Vec::new() }
     }
 
-    /// Whether an observed run in fact has no report, whereas [`Trace::knows_report`] says whether it could have one.
-    /// Without a report, the outcome cannot be judged.
+    /// Whether this is an observed run without a report. The outcome of such a run cannot be judged.
     pub fn misses_report(&self) -> bool {
         self.observed().is_some() && self.tally().report().is_none()
     }

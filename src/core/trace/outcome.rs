@@ -39,8 +39,9 @@ pub struct Tally {
     /// When the first agent reported. The other agents' times are left out, because they would double the size of a
     /// tally, and searches copy millions of tallies.
     reported_at: Time,
-    /// The charges per task. Each simulated agent has one task. An observed run can have more tasks than fit here, so
-    /// it uses only entry 0, for the highest count. `Trace::tally` lowers a 1 there to 0 if some task has no charge.
+    /// The number of charges of each task. Each simulated agent has one task.
+    ///
+    /// An observed run can have more tasks than fit here. It uses only entry 0, for the count of its worst task.
     pub by_task: [u16; Scenario::AGENTS_MAX],
 }
 

@@ -92,10 +92,12 @@ impl Writer {
             write_line(&mut out, &Line::Key(key.clone()));
         }
         self.keys_written = trace.given_keys().len();
-        for n in self.args_written..trace.args_known() {
+
+        let args_count = trace.args_known();
+        for n in self.args_written..args_count {
             write_line(&mut out, &Line::Args(trace.args(ArgsId(n)).clone()));
         }
-        self.args_written = trace.args_known();
+        self.args_written = args_count;
 
         if self.last_fault.as_ref() != Some(fault) {
             self.last_fault = Some(fault.clone());

@@ -157,7 +157,7 @@ impl State {
         }
     }
 
-    /// `count_charge` keeps the count of only one task of a real client, so any other task is missing from the sum.
+    /// For a real client, `charges_by_task` counts only one task. Any further charge must belong to another task.
     fn has_real_client_charged_several_tasks(&self) -> bool {
         (self.charges_by_task.iter().sum::<u32>() as usize) < self.new_charges
     }

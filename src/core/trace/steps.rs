@@ -188,6 +188,8 @@ impl HarnessStep {
             StepKind::PersonWaits(until) => {
                 format!("a person {is} asked, and {waits} {}", until.since(self.at).human())
             }
+            // For example: `the person finds no charge and chooses "failed", but the record has changed, and refuses
+            // that`.
             StepKind::PersonDecides { found, is_accepted } => {
                 let chooses = tense.choose("chooses", "chose");
                 let decision = match found {

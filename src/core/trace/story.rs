@@ -85,7 +85,7 @@ fn sending_actor(trace: &Trace, message: &Message) -> Actor {
 
 /// Narrates an event. With several agents, it has a prefix such as `[agent 2]`.
 pub fn sentence(trace: &Trace, event: &Event) -> String {
-    with_agent_prefix(trace, event, unprefixed_sentence(trace, event), &DefaultVocabulary)
+    with_agent_prefix(trace, event, sentence_without_agent(trace, event), &DefaultVocabulary)
 }
 
 fn with_agent_prefix(trace: &Trace, event: &Event, text: String, vocabulary: &impl Vocabulary) -> String {
@@ -98,7 +98,7 @@ fn with_agent_prefix(trace: &Trace, event: &Event, text: String, vocabulary: &im
 }
 
 /// Like [`sentence`], without the agent prefix.
-pub(super) fn unprefixed_sentence(trace: &Trace, event: &Event) -> String {
+pub(super) fn sentence_without_agent(trace: &Trace, event: &Event) -> String {
     let effect = trace.task_of(event.agent).effect();
     let args = args_of(trace, event);
     // For example, `noun` is "e-mail", `verb` is "sends", and `made` is "sent".
@@ -127,7 +127,7 @@ pub(super) fn unprefixed_sentence(trace: &Trace, event: &Event) -> String {
         EventKind::Resending { attempt, until } => {
             format!("The transport layer schedules a resend of request {attempt} for {until}, unseen by the agent.")
         }
-        // The simulator models a repeated turn as a crash.
+        // A *turn* is all that an agent does for one prompt. If the agent repeats its turn, the simulator logs a crash.
         EventKind::HarnessCrashed { .. } if steps::repeats_turn(trace, event.agent, event.at) => {
             "A later step fails, so the agent repeats its turn.".to_owned()
         }
@@ -144,8 +144,8 @@ pub(super) fn unprefixed_sentence(trace: &Trace, event: &Event) -> String {
         }
 
         // The service
-        // `earlier` means that only a replay of the charge was observed, and not its commit.
         EventKind::Committed { charge, earlier: true, .. } => {
+            // `earlier` means that only a replay of the charge was observed, and not its commit.
             format!("The service recognises {label} as a repeat: {} had already been {made}.", effect_id(charge))
         }
         EventKind::Committed { charge, .. } => {
@@ -302,6 +302,8 @@ fn narrate_service_crash(trace: &Trace, event: &Event, request: MessageId, key_r
     let key_state = if key_recorded {
         let effect = trace.task_of(event.agent).effect();
         let blocks_retries = trace.scenario().contract.unfinished == UnfinishedKey::InProgress;
+        // A request normally arrives before the service acts on it. If the trace shows no such arrival, use the time of
+        // the crash.
         let arrived_at = trace.message(request).arrives_at().unwrap_or(event.at).min(event.at);
         let lock = match lock_expiry(trace, request, arrived_at) {
             Some(until) if blocks_retries && until > event.at => format!(" The key stays locked until {until}."),

@@ -65,6 +65,20 @@ pub struct Action {
     pub with_more: usize,
 }
 
+impl Action {
+    pub(super) const fn subject(self) -> ActionSubject {
+        self.done
+    }
+
+    const fn majors_so_far(self) -> usize {
+        self.told
+    }
+
+    const fn extra_lines_so_far(self) -> usize {
+        self.with_more
+    }
+}
+
 /// A reference to the subject of an action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ActionSubject {
@@ -161,11 +175,11 @@ impl Timeline {
         self.checkpoints.reserve(events / CHECKPOINT_INTERVAL);
     }
 
-    /// How many attempts of an agent carry a key. `with_more` counts the actions that need an extra line on screen, and
-    /// a keyed attempt is an agent's only such action.
+    /// How many attempts of an agent carry a key.
     pub(super) fn keyed_attempts(&self, agent: AgentId, until: Time) -> usize {
         let actions = up_to(&self.agent_actions[agent.index()], until, |action| action.at);
-        actions.last().map_or(0, |last| last.with_more)
+        // Each attempt with a key needs one extra line, and no other action of an agent needs any.
+        actions.last().map_or(0, |last| last.extra_lines_so_far())
     }
 
     /// The state after the first `events` events.
@@ -252,7 +266,7 @@ impl Timeline {
                 }
                 self.add_agent_action(event, this_event, Prominence::Major);
             }
-            // The first two mean that no lookup is possible, and that the agent has a stored success.
+            // `NothingToRead`: no lookup is possible. `Remembered`: the agent uses a saved success.
             EventKind::NothingToRead { .. }
             | EventKind::Remembered
             | EventKind::HarnessCrashed { .. }
@@ -342,7 +356,8 @@ impl Timeline {
 }
 
 fn push_action(actions: &mut Vec<Action>, at: Time, subject: ActionSubject, prominence: Prominence) {
-    let (majors_before, extra_lines_before) = actions.last().map_or((0, 0), |last| (last.told, last.with_more));
+    let (majors_before, extra_lines_before) =
+        actions.last().map_or((0, 0), |last| (last.majors_so_far(), last.extra_lines_so_far()));
     let (majors, extra_lines) = match prominence {
         Prominence::Minor => (majors_before, extra_lines_before),
         Prominence::Major => (majors_before + 1, extra_lines_before),

@@ -23,9 +23,10 @@ impl Trace {
 
     /// Registers a real client's arguments under the next id.
     pub fn learn_args(&mut self, args: Args) -> ArgsId {
-        let id = ArgsId(self.args_known());
+        let args_count = self.args_known();
+        let id = ArgsId(args_count);
         let task_and_tool = (self.scenario().task.id.clone(), self.scenario().task.tool.clone());
-        // The tables always exist here, because `args_known` has just built them.
+        // The id tables are built on first use. Counting the arguments above has used them, so they exist here.
         if let Some(tables) = self.id_tables.get_mut() {
             tables.args.push(NamedArgs::new(args, task_and_tool));
         }
@@ -43,6 +44,7 @@ impl Trace {
     pub fn catch_up(&mut self, other: &Self) {
         if self.observed != other.observed {
             self.observed.clone_from(&other.observed);
+            // The cached timeline depends on what was observed, so discard it.
             self.timeline = OnceLock::new();
         }
         self.given_keys.extend_from_slice(&other.given_keys[self.given_keys.len()..]);

@@ -85,9 +85,8 @@ impl Trace {
         let has_service_fault = fault.service != ServiceOutcome::Works;
         let has_response_fault = fault.response != MessageDelivery::Delivered;
 
-        // A service that was not observed may have failed unnoticed.
-        let is_service_observed = self.knows_ledger();
-        if has_service_fault && is_service_observed && !self.has_service_error(target) {
+        // Check the service's part only if the ledger is known. Otherwise the service may have failed unnoticed.
+        if has_service_fault && self.knows_ledger() && !self.has_service_error(target) {
             let why = if self.reaches_running_service(target) {
                 "the service never processes it"
             } else {
@@ -108,7 +107,8 @@ impl Trace {
             }
         }
 
-        // A message broker redelivers a *leased* request if no response comes in time. Otherwise the fault is unused.
+        // A message broker redelivers a *leased* request if no response comes in time. If the request is answered in
+        // time, nothing is redelivered, and the fault is unused.
         let is_only_leased =
             matches!(fault.request, RequestDelivery::Leased { .. }) && !has_service_fault && !has_response_fault;
         let is_redelivery =

@@ -22,7 +22,7 @@ pub(super) mod aliases {
 #[derive(Debug, Default)]
 pub(super) struct Heuristics {
     /// Whether the caller counts the upstream's effects. Otherwise, they are inferred from its responses.
-    has_effect_count: bool,
+    caller_counts_effects: bool,
     /// Requests that may have an uncounted effect. If the count grows later, they are the first choice for its cause.
     awaiting_count: Vec<Candidate>,
     /// Successes that may be replays. They are the second choice.
@@ -80,7 +80,7 @@ impl Live {
     #[deprecated]
     #[must_use]
     pub fn served_elsewhere(mut self, is_counted: bool) -> Self {
-        self.heuristics.has_effect_count = is_counted;
+        self.heuristics.caller_counts_effects = is_counted;
         self.with_upstream()
     }
 

@@ -2,8 +2,14 @@
 //!
 //! A fault comes from the scenario's plan, or is *armed*: chosen during the run, for the next call only.
 //!
-//! The trace shows the faults that were really *injected*. For example, the plan `lost-ack` loses the response to
-//! call 1. Under the schedule `Every(3)`, calls 3 and 6 get that entry instead, so the trace lists those two calls.
+//! The trace has its own list of faults, `shown_in_trace`, which is filled in one of two ways:
+//!
+//! - Normally the plan runs as it is written, and the list starts as a copy of the whole plan.
+//! - A *schedule* can move the fault to other calls. For example, the plan `lost-ack` loses the response to call 1, but
+//!   the schedule `Every(3)` does that to calls 3, 6 and so on. The list then starts without calls, and each call is
+//!   added when it gets its fault.
+//!
+//! An armed fault is always added when a call gets it.
 
 use super::Live;
 use crate::model::draw::{self, Stream};
@@ -26,14 +32,17 @@ pub enum FaultSchedule {
     Chance(f64),
 }
 
-/// Which real call is call 1 for the schedule.
+/// Where the plan starts to count calls.
+///
+/// A client may begin with a call that writes nothing, such as a login. A fault on "call 1" is meant for the first
+/// write, so the lab suspends the plan during the login, and restarts it afterwards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum PlanStart {
-    /// The first call. The plan was never suspended or restarted.
+    /// The plan counts from the run's first call. It was never suspended or restarted.
     FirstCall,
-    /// No call is, until [`Faults::restart`].
+    /// The plan applies to no call until [`Faults::restart`].
     Suspended,
-    /// The call that follows this many others. After one login, the plan's call 1 is the real call 2.
+    /// The plan skips this many calls. After one login, the plan's call 1 is the real call 2.
     AfterCalls(u32),
 }
 
@@ -47,9 +56,9 @@ pub(super) struct Faults {
     plan_start: PlanStart,
     /// A fault whose first entry overrides the plan for the next call.
     armed: Option<Fault>,
-    /// The faults for the trace, by real call number. Under `AsPlanned`, it starts as the scenario's whole plan.
-    injected: Fault,
-    /// Whether the trace needs a new copy of `injected`.
+    /// The faults that the trace lists, under the real numbers of their calls.
+    shown_in_trace: Fault,
+    /// Whether the trace needs a new copy of `shown_in_trace`.
     is_trace_stale: bool,
 }
 
@@ -57,9 +66,9 @@ impl Live {
     /// Decides which entry of the fault plan applies to a call. Returns its index, or [`NO_FAULT`].
     pub(super) fn choose_fault(&mut self, call: u32) -> u32 {
         let index = self.faults.choose_for_call(call, self.scenario.seed);
-        // The trace lists the injected faults. An armed or a random fault joins that list only now.
-        if let Some(injected_so_far) = self.faults.take_change() {
-            self.journal.trace.set_fault(injected_so_far);
+        // Choosing a fault may have added this call to `shown_in_trace`.
+        if let Some(shown_in_trace) = self.faults.take_change() {
+            self.journal.trace.set_fault(shown_in_trace);
         }
         if let Some(entry) = self.faults.plan().call_at_index(index) {
             let injects_something = *entry != CallFault::none(entry.call);
@@ -107,12 +116,12 @@ impl Live {
 impl Faults {
     pub(super) fn new(scenario: &Scenario, schedule: FaultSchedule) -> Self {
         let mut plan = scenario.fault.plan.clone();
-        let mut injected = scenario.fault.clone();
-        // `Every` and `Chance` use only the plan's first entry. Each call that gets it is added to `injected` later.
+        let mut shown_in_trace = scenario.fault.clone();
+        // `Every` and `Chance` use only the plan's first entry, and choose their calls during the run.
         let repeats_first_entry = schedule != FaultSchedule::AsPlanned;
         if repeats_first_entry {
             plan.calls.truncate(1);
-            injected.plan.calls.clear();
+            shown_in_trace.plan.calls.clear();
         }
         Self {
             scenario_entries: plan.calls.len(),
@@ -120,18 +129,17 @@ impl Faults {
             schedule,
             plan_start: PlanStart::FirstCall,
             armed: None,
-            injected,
+            shown_in_trace,
             is_trace_stale: repeats_first_entry,
         }
     }
 
-    /// Stops the plan's outages, and its scheduled call faults, until `restart`. The lab does this if a client
-    /// starts with a call that writes nothing, such as a login, so that "call 1" can be the first write.
+    /// Applies none of the scenario's faults until `restart`. That includes its outages, in which the service is down.
     fn suspend(&mut self) {
         self.plan_start = PlanStart::Suspended;
         self.plan.outages.clear();
-        self.injected.plan.outages.clear();
-        self.injected.plan.calls.clear();
+        self.shown_in_trace.plan.outages.clear();
+        self.shown_in_trace.plan.calls.clear();
         self.is_trace_stale = true;
     }
 
@@ -139,11 +147,11 @@ impl Faults {
     /// scenario's, which `suspend` has dropped.
     fn restart(&mut self, outages: &[Outage], calls: u32, elapsed: SimDuration) {
         self.plan_start = PlanStart::AfterCalls(calls);
-        let free_entries = Fault::LONGEST_PLAN.saturating_sub(self.injected.plan.len());
+        let free_entries = Fault::LONGEST_PLAN.saturating_sub(self.shown_in_trace.plan.len());
         for outage in outages.iter().take(free_entries) {
             let outage = Outage { from: outage.from + elapsed, until: outage.until + elapsed, ..*outage };
             self.plan.outages.push(outage);
-            self.injected.plan.outages.push(outage);
+            self.shown_in_trace.plan.outages.push(outage);
             self.is_trace_stale = true;
         }
     }
@@ -152,13 +160,13 @@ impl Faults {
         &self.plan
     }
 
-    /// The injected faults, if they have changed since they were last taken.
+    /// A copy of `shown_in_trace`, if it has changed since the last copy was taken.
     fn take_change(&mut self) -> Option<Fault> {
         if !self.is_trace_stale {
             return None;
         }
         self.is_trace_stale = false;
-        Some(self.injected.clone())
+        Some(self.shown_in_trace.clone())
     }
 
     /// Chooses a call's fault, and returns the index of its entry in the plan, or [`NO_FAULT`].
@@ -189,11 +197,11 @@ impl Faults {
             FaultSchedule::Every(_) | FaultSchedule::Chance(_) => return None,
         };
 
-        // If the plan runs as it is written, `new` has already copied its entries to `injected`.
+        // If the plan runs as it is written, `new` has already copied its entries to `shown_in_trace`.
         let runs_as_written = self.schedule == FaultSchedule::AsPlanned && self.plan_start == PlanStart::FirstCall;
         if !runs_as_written {
             let entry = self.plan.calls[index];
-            self.set_injected(call, Some(&entry));
+            self.show_in_trace(call, Some(&entry));
         }
         Some(index)
     }
@@ -201,18 +209,11 @@ impl Faults {
     /// Gives a call the first entry of an armed fault. Returns its index in the plan.
     fn inject_armed(&mut self, fault: &Fault, call: u32) -> Option<usize> {
         let entry = fault.plan.calls.first();
-        self.set_injected(call, entry);
+        self.show_in_trace(call, entry);
+        self.rename_trace_fault(fault);
 
         // A fault without an entry, such as `none`, spares this call.
-        let Some(entry) = entry else {
-            // The trace shows the name `none` only if nothing else was injected.
-            if self.injected.plan.is_empty() {
-                self.injected.name.clone_from(&fault.name);
-            }
-            return None;
-        };
-        let is_only_fault = self.injected.plan.len() == 1;
-        self.injected.name = if is_only_fault { fault.name.clone() } else { Text::new("several faults") };
+        let entry = entry?;
 
         // A call finds its fault by index, so the call number in the entry does not matter. Reuse an entry that differs
         // only in that number, or else append this one.
@@ -220,12 +221,27 @@ impl Faults {
         Some(find_or_push(&mut self.plan.calls, is_equivalent, || *entry))
     }
 
-    /// Replaces a call's entry in `injected`, or removes it for `None`. An entry beyond a plan's limits is left out.
-    fn set_injected(&mut self, call: u32, entry: Option<&CallFault>) {
+    /// Updates the fault's name in the trace, after a call has used the `armed` fault.
+    fn rename_trace_fault(&mut self, armed: &Fault) {
+        let shown = &mut self.shown_in_trace;
+        let injects_something = !armed.plan.calls.is_empty();
+        if injects_something {
+            let is_only_fault = shown.plan.len() == 1;
+            shown.name = if is_only_fault { armed.name.clone() } else { Text::new("several faults") };
+        } else if shown.plan.is_empty() {
+            // The trace lists no fault at all, so a name such as `none` is true of the whole run.
+            shown.name.clone_from(&armed.name);
+        }
+    }
+
+    /// Shows `entry` as the fault of a call. `None` means that the call has no fault.
+    ///
+    /// A plan limits both its call numbers and its length. An entry that exceeds either limit is not listed.
+    fn show_in_trace(&mut self, call: u32, entry: Option<&CallFault>) {
         let Ok(call) = Call::try_from(u64::from(call)) else { return };
-        self.injected.plan.calls.retain(|other| other.call != call);
-        if self.injected.plan.len() < Fault::LONGEST_PLAN {
-            self.injected.plan.calls.extend(entry.map(|entry| CallFault { call, ..*entry }));
+        self.shown_in_trace.plan.calls.retain(|other| other.call != call);
+        if self.shown_in_trace.plan.len() < Fault::LONGEST_PLAN {
+            self.shown_in_trace.plan.calls.extend(entry.map(|entry| CallFault { call, ..*entry }));
         }
         self.is_trace_stale = true;
     }

@@ -1,5 +1,5 @@
-//! A real client, such as an SDK under `retryscope lab`, talks to a server. The server calls these methods to tell the
-//! run what the client did. The run does no I/O: it queues items in `outgoing`, and the server takes and acts on them.
+//! A real client, such as an SDK, talks to the server of `retryscope lab`. That server calls these methods to tell the
+//! run what the client did. The run does no I/O: it queues items in `outgoing`, and the server acts on them.
 //!
 //! A *call* is one request with its response. Calls are numbered from 1 across all clients. Each call is also one
 //! *attempt*, but every client (`agent`) numbers its own attempts. A call goes through these steps:
@@ -47,6 +47,7 @@ impl Live {
         let request = self.next_message_id();
         self.open_calls.insert(call, OpenCall { agent, attempt, request, wants_progress, lost_response: None });
         self.log_event(agent, EventKind::AttemptStarted { attempt, key, times_out_at: None });
+        // `run_step` lends the simulator to the closure, and attributes the resulting events to `call`.
         self.run_step(call, |simulator| simulator.send_request(agent, sent));
         // On a network without latency, the request arrives at once.
         self.process_until(self.now);

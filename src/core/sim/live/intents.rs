@@ -37,6 +37,7 @@ impl Live {
             return self.serve_closed_intent(call, due);
         }
 
+        // Handle the request as usual. If a confirmation makes a charge, that closes its intent.
         let charge = self.carry_out(call, due);
         if let (Some(intent), Some(charge)) = (intent, charge) {
             self.closed_intents.insert(intent, ClosedIntent::Charged(charge));
@@ -58,6 +59,7 @@ impl Live {
         // A request that finishes processing has passed the key check earlier, and would commit now.
         let would_charge = matches!(due.what, Scheduled::ProcessingEnds(_)) || decision == StoreDecision::Run;
         if !would_charge {
+            // The service's usual key check will replay, refuse or hold this request.
             return self.run_step(call, |simulator| simulator.dispatch(due));
         }
 

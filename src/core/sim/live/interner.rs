@@ -1,8 +1,8 @@
 //! Interns the keys, arguments and customers that clients send.
 //!
-//! The simulator compares numbers, so each distinct value gets one. A set of arguments has three numbers:
+//! The simulator compares numbers instead of text. A key or a customer has one number. A set of arguments has three:
 //!
-//! - Its `ArgsId` says where the trace stores it. Equal arguments have two ids if two tasks of the scenario have them.
+//! - Its `ArgsId` says where the trace stores it. Each task of the scenario has its own id, even for equal arguments.
 //! - Its *fingerprint* is the same for all equal arguments: it is the first of their ids.
 //! - Its *look-alike class* is the same for all arguments that agree in the fields that a lookup compares.
 //!

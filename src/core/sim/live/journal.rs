@@ -68,9 +68,10 @@ pub(super) struct Journal {
     // The live run sets these before a step that needs them, and `record` uses them to complete the events.
     call: u32,
     task: TaskId,
-    /// Whether the step's charge is known only from a real service's replay, as for a key from before the run.
+    /// Whether the step's charge was made earlier without being observed, and a real service has only replayed it.
     pub(super) is_earlier_charge: bool,
-    /// Replaces the simulator's result of a lookup, which is only the oldest match. `None` if the client has left.
+    /// The result of the client's own query, which the trace shows in place of the simulator's result. `None` if the
+    /// client has disconnected.
     pub(super) client_lookup_result: Option<LookupSummary>,
 }
 

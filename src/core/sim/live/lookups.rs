@@ -35,7 +35,8 @@ impl Live {
         let summary = self.save_matches(due.message, visible_count);
 
         // The simulator finds only the oldest match, whereas the client gets a list. The trace must show what the
-        // client gets, so the journal records `client_lookup_result` in place of the simulator's result.
+        // client gets. So first give the summary to the journal, which writes the trace. During `dispatch`, the journal
+        // then records that summary in place of the simulator's result.
         self.journal.client_lookup_result = summary;
         self.run_step(NO_CALL, |simulator| simulator.dispatch(due));
         self.announce_if_lookup_lost(due.message);
@@ -52,9 +53,9 @@ impl Live {
 
     /// Runs a query against the first `visible_count` charges.
     fn run_query(&self, query: &Query, visible_count: u32) -> Found {
-        let lookup = self.interner.lookup_for(query);
+        let lookup_query = self.interner.lookup_for(query);
         let mut matches: Vec<_> =
-            self.state.store.matching_charges(&self.interner.classes, visible_count, lookup).collect();
+            self.state.store.matching_charges(&self.interner.classes, visible_count, lookup_query).collect();
 
         if let Query::Newest(Newest { object: object_type, after, .. }) = query {
             // Pages go from newest to oldest, so the charges after the previous page have lower ids.

@@ -52,16 +52,19 @@ impl Live {
     pub(super) fn carry_out(&mut self, call: u32, due: ScheduledEvent) -> Option<ChargeId> {
         let charges_before = self.charges().len();
 
-        // At its commit, the service takes `repeated_effect` instead of adding a charge. If it refuses or replays the
-        // request, it leaves the value there.
+        // If the call repeats its resource's content, offer the earlier effect to the service, in the field
+        // `state.repeated_effect`. If the service commits the request, it empties that field and reuses the effect, so
+        // no charge is added. If the service refuses or replays the request, the field stays filled.
         let repeated_effect = self.resources.effect_repeated_by(call);
         self.state.repeated_effect = repeated_effect;
         self.run_step(call, |simulator| simulator.dispatch(due));
         let unused_effect = self.state.repeated_effect.take();
-        if repeated_effect.is_some() && unused_effect.is_none() {
+        let was_reused = repeated_effect.is_some() && unused_effect.is_none();
+        if was_reused {
             self.resources.identical_overwrites += 1;
         }
 
+        // If the request has made a new charge, it is now the latest write of its resource.
         let charge = self.charges().get(charges_before)?.charge;
         if let Some(write) = self.resources.writes_by_call.get(&call) {
             self.resources.latest.insert(write.resource, (*write, charge));

@@ -39,7 +39,7 @@ impl Live {
 
     /// The task that gets the charge, if this call causes one now.
     pub(super) fn task_of_next_charge(&self, call: u32) -> TaskId {
-        self.task_if_charged(call).unwrap_or_else(|| self.task_of_unrelated_charge())
+        self.already_charged_task(call).unwrap_or_else(|| self.task_of_unrelated_charge())
     }
 
     /// The task for a charge that repeats no earlier one. That is a new task, if [`Live::limit_tasks`] allows another.
@@ -56,7 +56,8 @@ impl Live {
 
     /// With the mock service, a task is missing if a call has asked for it and it has no charge.
     pub(super) fn mark_uncharged_tasks_missing(&mut self) {
-        if self.upstream.is_some() {
+        let has_real_service = self.upstream.is_some();
+        if has_real_service {
             return;
         }
         let calls = (1..).take(self.calls());
@@ -77,7 +78,7 @@ impl Live {
     }
 
     /// The task of a call, if that task has a charge.
-    pub(super) fn task_if_charged(&self, call: u32) -> Option<TaskId> {
+    pub(super) fn already_charged_task(&self, call: u32) -> Option<TaskId> {
         self.task_names(call).find_map(|name| self.charged_tasks.get(&name).copied())
     }
 

@@ -7,6 +7,8 @@
 //! 2. The proxy reports the request's effect to `commit_upstream`.
 //! 3. The proxy passes the response to `respond_upstream`, and the simulated network loses it.
 //! 4. The client disconnects. Nothing of its call is left, so the run queues `Outgoing::Over`.
+//!
+//! The proxy sends every request as the first agent, `AgentId::default()`, so effects and responses go to that agent.
 
 use std::collections::BTreeMap;
 
@@ -98,8 +100,10 @@ impl Live {
         self.announce_if_call_over(call);
     }
 
-    /// Records an effect that a forwarded request made or, with `earlier`, only revealed. For example, a replayed
-    /// response to a key from before the run reveals an earlier effect.
+    /// Records an effect of a forwarded request.
+    ///
+    /// `earlier` means that the effect already existed, and the request has only revealed it. For example, the service
+    /// replays its response to a key from before the run.
     pub fn commit_upstream(&mut self, request: MessageId, call: u32, earlier: bool) {
         self.commit_to_task(request, call, self.task_of_next_charge(call), earlier);
     }
@@ -126,7 +130,7 @@ impl Live {
 
         // A success with an effect, or its replay, names the task's latest charge under this key.
         let key = self.sent_call(call).key;
-        let charge = match (outcome, self.task_if_charged(call)) {
+        let charge = match (outcome, self.already_charged_task(call)) {
             (UpstreamOutcome::Done | UpstreamOutcome::Replayed, Some(task)) => {
                 self.upstream_charges.get(&(task, key)).copied()
             }

@@ -65,14 +65,18 @@ impl<R: Recorder> Run<'_, R> {
 }
 
 /// What a response proves, by the default rules of `once`. `None` is a timeout.
+///
+/// `TryLater` means that the attempt had no effect, so it is safe to send the request again.
 const fn result_of(response: Option<Response>, pin: &Pin) -> AttemptResult {
     match response {
         Some(Response::Success { .. }) => AttemptResult::Success,
         // The connection was refused, so the request never reached the service.
         Some(Response::Broken { refused: true }) => AttemptResult::TryLater,
-        // A 429 is normally unclear, because it may answer an SDK's hidden retry of a request that has charged. But a
-        // harness that sends only once cannot retry after an unclear result, so every rate limit would need a person.
-        // It therefore assumes that the 429 had no effect, which holds if the SDK does not retry.
+        // A 429 is normally `Unclear`, because it may answer an SDK's hidden retry of a request that has charged.
+        //
+        // The exception is a harness for a service without keys (`sends_once`). Such a harness never resends after an
+        // unclear result, so every rate limit would need a person. It therefore assumes that the 429 had no effect,
+        // which is true if the SDK does not retry.
         Some(Response::Refused(Refusal::RateLimited { .. })) if pin.sends_once() => AttemptResult::TryLater,
         // `KeyNotTaken` means that the service does not accept keys. `Status` is any other refusal, such as the 402
         // for a declined card.

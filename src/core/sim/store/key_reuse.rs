@@ -33,7 +33,7 @@ fn request_with_same_key(store: &mut Store, contract: &Contract, fingerprint: u3
     let at = Time::ZERO;
     match store.decide(contract, at, Some(key), fingerprint) {
         StoreDecision::Run => {
-            let charge = store.commit(LedgerRow { look_alike: Some(fingerprint), at: Some(at), key: Some(key) });
+            let charge = store.commit(LedgerRow { look_alike_class: Some(fingerprint), at: Some(at), key: Some(key) });
             if contract.stores_keys() {
                 let request = MessageId::from_index(0);
                 store.insert_key(KeyEntry { key, request, fingerprint, at, state: KeyState::Charged(charge) });

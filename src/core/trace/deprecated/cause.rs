@@ -1,4 +1,4 @@
-//! The earlier explainer, which gives a charge a chain of causes that leads back to the fault.
+//! Deprecated: explains a charge by a chain of causes that leads back to the fault.
 //!
 //! A chain is a list of *links*, latest first. For the second charge of `naive-retry` under `lost-ack`, their titles
 //! are "Charge `ch_2`", "Arrival", "Request 2", "Attempt 2", "Timed out" and "The fault".
@@ -13,14 +13,14 @@ use crate::model::text::capital;
 use crate::model::{AgentId, Effect, SimDuration, Time};
 use crate::trace::cause::{Link, LinkKind};
 use crate::trace::key_miss::why_not_deduplicated;
-use crate::trace::story::{idempotency_key_phrase, key_words, unprefixed_sentence};
+use crate::trace::story::{idempotency_key_phrase, key_words, sentence_without_agent};
 use crate::trace::world::{Attempt, AttemptEnd, Charge};
 use crate::trace::{ChargeId, Event, EventKind, Key, Message, Payload, Response, Snapshot, Trace};
 
-/// The causes of a charge, latest first, using events up to the time `known`. Empty if it does not exist by then.
+/// The causes of a charge, latest first, using events up to the time `until`. Empty if it does not exist by then.
 #[deprecated(note = "the program explains runs with `tui::why::Why`")]
-pub fn chain(trace: &Trace, charge: ChargeId, known: Time) -> Vec<Link> {
-    let snapshot = Snapshot::at(trace, known);
+pub fn chain(trace: &Trace, charge: ChargeId, until: Time) -> Vec<Link> {
+    let snapshot = Snapshot::at(trace, until);
     let Some(charge) = snapshot.ledger.get(charge.index()) else { return Vec::new() };
     let mut chain =
         Chain { trace, snapshot: &snapshot, agent: charge.agent, committed_at: charge.at, links: Vec::new() };
@@ -70,13 +70,15 @@ enum DuplicateKey {
 }
 
 fn compare_keys(trace: &Trace, duplicate: &Charge, original: &Charge) -> DuplicateKey {
-    match duplicate.key {
-        None => DuplicateKey::Missing,
-        Some(key) if original.key == Some(key) => DuplicateKey::Same,
-        // Keys that were not observed each get their own id, but share a placeholder text. They may have been equal.
-        Some(key) if trace.key_text(key) == key_words(trace, original.key) => DuplicateKey::Unknown,
-        Some(key) => DuplicateKey::New(key),
+    let Some(key) = duplicate.key else { return DuplicateKey::Missing };
+    if original.key == Some(key) {
+        return DuplicateKey::Same;
     }
+
+    // A log may not show which key a request had. Each such key gets its own id, but all get the same placeholder as
+    // their text. Two different ids with the same text therefore stand for keys that may have been equal.
+    let has_same_text = key_words(trace, duplicate.key) == key_words(trace, original.key);
+    if has_same_text { DuplicateKey::Unknown } else { DuplicateKey::New(key) }
 }
 
 /// Collects the links for one charge, which `agent` requested.
@@ -114,9 +116,10 @@ impl<'a> Chain<'a> {
     fn add_charge(&mut self, charge: &Charge) {
         let sentence = match charge.request {
             Some(request) => {
-                let does = self.effect().action_phrase(self.trace.args(charge.args));
+                // For example: "The service charges acme $49.00 for request 2."
+                let action_phrase = self.effect().action_phrase(self.trace.args(charge.args));
                 let label = self.trace.message_label(request);
-                format!("The service {does} for {label}. {}", self.why_treated_as_new(charge))
+                format!("The service {action_phrase} for {label}. {}", self.why_treated_as_new(charge))
             }
             None => "It was in the ledger before the run began.".to_owned(),
         };
@@ -135,23 +138,24 @@ impl<'a> Chain<'a> {
             };
         };
 
-        let whose =
+        let requester =
             if original.agent == self.agent { String::new() } else { format!(", which {} requested,", original.agent) };
         let id = self.trace.effect_id(original.id);
         let at = original.at;
         match compare_keys(self.trace, charge, original) {
             DuplicateKey::Missing => {
                 format!(
-                    "It has no idempotency key, so the service cannot tell that {id} at {at}{whose} was for the same task."
+                    "It has no idempotency key, so the service cannot tell that {id} at {at}{requester} was for the same task."
                 )
             }
             DuplicateKey::Same => {
-                let done = &self.effect().done;
+                // For example: "It has the same key as ch_1 but is charged again: …"
+                let past_participle = &self.effect().done;
                 let why = why_not_deduplicated(self.trace, charge, original);
-                format!("It has the same key as {id}{whose} but is {done} again: {why}.")
+                format!("It has the same key as {id}{requester} but is {past_participle} again: {why}.")
             }
             DuplicateKey::Unknown => {
-                format!("It is unknown whether it has the same idempotency key as {id}{whose} from {at}.")
+                format!("It is unknown whether it has the same idempotency key as {id}{requester} from {at}.")
             }
             DuplicateKey::New(key) => {
                 let key = self.trace.key_text(key);
@@ -218,7 +222,7 @@ impl<'a> Chain<'a> {
         let Some(previous) = self.requests_of(attempt).take_while(|other| other.id < request.id).last() else { return };
         let mut events_between = self.agent_events(previous.sent_at, request.sent_at);
         if let Some(event) = events_between.rfind(|event| matches!(event.what, EventKind::Resending { .. })) {
-            self.add_link(event.at, LinkKind::Decision, "Transport retry", unprefixed_sentence(self.trace, event));
+            self.add_link(event.at, LinkKind::Decision, "Transport retry", sentence_without_agent(self.trace, event));
             self.add_missing_response_cause(previous, event.at);
         }
     }
@@ -232,12 +236,12 @@ impl<'a> Chain<'a> {
         // There is no attempt 0, so the first attempt has no previous one.
         let Some(previous) = self.attempt(number.saturating_sub(1)) else {
             let task = self.trace.task_of(self.agent);
-            let whose = match self.agent.index() {
+            let of_agent = match self.agent.index() {
                 0 => String::new(),
                 n => format!(" of agent {}", n + 1),
             };
             let (tool, _) = self.trace.tool_call_of(self.agent);
-            let sentence = format!("It is the first attempt{whose}: {} needs one {tool} call.", task.id);
+            let sentence = format!("It is the first attempt{of_agent}: {} needs one {tool} call.", task.id);
             return self.add_link(at, LinkKind::Decision, "The task", sentence);
         };
 

@@ -20,9 +20,9 @@ pub(super) fn divergence(left: &Trace, right: &Trace) -> Option<Divergence> {
     loop {
         let left_next = left_events.next();
         let right_next = right_events.next();
-        if let Some((left_event, left_form)) = left_next
-            && let Some((right_event, right_form)) = right_next
-            && left_form == right_form
+        if let Some((left_event, left_details)) = left_next
+            && let Some((right_event, right_details)) = right_next
+            && left_details == right_details
             && is_near(left_event.at.since(left_previous_at), right_event.at.since(right_previous_at))
         {
             left_previous_at = left_event.at;
@@ -41,29 +41,30 @@ fn divergence_at_earlier(left: Option<Event>, right: Option<Event>) -> Option<Di
     Some(Divergence { at, one: left.filter(is_simultaneous), other: right.filter(is_simultaneous) })
 }
 
-/// The events of `trace` whose kind was observed in both runs, each with the form in which it is compared.
+/// The events of `trace` whose kind was observed in both runs. Each comes with its `Observable`, a copy that keeps only
+/// the details to compare.
 fn comparable_events(trace: &Trace, other: &Trace) -> impl Iterator<Item = (Event, Observable)> {
     let both_show_service = trace.knows_ledger() && other.knows_ledger();
     let both_show_report = !trace.misses_report() && !other.misses_report();
 
     trace.events().iter().filter_map(move |event| {
-        let exact_form = observable(event, |id| trace.message(id).payload)?;
-        let form = without_unlogged_details(exact_form)?;
-        let is_comparable = match (form.kind, form.arriving_payload) {
+        let all_details = observable(event, |id| trace.message(id).payload)?;
+        let details = without_unlogged_details(all_details)?;
+        let is_comparable = match (details.kind, details.arriving_payload) {
             // Each macro is a pattern for a group of events.
             (ledger_event!() | service_event!(), _)
             | (EventKind::Arrived(_), Some(Payload::Request { .. } | Payload::Lookup { .. })) => both_show_service,
             (EventKind::Reported(_), _) => both_show_report,
             _ => true,
         };
-        is_comparable.then_some((*event, form))
+        is_comparable.then_some((*event, details))
     })
 }
 
 /// Blanks what real logs do not show reliably: scheduled times, arguments and the details of a commit or a success.
 /// `None` if they do not reliably show the event at all.
-const fn without_unlogged_details(mut form: Observable) -> Option<Observable> {
-    match &mut form.kind {
+const fn without_unlogged_details(mut details: Observable) -> Option<Observable> {
+    match &mut details.kind {
         // The client's backoff, and the service beginning or holding a request.
         any_event!(Paused | Resending | Began | Held) => return None,
         // A response only counts on arrival, because few systems log a response that was lost.
@@ -76,7 +77,7 @@ const fn without_unlogged_details(mut form: Observable) -> Option<Observable> {
         }
         _ => {}
     }
-    match form.payload_mut() {
+    match details.payload_mut() {
         Some(Payload::Request { args, .. }) => *args = ArgsId(0),
         Some(Payload::Response { answer: Response::Success { charge, replayed }, .. }) => {
             *charge = None;
@@ -84,7 +85,7 @@ const fn without_unlogged_details(mut form: Observable) -> Option<Observable> {
         }
         _ => {}
     }
-    Some(form)
+    Some(details)
 }
 
 /// Whether two intervals match. Besides the start-up time, they may differ by 5 %, because `import` rounds times.

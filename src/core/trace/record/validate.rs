@@ -38,6 +38,7 @@ impl EventValidator<'_> {
     }
 
     fn check_kind(&self, event: &Event) -> Validation {
+        // An event may name a future time, such as an attempt's deadline or a message's arrival.
         let scheduled_at = event.what.until();
         check_scheduled_time(scheduled_at, event.at)?;
 
@@ -53,8 +54,8 @@ impl EventValidator<'_> {
 
         // Then check its charge, key and task.
         match event.what {
+            // This charge was in the ledger before the run, so the contract must list it.
             EventKind::Stood { charge } => {
-                // A charge from before the run must be one of those that the contract lists.
                 self.check_next_charge(charge)?;
                 check_range("charge", charge.number(), 1..=saturating_u32(self.trace.scenario().contract.ledger.len()))
             }
@@ -72,7 +73,8 @@ impl EventValidator<'_> {
                 }
             }
             EventKind::Replayed { charge, .. } | EventKind::Read { found: charge, .. } => self.check_charge(charge),
-            // These groups of events have nothing more to check.
+            // These events have nothing more to check. `agent_event!` matches events such as a backoff, and
+            // `wire_event!` matches the sending or arrival of a message.
             any_event!(Refused | Began | Held | Failed | ServiceCrashed | Unheard | ReadFailed)
             | any_event!(TimedOut | LookupTimedOut | Reported | Ended)
             | agent_event!()

@@ -4,7 +4,7 @@
 //! charges, and the response is lost. The headline tells of the charge and the loss, and leaves out the arrival.
 
 use super::vocabulary::{DefaultVocabulary, Vocabulary};
-use super::{narrate_attempt_start, unprefixed_sentence, with_agent_prefix};
+use super::{narrate_attempt_start, sentence_without_agent, with_agent_prefix};
 use crate::model::Time;
 use crate::model::text::capital;
 use crate::trace::names::{self, NO_CONNECTION, RefusalKind};
@@ -31,7 +31,7 @@ pub fn headline_in(trace: &Trace, at: Time, vocabulary: &impl Vocabulary) -> Str
         && lost != main_event
     {
         text.push(' ');
-        text.push_str(&with_agent_prefix(trace, lost, unprefixed_sentence(trace, lost), vocabulary));
+        text.push_str(&with_agent_prefix(trace, lost, sentence_without_agent(trace, lost), vocabulary));
     }
     text
 }
@@ -45,6 +45,7 @@ const fn importance(event: &Event) -> u8 {
         EventKind::Arrived(_) => 2,
         EventKind::Sent(_) => 3,
         EventKind::AttemptStarted { .. } => 4,
+        // A response arrives after the agent has stopped waiting for it.
         EventKind::ArrivedToNobody(_) => 5,
         // `Began`: the service starts to process a request. `NothingToRead`: the agent cannot verify.
         EventKind::TimedOut { .. }
@@ -64,8 +65,10 @@ const fn importance(event: &Event) -> u8 {
     }
 }
 
-/// Narrates an event with the names that screens use, such as "conflict" for a 409 and "unavailable" for a 503.
-/// [`sentence`](super::sentence) calls both "refused", and cannot change, because its text is part of the JSON output.
+/// Narrates an event with the names that screens use: "conflict" for a 409, "unavailable" for a 503, and "no
+/// connection" for a refused connection.
+///
+/// [`sentence`](super::sentence) calls all three "refused". Its text is part of the JSON output, and so cannot change.
 pub fn screen_sentence(trace: &Trace, event: &Event) -> String {
     sentence_in(trace, event, &DefaultVocabulary)
 }
@@ -75,13 +78,12 @@ fn sentence_in(trace: &Trace, event: &Event, vocabulary: &impl Vocabulary) -> St
         EventKind::AttemptStarted { attempt, key, times_out_at } => {
             narrate_attempt_start(trace, attempt, key, times_out_at.map(|until| until.since(event.at)), vocabulary)
         }
-        _ => reworded_refusal(trace, event).unwrap_or_else(|| unprefixed_sentence(trace, event)),
+        _ => reworded_refusal(trace, event).unwrap_or_else(|| sentence_without_agent(trace, event)),
     };
     with_agent_prefix(trace, event, text, vocabulary)
 }
 
-/// The sentence for an event that the JSON output calls "refused" and a screen does not: a 409 is a "conflict", and a
-/// refused connection is "no connection". `None` for any other event.
+/// The sentence for a refusal that has a more specific name on screen. `None` for any other event.
 fn reworded_refusal(trace: &Trace, event: &Event) -> Option<String> {
     let message = trace.message(event.what.message()?);
     let request_id = message.answers().unwrap_or(message.id);
@@ -128,6 +130,7 @@ pub fn in_short(trace: &Trace, event: &Event) -> String {
             }
             Payload::LookupFailed { .. } => "has its lookup fail".to_owned(),
             Payload::Response { .. } | Payload::Finding { .. } => "is sent a response".to_owned(),
+            // A notice only reports progress or a cancellation.
             Payload::Notice { .. } => "continues".to_owned(),
         },
         EventKind::Arrived(id) | EventKind::ArrivedToNobody(id) => match trace.message(id).payload {
@@ -165,10 +168,11 @@ pub fn in_short(trace: &Trace, event: &Event) -> String {
         }
         EventKind::Reported(report) => format!("reports {report}"),
         EventKind::NothingToRead { .. } => "cannot verify".to_owned(),
-        EventKind::Remembered if steps::unsent_call(trace, event.agent, event.at).is_some() => {
-            "answers from its record".to_owned()
+        EventKind::Remembered => {
+            // A saved success comes from a pinned key's record or from a cache. Only the record leaves a harness step.
+            let is_from_record = steps::unsent_call(trace, event.agent, event.at).is_some();
+            (if is_from_record { "answers from its record" } else { "uses a cached success" }).to_owned()
         }
-        EventKind::Remembered => "uses a cached success".to_owned(),
         EventKind::Stood { .. } | EventKind::Ended { .. } => "continues".to_owned(),
     }
 }

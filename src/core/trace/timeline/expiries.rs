@@ -32,6 +32,7 @@ impl Expiries {
             return;
         }
 
+        // A request normally arrives before the service acts on it. If the trace shows no such arrival, use `now`.
         let arrived_at = request.arrives_at().unwrap_or(now).min(now);
         let expires_at = arrived_at + retention;
         self.stored_until.insert(key, expires_at);

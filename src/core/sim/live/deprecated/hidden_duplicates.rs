@@ -52,7 +52,7 @@ impl Live {
         // For example, one route has returned two order ids to a task that has only one counted effect.
         let mut ids_by_task_and_route: BTreeMap<_, BTreeSet<u64>> = BTreeMap::new();
         for (call, object_id) in &self.heuristics.object_ids {
-            if let Some(task) = self.task_if_charged(*call) {
+            if let Some(task) = self.already_charged_task(*call) {
                 ids_by_task_and_route.entry((task, self.route(*call))).or_default().insert(*object_id);
             }
         }
@@ -76,20 +76,20 @@ impl Live {
     pub fn mind_new_words(&mut self) {
         let successes = self.heuristics.ended_calls.iter().filter(|ended| ended.has_succeeded);
         let succeeded_tasks: BTreeSet<TaskId> =
-            successes.filter_map(|ended| self.task_if_charged(ended.call)).collect();
+            successes.filter_map(|ended| self.already_charged_task(ended.call)).collect();
 
         // For each route, the number of the call that began its newest task.
         let mut first_call_of_newest_task = BTreeMap::new();
         let mut seen_tasks = BTreeSet::new();
         for call in (1..).take(self.calls()) {
-            let Some(task) = self.task_if_charged(call) else { continue };
+            let Some(task) = self.already_charged_task(call) else { continue };
             if seen_tasks.insert(task) {
                 first_call_of_newest_task.insert(self.route(call), call as usize);
             }
         }
 
         let may_be_retried = self.heuristics.ended_calls.iter().any(|ended| {
-            let Some(task) = self.task_if_charged(ended.call) else { return false };
+            let Some(task) = self.already_charged_task(ended.call) else { return false };
             if succeeded_tasks.contains(&task) {
                 return false;
             }

@@ -1,7 +1,10 @@
 //! Deprecated: guesses which request caused an effect that a real service shows only later.
 //!
-//! For example, a request times out, and so becomes a *candidate*. If the service's count of effects later grows by
-//! one, `made_late` attributes that effect to the request. All these rules are heuristics, kept for compatibility.
+//! The caller counts the service's effects, for example by listing its orders. A *candidate* is a request that may have
+//! an effect which that count does not show yet, such as a request that timed out. If the count later grows by one,
+//! `made_late` credits the new effect to the likeliest candidate.
+//!
+//! All these rules are heuristics, kept for compatibility.
 
 use std::collections::BTreeSet;
 
@@ -31,7 +34,7 @@ pub(super) enum Reason {
     UncountedSuccess,
     /// It succeeded as a repeat of a request that has a charge. The service may have replayed it, or run it again.
     PossibleReplay,
-    /// Nothing points to it, but every effect in a trace needs a request.
+    /// There is no evidence for this request. It is the last resort, because every effect in a trace needs a request.
     Fallback,
 }
 
@@ -63,26 +66,26 @@ impl Live {
         !(self.heuristics.awaiting_count.is_empty() && self.heuristics.possible_replays.is_empty())
     }
 
-    /// Attributes `made` effects that were counted late, giving each task one before any gets two.
+    /// Credits effects that were counted late to the candidates. `made` is the number of new effects.
     ///
-    /// That can hide a duplicate: an effect that goes to task B may really be task A's second. Either of two signs of
-    /// this mistake makes the verdict unknown.
+    /// A task without a charge is preferred. That guess can hide a duplicate, because the effect may really be the
+    /// second charge of another task. If there is a sign of such a mistake, the verdict becomes unknown.
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn made_late(&mut self, made: u32) {
         let Some(fallback) = self.heuristics.fallback else { return };
         let mut credited_tasks = BTreeSet::new();
-        let mut may_hide_duplicate = false;
+        let mut has_doubtful_guess = false;
         for _ in 0..made {
             let candidate = self.take_likeliest_candidate().unwrap_or(fallback);
             if candidate.reason == Reason::Fallback {
                 self.warn(UNEXPLAINED_EFFECT);
             }
-            may_hide_duplicate |= self.is_weak_guess_beside_charged_task(candidate);
+            has_doubtful_guess |= self.may_belong_to_charged_task(candidate);
             self.commit_new_effect(candidate.request, candidate.call);
-            credited_tasks.extend(self.task_if_charged(candidate.call));
+            credited_tasks.extend(self.already_charged_task(candidate.call));
         }
 
-        if may_hide_duplicate || credited_tasks.iter().any(|task| self.other_charged_task_awaits_count(*task)) {
+        if has_doubtful_guess || credited_tasks.iter().any(|task| self.has_charged_rival(*task)) {
             self.mark_unknown_because(TASK_UNCERTAIN);
         }
     }
@@ -96,21 +99,29 @@ impl Live {
         }
     }
 
-    /// The first sign: B gets its first charge although A has one, and B's request was counted as having no effect, or
-    /// is only the fallback.
-    fn is_weak_guess_beside_charged_task(&self, candidate: Candidate) -> bool {
-        let are_only_others_charged = !self.is_task_charged(candidate.call) && !self.charges().is_empty();
-        are_only_others_charged && matches!(candidate.reason, Reason::UncountedSuccess | Reason::Fallback)
+    /// Whether an effect that is about to be credited to `candidate` may really be the second charge of another task.
+    fn may_belong_to_charged_task(&self, candidate: Candidate) -> bool {
+        // The candidate's own task gets a second charge, so the run shows a duplicate anyway.
+        if self.is_task_charged(candidate.call) {
+            return false;
+        }
+        // The first charge of the run cannot be a duplicate.
+        if self.charges().is_empty() {
+            return false;
+        }
+        // Another task has a charge. The guess is doubtful if there is little evidence for the candidate.
+        matches!(candidate.reason, Reason::UncountedSuccess | Reason::Fallback)
     }
 
-    /// The second sign: after B was `credited`, A has a charge and also a request that could have caused the effect.
-    fn other_charged_task_awaits_count(&self, credited: TaskId) -> bool {
+    /// Whether a task other than `credited` has a charge, and also a candidate that still awaits its count. If that
+    /// candidate caused the late effect, the effect is a duplicate.
+    fn has_charged_rival(&self, credited: TaskId) -> bool {
         let mut awaiting_tasks =
-            self.heuristics.awaiting_count.iter().filter_map(|candidate| self.task_if_charged(candidate.call));
+            self.heuristics.awaiting_count.iter().filter_map(|candidate| self.already_charged_task(candidate.call));
         awaiting_tasks.any(|task| task != credited)
     }
 
     fn is_task_charged(&self, call: u32) -> bool {
-        self.task_if_charged(call).is_some()
+        self.already_charged_task(call).is_some()
     }
 }

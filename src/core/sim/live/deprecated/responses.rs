@@ -1,7 +1,14 @@
 //! Deprecated: records a real service's response, and guesses its effects.
 //!
-//! The caller may count the service's effects, for example by listing its orders after each response. Without such a
-//! count, the response is the only evidence. A *call* is a client's request with any copies of it.
+//! The caller may count the service's effects, for example by listing its orders after each response. If the caller
+//! does not count, the response is the only evidence.
+//!
+//! A *late effect* appears in the count only after the response. A *candidate* is a request that may have such an
+//! effect, and its `Reason` says how likely that is. A *call* is a client's request with any copies of it.
+//!
+//! The real service is the *upstream*, and an `UpstreamOutcome` classifies its response. Three outcomes are
+//! *successes*: `Done` had an effect, `New` is certainly not a replay, and `Unclear` does not show what happened. The
+//! other outcomes are `Replayed`, `Refused` and `Failed`. Note that a replay does not count as a success.
 
 use super::late_effects::{Candidate, Reason};
 use crate::sim::live::{Entry, Live, TaskName, UpstreamOutcome};
@@ -12,38 +19,41 @@ const KEY_REPEATED: &str = "A key succeeded twice without a replay marker, so it
 const UNCLEAR: &str = "A repeated response or a redirect does not show whether the request took effect.";
 
 impl Live {
-    /// Records an upstream response and its number of effects (`made`), if known. Returns whether the client gets this
-    /// response instead of an injected one.
+    /// Records an upstream response. Returns whether the client gets this response instead of an injected one.
+    ///
+    /// `made` is the number of effects that the request had, or `None` if that number is unknown. Even a caller that
+    /// counts effects may lack the number for one request.
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn served(&mut self, request: MessageId, made: Option<u32>, outcome: UpstreamOutcome) -> bool {
         let Some(call) = self.end_forwarding(request) else { return false };
-        let has_effect_count = self.heuristics.has_effect_count;
+        let caller_counts_effects = self.heuristics.caller_counts_effects;
         let effects = match made {
             Some(made) => Some(made),
             // A later count can still show the effects, so do not guess.
-            None if has_effect_count => None,
+            None if caller_counts_effects => None,
             None => self.infer_effects(call, outcome),
         };
 
-        let committed = effects.unwrap_or(0);
-        for _ in 0..committed {
+        let known_effects = effects.unwrap_or(0);
+        for _ in 0..known_effects {
             self.commit_new_effect(request, call);
         }
-        if committed == 0 && outcome == UpstreamOutcome::Replayed && self.replays_unseen_effect(call) {
+        if known_effects == 0 && outcome == UpstreamOutcome::Replayed && self.replays_unseen_effect(call) {
             let predates_run = true;
             self.commit_upstream(request, call, predates_run);
             self.warn("The service replayed an earlier response. The earlier effect is counted.");
         }
 
-        // The count may grow later, and that effect must then be attributed to some request.
-        if has_effect_count && let Some(reason) = self.reason_for_late_effect(call, effects, outcome) {
+        // If the count grows later, this request may be the cause.
+        if caller_counts_effects && let Some(reason) = self.reason_for_late_effect(call, effects, outcome) {
             self.heuristics.add_candidate(Candidate { request, call, reason });
         }
-        // If no request has a better reason, a late effect goes to the one that was answered last.
+        // A late effect needs a request even if no candidate is left. The request that was answered last serves as that
+        // fallback, so this request replaces the previous fallback.
         self.heuristics.add_candidate(Candidate { request, call, reason: Reason::Fallback });
 
         let charge = self.charge_for_response(call, effects, outcome);
-        let replayed = committed == 0 && charge.is_some();
+        let replayed = known_effects == 0 && charge.is_some();
         self.send_upstream_response(request, call, outcome.response(charge, replayed))
     }
 
@@ -82,7 +92,7 @@ impl Live {
     fn charge_for_response(&self, call: u32, effects: Option<u32>, outcome: UpstreamOutcome) -> Option<ChargeId> {
         match effects {
             // Neither a count nor the response shows what happened.
-            None if !self.heuristics.has_effect_count => None,
+            None if !self.heuristics.caller_counts_effects => None,
             // `New` rules out a replay of an earlier charge, and the request's own charge has not appeared yet.
             None | Some(0) if outcome == UpstreamOutcome::New => None,
             _ => self.matching_charge(call, outcome),
@@ -96,8 +106,10 @@ impl Live {
         self.charges().iter().rev().find(is_match).map(|entry| entry.charge)
     }
 
-    /// Whether a replay refers to an effect that this run has not seen and will not see, because no call that it
-    /// repeats has a charge or is still at the upstream. For example, the key was first used before the run.
+    /// Whether a replay refers to an effect that this run will never see, as when the key was first used before the
+    /// run.
+    ///
+    /// The run does see the effect if the original call has a charge, or is still being handled by the upstream.
     fn replays_unseen_effect(&self, call: u32) -> bool {
         let charged_calls = self.charges().iter().map(|entry| entry.call);
         !charged_calls.chain(self.forwarded_calls()).any(|other| self.is_repeat(call, other))

@@ -1,4 +1,4 @@
-//! The links (steps) in a chain of causes that explain why the agent retried.
+//! Deprecated: explains why the agent retried. Each reason becomes one *link* in a chain of causes.
 //!
 //! For example, `verify-then-retry` under `late-commit` gets two: "Timed out" for attempt 1, and "Lookup too early",
 //! because request 1 was still in flight when the lookup read the ledger.
@@ -8,7 +8,7 @@
 use super::{Chain, LinkKind};
 use crate::model::Time;
 use crate::model::text::capital;
-use crate::trace::story::unprefixed_sentence;
+use crate::trace::story::sentence_without_agent;
 use crate::trace::world::{Attempt, AttemptEnd, Charge, Lookup, LookupEnd};
 use crate::trace::{EventKind, Message, Payload, Response, Snapshot};
 
@@ -22,11 +22,12 @@ impl<'a> Chain<'a> {
         }
 
         let retried_at = self.attempt(number.saturating_add(1)).map_or(self.committed_at, |next| next.started_at);
+        // A lookup is impossible if the service offers none, or if the agent searches by key and has sent no key.
         let impossible_lookup = self
             .agent_events(attempt.started_at, retried_at)
             .find(|event| event.what == EventKind::NothingToRead { attempt: number });
         if let Some(event) = impossible_lookup {
-            self.add_link(event.at, LinkKind::Decision, "No lookup", unprefixed_sentence(self.trace, event));
+            self.add_link(event.at, LinkKind::Decision, "No lookup", sentence_without_agent(self.trace, event));
         }
 
         // A crash that loses progress restarts the agent, however the attempt ended.

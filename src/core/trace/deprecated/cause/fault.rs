@@ -5,7 +5,7 @@
 
 use super::{Chain, Link, LinkKind};
 use crate::model::{SimDuration, Time};
-use crate::trace::story::unprefixed_sentence;
+use crate::trace::story::sentence_without_agent;
 use crate::trace::world::Attempt;
 use crate::trace::{EventKind, Message, Payload, Response};
 
@@ -46,7 +46,7 @@ impl<'a> Chain<'a> {
         let response = self.response_to(request).filter(|response| response.sent_at <= until);
         let cause = self
             .network_fault(request)
-            .or_else(|| self.network_fault(response?))
+            .or_else(|| response.and_then(|response| self.network_fault(response)))
             .or_else(|| self.service_fault(request, until));
         if let Some(cause) = cause {
             self.links.push(cause);
@@ -79,7 +79,7 @@ impl<'a> Chain<'a> {
             EventKind::Unheard { message: unheard } => unheard == message.id,
             _ => false,
         })?;
-        Some(fault_link(event.at, unprefixed_sentence(self.trace, event)))
+        Some(fault_link(event.at, sentence_without_agent(self.trace, event)))
     }
 
     /// The link for the network fault that hit a message, if any.
@@ -117,7 +117,7 @@ impl<'a> Chain<'a> {
     }
 
     fn describe_redelivery(&self, original: &Message, copy: &Message) -> String {
-        let behind = match (original.arrives_at(), copy.arrives_at()) {
+        let delay_after_original = match (original.arrives_at(), copy.arrives_at()) {
             (Some(original_at), Some(copy_at)) => copy_at.since(original_at),
             _ => SimDuration::ZERO,
         };
@@ -126,7 +126,11 @@ impl<'a> Chain<'a> {
             Some(lease) => format!(": no response came within the lease of {}", lease.human()),
             None => String::new(),
         };
-        format!("redelivers {}, {} after the original{reason}", self.trace.message_label(original.id), behind.human())
+        format!(
+            "redelivers {}, {} after the original{reason}",
+            self.trace.message_label(original.id),
+            delay_after_original.human()
+        )
     }
 
     /// An attempt's requests in sending order, including resends but not copies.
