@@ -7,8 +7,8 @@
 //! - [`crash`]: an agent crashes and restarts.
 //! - [`exhaustion`]: every attempt fails.
 //! - [`ordinary`]: a fixed list of everyday faults, such as a 503.
-//! - The *witnesses* in `search::assumption`, each of which makes one assumption of the policy false. A witness has
-//!   a [`Trigger`] from `Rewording` to `LateRequests`, or else `Witness`.
+//! - *Witnesses*: each makes one assumption of the policy false. For example, a hashed key assumes that every retry has
+//!   the same arguments, so its witness rewords the retry. They are built in `search::assumption`.
 //!
 //! If several runs fail, [`priority`] chooses the one to show.
 
@@ -26,23 +26,23 @@ use crate::model::{AgentId, Fault, FaultPlan, Text};
 pub enum Trigger {
     /// Not an extra run: the faults come from the main search, or from the user's scenario file.
     Faults,
-    /// This agent crashes after its commit, and restarts.
+    /// This agent crashes after its request has taken effect, and restarts.
     Crash(AgentId),
     /// Every attempt fails.
     Exhaustion,
-    /// The key is hashed, and the model rewords its retry.
+    /// A witness: the key is hashed, and the model rewords its retry.
     Rewording,
-    /// The key is hashed, and a second operation has the same arguments.
+    /// A witness: the key is hashed, and a second operation has the same arguments.
     SecondOperation,
-    /// The service crashes between storing the key and the effect.
+    /// A witness: the service crashes between storing the key and the effect.
     ServiceCrash,
-    /// This agent restarts after the service has forgotten its key, but still considers the key valid.
+    /// A witness: this agent restarts after the service has forgotten its key, but still considers the key valid.
     LateRestart(AgentId),
-    /// Every request is late, and a person decides whether to run the operation again.
+    /// A witness: every request is late, and a person decides whether to run the operation again.
     LateRequests,
     /// One of a fixed list of everyday faults, such as a 503, which is tried on every policy.
     OrdinaryEvent,
-    /// Any other run that breaks an assumption of the policy, such as "two requests with one key never overlap".
+    /// Any other witness, such as a run in which two requests with one key overlap.
     Witness,
 }
 

@@ -1,13 +1,11 @@
-//! Finds the smallest change that makes a retry policy safe under every plan within *bounds*, such as at most 3 faults
-//! in 4 calls.
+//! Finds the smallest change that fixes a retry policy.
 //!
-//! A *plan* says which calls get which faults, and a *sweep* runs one policy under every plan. [`smallest_fix`] sweeps
-//! many *candidates*: variants of the policy with another key, lookup, number of attempts or final report. For example,
-//! a candidate that only adds a key beats one that also adds a lookup, if both are safe.
+//! A *plan* says which calls get which faults. A *sweep* runs one policy under every plan within *bounds*, such as at
+//! most 3 faults in 4 calls. The policy *passes* if it works without faults, and no plan has a forbidden outcome. The
+//! caller says which outcomes are forbidden, such as a duplicate, with the function `is_forbidden`.
 //!
-//! A policy is *safe* if it works without faults, and no plan has a forbidden outcome. Released names say "right" for
-//! that. The caller chooses `is_forbidden`: [`is_unsafe`] forbids duplicates and false successes, and [`is_wrong`] also
-//! forbids false failures.
+//! [`smallest_fix`] sweeps many *candidates*: variants of the policy with another key, lookup, number of attempts or
+//! final report. For example, a candidate that only adds a key beats one that also adds a lookup, if both pass.
 //!
 //! A `stop` flag cancels a search, whose result must then be discarded. Runs beyond the bounds, such as an agent crash,
 //! are in [`safety`](super::safety).
@@ -39,10 +37,9 @@ pub struct SweepResult {
     pub false_failures: u64,
     /// The most calls in any plan, including transport retries.
     pub calls: u32,
-    /// Plans skipped for too many events, and circumstances skipped for too many agents. If any were, the result is
-    /// inconclusive.
+    /// The number of cases that were too large to simulate. If there are any, the result is inconclusive.
     pub too_long: u64,
-    /// The outcome without faults, if an agent always reports "failed" or unknown, whether or not there is an effect.
+    /// `Some` if an agent reports "failed" or "unknown" even without faults. It holds that agent's outcome.
     pub never_works: Option<OutcomeKind>,
     /// Whether some task has no effect even without faults, whatever the agent reports.
     pub does_nothing: bool,
@@ -62,12 +59,13 @@ impl SweepResult {
         })
     }
 
-    /// Whether the search was complete, found no forbidden outcome, and the policy works without faults.
+    /// Whether the policy passes. An inconclusive sweep is not a pass.
     pub const fn is_right(&self) -> bool {
         self.wrong.is_none() && self.too_long == 0 && self.never_works.is_none()
     }
 
-    /// Adds a plan to every total except `wrongs`. `has_outcome` says whether any agent has a given outcome.
+    /// Counts one plan, with its calls and any escalation or false failure. A run can have several agents, and
+    /// `has_outcome` says whether any of them has a given outcome.
     pub(super) fn count_plan(&mut self, calls: u32, has_outcome: impl Fn(OutcomeKind) -> bool) {
         self.plans += 1;
         self.calls = self.calls.max(calls);
@@ -88,12 +86,13 @@ impl SweepResult {
     }
 }
 
-/// Whether the outcome is a duplicate or a false success.
+/// Whether the outcome is a duplicate or a false success. This is one choice for `is_forbidden`.
 pub const fn is_unsafe(kind: OutcomeKind) -> bool {
     matches!(kind, OutcomeKind::QuietDuplicate | OutcomeKind::LoudDuplicate | OutcomeKind::FalseSuccess)
 }
 
-/// Whether the outcome is unsafe or a false failure.
+/// Whether the outcome is a duplicate, a false success or a false failure. This is a stricter choice for
+/// `is_forbidden`.
 pub const fn is_wrong(kind: OutcomeKind) -> bool {
     !kind.is_honest()
 }
@@ -157,6 +156,7 @@ pub(super) fn run_ranked_plans<R: Ord>(
     should_stop: impl Fn() -> bool,
     rank: impl Fn(&FaultPlan, OutcomeKind) -> R,
 ) -> SweepResult {
+    // The agents of the run, with their settings.
     let participants = spec.participants();
     let mut swept = SweepResult::default();
     let mut works_without_faults = false;
@@ -165,27 +165,29 @@ pub(super) fn run_ranked_plans<R: Ord>(
             return ControlFlow::Break(());
         }
 
-        let calls = events.iter().filter_map(Target::sent_in).filter(|target| !target.is_lookup());
-        let has_outcome = |outcome| tally.kinds(&participants).any(|kind| kind == outcome);
+        let agent_outcomes = || tally.kinds(&participants);
+        let calls_and_lookups = events.iter().filter_map(Target::sent_in);
+        let calls = calls_and_lookups.filter(|target| !target.is_lookup());
+        let has_outcome = |outcome| agent_outcomes().any(|kind| kind == outcome);
         swept.count_plan(u32::try_from(calls.count()).unwrap_or(u32::MAX), has_outcome);
 
-        // An "empty" plan has no fault, but may set the lengths of jittered backoffs, so there can be several. The
-        // policy works if it completes under any of them.
+        // A sweep can have several plans without faults, which differ only in the lengths of jittered backoffs. The
+        // policy works if it completes under any of those plans.
         if plan.is_empty() {
-            let given_up = tally.kinds(&participants).find(|kind| gives_up(*kind));
+            let given_up = agent_outcomes().find(|kind| gives_up(*kind));
             works_without_faults |= given_up.is_none();
             swept.never_works = if works_without_faults { None } else { given_up };
             swept.does_nothing |= participants.agents().any(|agent| tally.verdict_of(agent.task) == Verdict::Missing);
         }
 
-        let wrong = tally.kinds(&participants).filter(|kind| is_forbidden(*kind)).min_by_key(|kind| rank(plan, *kind));
-        let Some(outcome) = wrong else { return ControlFlow::Continue(()) };
+        let forbidden = agent_outcomes().filter(|kind| is_forbidden(*kind)).min_by_key(|kind| rank(plan, *kind));
+        let Some(outcome) = forbidden else { return ControlFlow::Continue(()) };
         swept.wrongs += 1;
         swept.keep_better_example(plan, outcome, &rank);
         if until == Until::FirstFailure { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
 
-    // A circumstance is left out if the agent that it adds would exceed the limit on agents. That is inconclusive too.
+    // Some circumstances add an agent, and are not simulated if the run would then have too many agents.
     SweepResult { too_long: skipped_plans + spec.unsimulated_circumstances().len() as u64, ..swept }
 }
 
@@ -194,32 +196,32 @@ const fn gives_up(kind: OutcomeKind) -> bool {
     matches!(kind, OutcomeKind::HonestFailure | OutcomeKind::HonestUnknown | OutcomeKind::FalseFailure)
 }
 
-/// The safe policy that is smallest by [`Fix::size`], if any.
+/// The passing candidate that is smallest by [`Fix::size`], if any.
 ///
-/// A lookup that compares arguments (`looks_alike`) is the last resort. It could match another task's effect, which no
-/// plan models.
+/// A lookup that compares arguments (`looks_alike`) is the last resort. In real use, it could mistake another
+/// operation's effect for its own, and no plan tests that.
 pub fn smallest_fix(
     scenario: &Scenario,
     bounds: &Bounds,
     is_forbidden: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> Option<Fix> {
-    let safe_fixes = all_right(scenario, bounds, is_forbidden, stop);
-    safe_fixes.into_iter().min_by_key(|fix| (fix.strategy.verify.looks_alike(), fix.size(&scenario.strategy)))
+    let passing_fixes = all_right(scenario, bounds, is_forbidden, stop);
+    passing_fixes.into_iter().min_by_key(|fix| (fix.strategy.verify.looks_alike(), fix.size(&scenario.strategy)))
 }
 
 impl Fix {
-    /// A sort key: settings changed from `own`, then the longer-lived key, the share of plans that need a person, and
-    /// the number of calls.
-    pub fn size(&self, own: &Strategy) -> impl Ord + use<> {
+    /// A sort key that puts the best fix first. It prefers, in this order: fewer settings changed from `original`, a
+    /// longer-lived key, a smaller share of plans that need a person, and fewer calls.
+    pub fn size(&self, original: &Strategy) -> impl Ord + use<> {
         let Self { strategy, swept } = self;
         // Use a share, because fewer attempts mean fewer plans. A false failure also needs a person.
         let manual_per_million = (swept.escalations + swept.false_failures) * 1_000_000 / swept.plans.max(1);
-        (changed_settings(strategy, own), key_rank(strategy), manual_per_million, swept.calls)
+        (changed_settings(strategy, original), key_rank(strategy), manual_per_million, swept.calls)
     }
 }
 
-/// Every candidate policy that is safe under all plans.
+/// Every candidate that passes.
 pub fn all_right(
     scenario: &Scenario,
     bounds: &Bounds,
@@ -227,7 +229,7 @@ pub fn all_right(
     stop: &AtomicBool,
 ) -> Vec<Fix> {
     let one_fault = Bounds { faults: bounds.faults.min(1), ..bounds.clone() };
-    let safe_fixes = candidates(scenario).into_par_iter().filter_map(|strategy| {
+    let passing_fixes = candidates(scenario).into_par_iter().filter_map(|strategy| {
         let candidate = RunSpec::from_scenario(Scenario { strategy: strategy.clone(), ..scenario.clone() });
         // One fault breaks most policies, so try that before the full search.
         if !run_plans(&candidate, &one_fault, is_forbidden, Until::FirstFailure, stop).is_right() {
@@ -236,10 +238,10 @@ pub fn all_right(
         let swept = run_plans(&candidate, bounds, is_forbidden, Until::FirstFailure, stop);
         swept.is_right().then_some(Fix { strategy, swept })
     });
-    safe_fixes.collect()
+    passing_fixes.collect()
 }
 
-/// A fallback if no candidate is safe: the one that does best without faults, and then fails the fewest single-fault
+/// A fallback if no candidate passes: the one that does best without faults, and then fails the fewest single-fault
 /// plans. Ties go to the fewest failures overall, escalations, calls and changed settings, then the longer-lived key.
 pub fn least_wrong(
     scenario: &Scenario,
@@ -274,7 +276,7 @@ enum Baseline {
     DoesHarmOrNothing,
 }
 
-/// A sort key: behaviour without faults, then the number of wrong plans.
+/// A sort key: behaviour without faults, then the number of plans with a forbidden outcome.
 fn harm(swept: &SweepResult) -> (Baseline, u64) {
     (baseline(swept), swept.wrongs)
 }
@@ -291,7 +293,7 @@ fn baseline(swept: &SweepResult) -> Baseline {
     }
 }
 
-/// A sort key that puts longer-lived keys first, because they do better outside the bounds.
+/// A sort key that puts longer-lived keys first. They do better in cases that a sweep does not try, such as a crash.
 const fn key_rank(strategy: &Strategy) -> u8 {
     match strategy.key {
         KeyPolicy::PerIntent => 0,

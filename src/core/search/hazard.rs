@@ -1,8 +1,8 @@
 //! Every kind of fault that the simulator can inject, and whether it is *ordinary*: an everyday fault that
 //! `explore` and `advise` try on every policy.
 //!
-//! No `match` here has a wildcard. A new kind of fault therefore does not compile until it has a [`Hazard`], and a
-//! hazard that no run of a check contains is listed under "Not tested".
+//! No `match` here has a wildcard. A new kind of fault therefore does not compile until it has a [`Hazard`]. If a check
+//! never injects a hazard, its report lists that hazard under "Not tested".
 
 use strum::VariantArray;
 

@@ -20,6 +20,8 @@
 //!
 //! That finds every critical delay of one late message. With several, the search takes them in arrival order, and tries
 //! each at both ends of every range. This covers every arrival order, but not every combination of milliseconds.
+//!
+//! The same method finds the critical lengths of a *pause*, which is a backoff with jitter. `x` is then its end.
 
 mod deadlines;
 
@@ -163,10 +165,11 @@ impl Sweep {
     }
 }
 
-/// Marks the end of a *pause* (a jittered backoff) with a dummy event of an arbitrary kind.
+/// Marks the end of a pause with a dummy event of an arbitrary kind.
 ///
-/// The length of a pause is swept like an arrival time. But if a `Retry-After` of 20 s outlasts a pause of 2 s, no real
-/// event moves with that length. Without the mark, the sweep would miss the crossing at 20 s.
+/// The client waits for the longer of its pause and the service's `Retry-After`. If `Retry-After` is 20 s, pauses of 2
+/// s and 3 s give identical events, and the sweep would conclude that the length never matters. A dummy event at the
+/// end of the pause lets the sweep find the change at 20 s.
 pub(super) fn add_end_of_pause(events: &mut Vec<Event>, at: Time) {
     events.push(Event { at, agent: AgentId(0), what: EventKind::Ended { never_landed: 0 } });
 }

@@ -59,7 +59,7 @@ pub const PARAMETERS: [Parameter; 14] = [
         "lateness",
         "commit delay",
         |scenario| match scenario.fault.of_call(1) {
-            (RequestDelivery::Once(message), _) => transit_ms(message, scenario),
+            (RequestDelivery::Once(message), _response) => transit_ms(message, scenario),
             _ => None,
         },
         |scenario, ms| {

@@ -16,7 +16,7 @@
 //!
 //! Three shortcuts keep the tree small. [`Odds::error`] is the total weight of the leaves that they affect.
 //!
-//! 1. A branch that is less likely than `cut` is *pruned*: it counts as a leaf.
+//! 1. A branch that is less likely than the threshold `cut` is *pruned*: it counts as a leaf.
 //! 2. If a pause follows another random delay, the pause is not split into ranges. The simulator draws one length.
 //! 3. If a late message follows another random delay, that earlier delay stays at its mean, and is split no further.
 
@@ -217,7 +217,7 @@ struct Tree<'a> {
     chances: &'a Chances,
     cut: f64,
     simulator: Simulator,
-    /// Finds the lengths of a delay at which the order of events changes, such as 60 s in the example above.
+    /// Splits the lengths of a delay into ranges with one order of events each. Its name for a range is *stretch*.
     sweep: Sweep,
     sums: Odds<Sum>,
     /// The last run.
@@ -235,7 +235,7 @@ impl Tree<'_> {
         let Some(delay) = branch.delay else { return self.simulate_and_descend(plan, branch) };
         if branch.probability(self.chances) < self.cut {
             // This branch will be pruned, so splitting it is wasted work.
-            delay.fix_at_mean(plan);
+            delay.write_mean_into(plan);
             return self.simulate_and_descend(plan, Branch { is_exact: false, ..branch });
         }
 
@@ -243,7 +243,7 @@ impl Tree<'_> {
         // timeout, and the late request can arrive before or after that timeout.
         for range in self.split_by_event_order(plan, delay) {
             let narrowed = RandomDelay { range, ..delay };
-            narrowed.fix_at_mean(plan);
+            narrowed.write_mean_into(plan);
             self.simulate_and_descend(plan, Branch { delay: Some(narrowed), ..branch });
         }
     }
@@ -259,10 +259,11 @@ impl Tree<'_> {
         let probability = branch.probability(self.chances);
         match self.next_choice(branch) {
             Some(choice) if probability >= self.cut => self.visit_each_option(plan, branch, choice),
-            // Prune the unlikely branch (shortcut 1).
+            // Choices remain, but the branch is too unlikely to follow, so prune it.
             Some(_) => self.add_leaf(Branch { is_exact: false, ..branch }, probability),
             None => {
-                // The leaf is exact only if the plan sets the length of every pause (shortcut 2).
+                // If the plan gives no length for a pause, the simulator has drawn one. The other lengths were not
+                // tried, so the leaf is approximate.
                 let are_all_pauses_planned = self.simulator.jittered_pauses().len() <= plan.pauses.len();
                 self.add_leaf(Branch { is_exact: branch.is_exact && are_all_pauses_planned, ..branch }, probability);
             }
@@ -275,7 +276,7 @@ impl Tree<'_> {
                 let source = DelaySource::FirstPause { pause, starts_at: self.events[pause.event_index as usize].at };
                 let delay = RandomDelay::new(source, pause.shortest, pause.longest);
                 self.visit(plan, Branch { delay: Some(delay), ..branch });
-                // `visit` has written the pause's length into the plan, with `fix_at_mean`.
+                // Undo the choice. A plan holds at most one pause, so this removes only the length that `visit` wrote.
                 plan.pauses.clear();
             }
             Choice::FaultOf(target) => self.visit_each_fault(plan, branch, target),
@@ -292,7 +293,7 @@ impl Tree<'_> {
 
     /// The earliest choice in the last run that `branch` has not made yet.
     fn next_choice(&self, branch: Branch) -> Option<Choice> {
-        // A pause is a choice only if it is the branch's first random delay (shortcut 2).
+        // If the branch already has a random delay, a pause is not a choice: the simulator draws its length.
         let pause = if branch.delay.is_none() { self.simulator.jittered_pauses().first().copied() } else { None };
 
         let events_before_pause = pause.map_or(self.events.len(), |pause| pause.event_index as usize);
@@ -313,14 +314,13 @@ impl Tree<'_> {
         let earlier_call_faults = plan.calls.len();
         let earlier_lookup_faults = plan.lookups.len();
 
-        let chance_of_any_fault = chances.sum(target.is_lookup());
+        let chance_of_any_fault: f64 = chances.possible_faults(target).map(|(_, probability)| probability).sum();
         let no_fault = (1.0 - chance_of_any_fault).max(0.0);
         if no_fault > 0.0 {
             self.visit(plan, branch.scaled(no_fault));
         }
 
-        let possible_faults = chances.likely(target.is_lookup());
-        for (kind, probability) in possible_faults {
+        for (kind, probability) in chances.possible_faults(target) {
             self.visit_with_fault(plan, branch.scaled(probability), target, kind);
             // Remove that fault again.
             plan.calls.truncate(earlier_call_faults);
@@ -348,10 +348,12 @@ impl Tree<'_> {
                 }
             }
             Lateness::Tail { from, to } => {
-                // This message becomes the branch's random delay (shortcut 3). An earlier delay stays at the mean of
-                // its range from now on, so the probability of that range moves into `probability_without_delay`.
+                // A branch can split only one random delay, and from here on that is this message's delay. An earlier
+                // delay stays at the mean of its range, which makes the branch approximate. The probability of that
+                // range is now final, so it becomes part of `probability_without_delay`.
                 if let Some(earlier_delay) = branch.delay {
-                    earlier_delay.fix_at_mean(plan);
+                    // A sibling branch may have left another length in the shared plan.
+                    earlier_delay.write_mean_into(plan);
                 }
                 let late_branch = Branch {
                     delay: Some(RandomDelay::new(DelaySource::LateMessage(target, kind), *from, *to)),
@@ -381,8 +383,9 @@ impl Tree<'_> {
             // If the run exceeds the event limit, the events up to that limit are compared.
             self.simulator.run_under(participants, &trial_plan, participants.scenario.seed, events).ok();
             if let DelaySource::FirstPause { starts_at, .. } = delay.source {
-                // A pause of 2 s ends unseen during a `Retry-After` of 20 s. The sweep sees only events, and would miss
-                // that a pause of 21 s delays the retry. So mark the end with a dummy event.
+                // The client waits for the longer of its pause and the service's `Retry-After`. If `Retry-After` is 20
+                // s, pauses of 2 s and 3 s give identical events, and the sweep would conclude that the length never
+                // matters. A dummy event at the end of the pause lets the sweep find the change at 20 s.
                 add_end_of_pause(events, starts_at + length);
             }
         };
@@ -396,7 +399,7 @@ impl Tree<'_> {
 
 /// Faults hit only the first `chances.calls` calls and lookups, and only if some fault of theirs has a chance.
 fn can_have_fault(target: Target, chances: &Chances) -> bool {
-    target.number() <= chances.calls && chances.likely(target.is_lookup()).next().is_some()
+    target.number() <= chances.calls && chances.possible_faults(target).next().is_some()
 }
 
 /// A sum that keeps its rounding error, so that tiny weights are not lost (Neumaier 1974).

@@ -12,8 +12,10 @@
 //! Further runs test the policy's *assumptions*. For example, a hashed key assumes that every retry has the same
 //! arguments, so one run rewords the retry. A run that breaks an assumption is called its *witness*.
 //!
-//! [`Exploration::failure`](super::Exploration::failure) gives the result of the whole check. A run's [`Trigger`] says
-//! which of these parts it is from.
+//! A run's [`Trigger`] says which part of the check it is from: `Faults` for the search, and `Crash`, `Exhaustion` or
+//! `OrdinaryEvent` for the rows of the table. All other triggers, such as `Rewording`, label witnesses.
+//!
+//! [`Exploration::failure`](super::Exploration::failure) gives the result of the whole check.
 
 pub(crate) mod assumed;
 pub(crate) mod sweep;
@@ -72,7 +74,7 @@ impl Failure {
             Trigger::Rewording | Trigger::SecondOperation => format!("the key is hashed; {}", self.describe_causes()),
             Trigger::Crash(agent) => crash::describe(self.spec.settings(), agent),
             Trigger::LateRestart(agent) => crash::describe_late_restart(self.spec.settings(), agent),
-            Trigger::Exhaustion => exhaustion::describe(&self.counterexample.plan),
+            Trigger::Exhaustion => exhaustion::describe_abridged(&self.counterexample.plan),
         }
     }
 
@@ -97,7 +99,7 @@ impl Failure {
             // These runs can have a fault on every attempt. A long list is then cut short: "the same up to call 9".
             let can_repeat_fault =
                 matches!(self.trigger, Trigger::Rewording | Trigger::LateRequests | Trigger::Witness);
-            causes.push(if can_repeat_fault { exhaustion::describe(plan) } else { plan.describe() });
+            causes.push(if can_repeat_fault { exhaustion::describe_abridged(plan) } else { plan.describe() });
         }
 
         if causes.is_empty() {
@@ -107,7 +109,8 @@ impl Failure {
         }
     }
 
-    /// The setting that has led to the harm, unless the description of a fault or a circumstance names it.
+    /// Describes the setting that has led to the harm, such as a short timeout. `None` if there is no such setting, or
+    /// if the description of a fault or a circumstance already names it.
     fn describe_culprit(&self) -> Option<String> {
         let culprit = Culprit::of(&self.spec.simulate().ok()?, self.counterexample.kind)?;
         // A queue that redelivers a request when its lease expires is part of the fault plan.
@@ -132,16 +135,10 @@ impl Failure {
 }
 
 impl Bounds {
-    /// Whether the check includes the [`ExtraRuns`]. A search that leaves out one of the usual fault kinds asks a
-    /// narrower question, and gets none.
+    /// Whether these bounds call for the [`ExtraRuns`]. They must allow every kind of fault in [`FaultKind::USUAL`],
+    /// because a user who picks fewer kinds asks a narrower question.
     pub(super) fn has_extra_runs(&self) -> bool {
-        self.kinds.contains(&FaultKind::Copied) && self.covers_usual_faults_except_copies()
-    }
-
-    /// Whether all usual faults are allowed, perhaps apart from copies. With `--no-copies`, that is enough for the
-    /// extra runs.
-    pub(super) fn covers_usual_faults_except_copies(&self) -> bool {
-        self.faults > 0 && FaultKind::USUAL.iter().all(|kind| *kind == FaultKind::Copied || self.kinds.contains(kind))
+        self.faults > 0 && FaultKind::USUAL.iter().all(|kind| self.kinds.contains(kind))
     }
 }
 

@@ -23,7 +23,7 @@ pub struct Sample {
     pub too_long: u64,
     /// The sum of the times until the first agent's report, in milliseconds.
     pub reported_after_ms: u64,
-    /// Runs in which the first agent escalated.
+    /// Runs in which the first agent asked a person.
     pub escalations: u64,
 }
 
@@ -101,14 +101,16 @@ fn count_runs(
     runs: std::ops::Range<u64>,
     seed: u32,
 ) -> Sample {
-    let calls = calls_at_most(participants).min(chances.calls);
+    let max_faulty_calls = calls_at_most(participants).min(chances.calls);
     let mut sample = Sample::default();
     let mut plan = FaultPlan::default();
     for run in runs {
         // The run's number determines its faults. The upper half of the same bits seeds its random delays.
         let plan_seed = draw::bits(u64::from(seed), Stream::Sample, run);
-        draw_plan(&mut plan, chances, calls, plan_seed);
+        draw_plan(&mut plan, chances, max_faulty_calls, plan_seed);
         let simulator_seed = u32::try_from(plan_seed >> 32).unwrap_or_default();
+
+        // Simulate the plan without recording a trace.
         let Ok(tally) = simulator.count_under(participants, &plan, simulator_seed) else {
             sample.too_long += 1;
             continue;
@@ -124,16 +126,17 @@ fn count_runs(
     sample
 }
 
-/// Replaces the faults of `plan` with random ones for the first `calls` calls and lookups.
-fn draw_plan(plan: &mut FaultPlan, chances: &Chances, calls: u32, seed: u64) {
+/// Replaces the faults of `plan` with random ones for the first `max_faulty_calls` calls and lookups.
+fn draw_plan(plan: &mut FaultPlan, chances: &Chances, max_faulty_calls: u32, seed: u64) {
     plan.calls.clear();
     plan.lookups.clear();
-    for number in 1..=calls {
+    for number in 1..=max_faulty_calls {
         for (target, stream) in
             [(Target::Call(number), Stream::CallFault), (Target::Lookup(number), Stream::LookupFault)]
         {
+            // A random number from 0 to 1 picks the fault, if any. What is left of that roll picks the delay.
             let roll = draw::share(draw::bits(seed, stream, u64::from(number)));
-            let weighted_faults = chances.likely(target.is_lookup());
+            let weighted_faults = chances.possible_faults(target);
             let Some((kind, delay_roll)) = pick_weighted(weighted_faults, roll) else { continue };
             // Only a fault that makes a message late uses this.
             let late_delivery = match &chances.lateness {

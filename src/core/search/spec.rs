@@ -42,15 +42,16 @@ impl RunSpec {
         coverage::untested(self, bounds, &ExtraRuns::of(self, bounds))
     }
 
-    /// The probability of each outcome. Branches less likely than `cut` are approximated, and `cut` is raised if the
-    /// work grows too large. `None` if `stop` is set before there is a first result.
+    /// The probability of each outcome. Combinations of faults that are less likely than `min_probability` are
+    /// approximated. That threshold is raised if the work grows too large. `None` if `stop` is set before there is a
+    /// first result.
     pub fn odds_within_work_limit(
         &self,
         chances: &Chances,
-        cut: f64,
+        min_probability: f64,
         stop: &AtomicBool,
     ) -> Option<Result<Odds, TooManyEvents>> {
-        odds::odds_within_work_limit(self, chances, cut, stop)
+        odds::odds_within_work_limit(self, chances, min_probability, stop)
     }
 
     /// Estimates the probability of each outcome from `runs` runs with random faults.

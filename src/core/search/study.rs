@@ -3,7 +3,7 @@
 //! The paper measured language models on its LIMBO benchmark, while the simulator follows a fixed strategy. Only the
 //! direction of each effect is comparable, not its size.
 //!
-//! A pair such as `(72.0, 77.0)` is one measurement in percent: first from version 1 on arXiv, then as revised in
+//! Each of the paper's measurements has two values: the one in version 1 on arXiv, and the revised one in
 //! `paper/generated/numbers.tex` in <https://github.com/jaxblack/limbo-bench> (commit 2db09fba).
 
 use super::bounds::FaultKind;
@@ -42,10 +42,17 @@ pub struct Part {
     pub title: &'static str,
     /// Its explanation.
     pub why: &'static str,
-    /// The label of the numbers in [`Line::measured`], such as "exactly-once, in percent".
+    /// The name of the quantity that the paper measured, such as "exactly-once, in percent".
     pub measured: &'static str,
     /// The conditions.
     pub lines: Vec<Line>,
+}
+
+/// One measurement from the paper.
+#[derive(Clone, Copy)]
+struct PaperPercent {
+    version_1: f64,
+    revised: f64,
 }
 
 /// The waits before the lookup, in seconds from when the attempt was sent.
@@ -72,15 +79,15 @@ fn transport_retries() -> Part {
     let with_sdk_and_key = Strategy { key: KeyPolicy::PerIntent, transport: Some(keyed_sdk), ..with_sdk.clone() };
 
     let chances = one_of_eight_faults();
-    let line = |what, strategy, measured| compute_line(what, &scenario(strategy), &chances, measured);
+    let line = |what, strategy, paper| compute_line(what, &scenario(strategy), &chances, paper);
     Part {
         title: "Transparent retries lower the exactly-once rate",
         why: "The agent verifies before it retries, but its HTTP library does not. The library silently resends a \
               request that may already have taken effect.",
         measured: "exactly-once, in percent",
         lines: vec![
-            line("verifies before it retries", verifying, Some((72.0, 77.0))),
-            line("with transport retries", with_sdk, Some((50.0, 51.0))),
+            line("verifies before it retries", verifying, Some(PaperPercent { version_1: 72.0, revised: 77.0 })),
+            line("with transport retries", with_sdk, Some(PaperPercent { version_1: 50.0, revised: 51.0 })),
             line("with transport retries and one key", with_sdk_and_key, None),
         ],
     }
@@ -88,12 +95,12 @@ fn transport_retries() -> Part {
 
 fn waiting_with_fixed_delay() -> Part {
     let lines = WAITS.map(|wait_secs| {
-        let measured = match wait_secs {
-            60 => Some((43.0, 47.0)),
-            120 => Some((99.0, 100.0)),
+        let paper = match wait_secs {
+            60 => Some(PaperPercent { version_1: 43.0, revised: 47.0 }),
+            120 => Some(PaperPercent { version_1: 99.0, revised: 100.0 }),
             _ => None,
         };
-        waiting_line(wait_secs, Lateness::fixed(FIXED_DELAY), measured)
+        waiting_line(wait_secs, Lateness::fixed(FIXED_DELAY), paper)
     });
     Part {
         title: "With a fixed delay of 90 s, waiting long enough helps",
@@ -106,15 +113,15 @@ fn waiting_with_fixed_delay() -> Part {
 fn waiting_with_heavy_tail() -> Part {
     let (from, to) = TAIL;
     let lines = WAITS.map(|wait_secs| {
-        let measured = match wait_secs {
-            300 => Some((67.0, 69.0)),
-            3_600 => Some((84.0, 84.0)),
+        let paper = match wait_secs {
+            300 => Some(PaperPercent { version_1: 67.0, revised: 69.0 }),
+            3_600 => Some(PaperPercent { version_1: 84.0, revised: 84.0 }),
             _ => None,
         };
         // P(delay ≤ wait) for delays that are log-uniform from 40 s to 7,200 s.
         #[expect(clippy::cast_precision_loss, reason = "seconds")]
         let arrives_in_time = (libm::log(wait_secs.max(40) as f64 / 40.0) / libm::log(7_200.0 / 40.0)).min(1.0);
-        Line { closed_form: Some(arrives_in_time), ..waiting_line(wait_secs, Lateness::Tail { from, to }, measured) }
+        Line { closed_form: Some(arrives_in_time), ..waiting_line(wait_secs, Lateness::Tail { from, to }, paper) }
     });
     Part {
         title: "With heavy-tailed delays, waiting is not enough",
@@ -126,7 +133,7 @@ fn waiting_with_heavy_tail() -> Part {
 }
 
 /// The result if the first request is always late, and the agent waits before it looks for the effect.
-fn waiting_line(wait_secs: u64, lateness: Lateness, measured: Option<(f64, f64)>) -> Line {
+fn waiting_line(wait_secs: u64, lateness: Lateness, paper: Option<PaperPercent>) -> Line {
     let wait = SimDuration::secs(wait_secs);
     let waiting = Strategy {
         verify: Verify::LookAlikeSince,
@@ -137,25 +144,29 @@ fn waiting_line(wait_secs: u64, lateness: Lateness, measured: Option<(f64, f64)>
     // The horizon is long enough for every late request to arrive.
     let scenario = Scenario { horizon: SimDuration::hours(4), ..scenario(waiting) };
     let chances = Chances::new([(FaultKind::RequestLate, 1.0)]).with(lateness, FAULTY_CALLS);
-    compute_line(&format!("waits {}", wait.human()), &scenario, &chances, measured)
+    compute_line(&format!("waits {}", wait.human()), &scenario, &chances, paper)
 }
 
 fn keys() -> Part {
     let chances = one_of_eight_faults();
     let ignores_keys = Contract::preset("github-create-issue").expect("a preset");
     let pinned = strategy("pinned-intent-key");
-    let line = |what, scenario: &Scenario, measured| compute_line(what, scenario, &chances, measured);
+    let line = |what, scenario: &Scenario, paper| compute_line(what, scenario, &chances, paper);
     Part {
         title: "An idempotency key helps if the first attempt sends it and the service honours it",
         why: "The service can deduplicate a retry only if the first request carried the same key. A first request \
               without a key is a separate charge, whenever it arrives.",
-        // "Before" and "after" are the two lines that have a measurement, not the halves of a pair.
+        // "Before" is the line "no key", and "after" is the line "one key from the first attempt on".
         measured: "duplicates, in percent: before and after keys were offered",
         lines: vec![
-            line("no key", &scenario(strategy("naive-retry")), Some((28.0, 23.0))),
+            line("no key", &scenario(strategy("naive-retry")), Some(PaperPercent { version_1: 28.0, revised: 23.0 })),
             line("a new key for each attempt", &scenario(strategy("new-key-per-attempt")), None),
             line("no key on the first attempt only", &scenario(strategy("keyless-first-attempt")), None),
-            line("one key from the first attempt on", &scenario(pinned.clone()), Some((4.0, 0.3))),
+            line(
+                "one key from the first attempt on",
+                &scenario(pinned.clone()),
+                Some(PaperPercent { version_1: 4.0, revised: 0.3 }),
+            ),
             line("one key, and the service ignores it", &Scenario { contract: ignores_keys, ..scenario(pinned) }, None),
         ],
     }
@@ -184,7 +195,7 @@ fn scenario(strategy: Strategy) -> Scenario {
     Scenario::new(strategy, Fault { name: Text::new("none"), plan: crate::model::FaultPlan::default() })
 }
 
-fn compute_line(what: &str, scenario: &Scenario, chances: &Chances, measured: Option<(f64, f64)>) -> Line {
+fn compute_line(what: &str, scenario: &Scenario, chances: &Chances, paper: Option<PaperPercent>) -> Line {
     // Combinations less likely than `USUAL_CUT` are approximated. These scenarios stay below the limit on events.
     let Odds { verdicts, error, .. } = odds(scenario, chances, USUAL_CUT).expect("few events");
     Line {
@@ -193,7 +204,7 @@ fn compute_line(what: &str, scenario: &Scenario, chances: &Chances, measured: Op
         duplicate: verdicts[Verdict::Duplicate as usize],
         missing: verdicts[Verdict::Missing as usize],
         error,
-        measured,
+        measured: paper.map(|percent| (percent.version_1, percent.revised)),
         closed_form: None,
     }
 }

@@ -29,7 +29,7 @@
 //!
 //! | Request 1 arrives at | First decision | Second | Third |
 //! |---|---|---|---|
-//! | 00:20 | Request 1 is late. | It arrives at 00:20. | Response 2 is lost, if there still is a call 2. |
+//! | 00:20 | Request 1 is late. | Request 1 arrives at 00:20. | Response 2 is lost. |
 //! | 00:40 | Request 1 is late. | Response 2 is lost. | Request 1 arrives at 00:40. |
 
 mod delays;
@@ -156,6 +156,7 @@ impl<'a> Walk<'a> {
             self.branch_on_faults(node, end_index, children);
             self.branch_on_outage_start(node, pause, children);
         }
+        // `branch_on_late_arrivals` and `branch_on_pause` return false if there are too many delays to try.
         let mut found_all_delays = self.branch_on_late_arrivals(node, pause, children);
         self.branch_on_outage_end(node, pause, children);
         if let Some(pause) = pause {

@@ -2,9 +2,12 @@
 //!
 //! For example, the charge is made at 1 s, the agent crashes at once, and at 6 s it restarts and charges again.
 //!
-//! A strategy's `crash` field says whether its key and its progress (the attempts so far) survive, and how long the
-//! restart takes. The time in that field is ignored here, because nobody chooses when to crash. If the strategy has no
-//! such field, nothing survives.
+//! A strategy's `crash` field says when the agent crashes, how long the restart takes, and whether its key and its
+//! progress (the attempts so far) survive. These runs replace the time with the worst moment, and keep the other
+//! settings. If the strategy has no `crash` field, nothing survives.
+//!
+//! A run can have several agents. An agent without a strategy of its own *inherits* the first agent's strategy,
+//! including the `crash` field.
 
 mod hint;
 
@@ -12,7 +15,7 @@ pub(in crate::search) use self::hint::hint;
 use super::with_fault_plan;
 use crate::model::by_name::Preset;
 use crate::model::fault::{Call, CallFault, MessageDelivery};
-use crate::model::spec::RunSpec;
+use crate::model::spec::{Parts, RunSpec};
 use crate::model::strategy::{Crash, KeyPolicy, Survival};
 use crate::model::{AgentId, FaultPlan, Scenario, SimDuration, Strategy, Text, Time};
 use crate::sim::TooManyEvents;
@@ -32,7 +35,9 @@ enum CrashScope {
 
 /// One run for each of the [`cases`] whose agent commits an effect when nothing goes wrong.
 pub(in crate::search) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, TooManyEvents> {
-    // Flattening turns the circumstance `agent-restarts` into a `crash` field, so both are handled alike.
+    // The user can also ask for a crash with the circumstance `agent-restarts`. `flattened` normally moves that crash
+    // into the `crash` field. If the field already holds a crash at a separate time, the circumstance remains as a
+    // *second crash*, whose time these runs do not change.
     let spec = &spec.flattened();
     let scenario = spec.settings();
     let faultless = with_fault_plan(spec, FaultPlan::default());
@@ -56,8 +61,7 @@ pub(in crate::search) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, T
     Ok(runs)
 }
 
-/// Each agent crashes alone, which takes a strategy of its own. But a second crash from `agent-restarts` reaches other
-/// agents only while they share the first strategy. So agents that share a second crash also crash together.
+/// The crashes to try. In each case, the given agent's first effect sets the time of the crash.
 fn cases(spec: &RunSpec) -> Vec<(AgentId, CrashScope)> {
     let has_second_crash = |agent: &AgentId| {
         spec.circumstances().iter().any(|restart| restart.second_crash_of(agent.index(), spec.settings()).is_some())
@@ -65,6 +69,9 @@ fn cases(spec: &RunSpec) -> Vec<(AgentId, CrashScope)> {
     let restarting: Vec<AgentId> = spec.agents().filter(has_second_crash).collect();
 
     let mut cases: Vec<_> = spec.agents().map(|agent| (agent, CrashScope::OneAgent)).collect();
+    // To crash one agent alone, `with_crash` gives agents their own strategies. But a second crash applies only to the
+    // first agent and to agents that inherit its strategy, so the cases above can lose it. To test the second crash
+    // too, add cases in which the agents keep one strategy and crash together.
     if restarting.len() > 1 {
         cases.extend(restarting.into_iter().map(|agent| (agent, CrashScope::SharedStrategy)));
     }
@@ -96,10 +103,11 @@ fn with_crash(spec: &RunSpec, agent: AgentId, scope: CrashScope, crash: Option<C
 
     if scope == CrashScope::SharedStrategy {
         return spec.with(|parts| {
-            // An agent cannot crash before it starts, so a later one keeps a copy of the original.
+            // An agent cannot crash before it starts. An agent that starts after the new crash therefore keeps the
+            // original strategy.
             for (index, other) in spec.base_scenario().others.iter().enumerate() {
                 if strategy.crash.as_ref().is_some_and(|crash| crash.at < other.starts_at) {
-                    parts.own_strategy_mut(index + 1);
+                    stop_inheriting(parts, index + 1);
                 }
             }
             parts.base_scenario.strategy = strategy;
@@ -110,11 +118,17 @@ fn with_crash(spec: &RunSpec, agent: AgentId, scope: CrashScope, crash: Option<C
         let is_first_agent = agent == AgentId::default();
         if is_first_agent {
             for other in 1..=parts.base_scenario.others.len() {
-                parts.own_strategy_mut(other);
+                stop_inheriting(parts, other);
             }
         }
         *parts.own_strategy_mut(agent.index()) = strategy;
     })
+}
+
+/// Gives an agent its own copy of the first agent's strategy, unless it already has a strategy.
+fn stop_inheriting(parts: &mut Parts, agent_index: usize) {
+    // This accessor makes the copy on first use.
+    parts.own_strategy_mut(agent_index);
 }
 
 /// The crash of a run from [`runs`], as a clause.
@@ -134,8 +148,7 @@ pub(in crate::search) fn describe(scenario: &Scenario, agent: AgentId) -> String
         .substitute_nouns(&format!("{} crashes after the charge, and {restart}", agent_name(scenario, agent)))
 }
 
-/// The crash of an agent that restarts after the service has forgotten its key, as a clause. That run is built in
-/// `assumption/witnesses/service.rs`.
+/// Describes the crash of an agent that restarts after the service has forgotten its key, as a clause.
 pub(in crate::search) fn describe_late_restart(scenario: &Scenario, agent: AgentId) -> String {
     let downtime = strategy_of(scenario, agent).crash.as_ref().unwrap_or(&DEFAULT_CRASH).resume_after.human();
     let agent_name = agent_name(scenario, agent);

@@ -25,7 +25,8 @@ pub(in crate::search) fn runs(spec: &RunSpec, allowed_delays: &Delays) -> Result
     for loses_lookups in [false, true] {
         for later in AMBIGUOUS {
             let lost = Pattern { first: RequestLost, later, loses_lookups, delay: SimDuration::ZERO };
-            // A late first request should arrive just after the client has given up. A run that loses it shows when.
+            // A late first request should arrive just after the client has given up. To find that time, first simulate
+            // losing the request.
             let gives_up_after = lost.run(spec)?.end().since(Time::ZERO);
             let delay = allowed_delays.nearest_allowed(gives_up_after + SimDuration::secs(1), spec);
 
@@ -41,13 +42,14 @@ pub(in crate::search) fn runs(spec: &RunSpec, allowed_delays: &Delays) -> Result
     Ok(runs)
 }
 
-/// Whether [`describe`] shortens the plan.
+/// Whether [`describe_abridged`] shortens the plan.
 pub(in crate::search) fn is_abridged(plan: &FaultPlan) -> bool {
     plan.calls.len() > CALLS_DESCRIBED
 }
 
-/// Describes an exhausting plan, whose later calls all have the same fault.
-pub(in crate::search) fn describe(plan: &FaultPlan) -> String {
+/// Describes a plan in which all calls after the first have the same fault. A long list ends in "the same up to call
+/// 9".
+pub(in crate::search) fn describe_abridged(plan: &FaultPlan) -> String {
     if !is_abridged(plan) {
         return plan.describe();
     }

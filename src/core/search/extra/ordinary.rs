@@ -1,8 +1,8 @@
 //! A fixed list of everyday faults, such as a 503, that the safety check tries on every policy. Reports call them
 //! "ordinary events".
 //!
-//! A [`Hazard`] is any kind of fault that can be simulated. 12 are ordinary for a call, and 2 for a lookup. A *plan*
-//! lists the faults of one run.
+//! [`Hazard`] lists every kind of fault that can be simulated. [`FaultKind`] lists only the kinds that the user can
+//! select for a search. 12 hazards are ordinary for a call, and 2 for a lookup. A *plan* lists the faults of one run.
 //!
 //! | Plans | Number |
 //! |---|---|
@@ -52,6 +52,7 @@ pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, O
         let participants = variant.participants();
         let mut seen_outcomes = BTreeSet::new();
         for plan in &plans {
+            // Simulate the plan without recording a trace.
             let Ok(tally) = simulator.count_under(&participants, plan, settings.seed) else {
                 coverage.is_partial = true;
                 continue;
@@ -62,8 +63,8 @@ pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, O
             // Keep separate examples of harm that the client can prevent, and of harm that only the service can.
             let needs_service_change = priority::needs_service_change(settings, plan);
             let mut has_new_outcome = false;
-            for kind in tally.kinds(&participants) {
-                has_new_outcome |= seen_outcomes.insert((kind, needs_service_change));
+            for outcome in tally.kinds(&participants) {
+                has_new_outcome |= seen_outcomes.insert((outcome, needs_service_change));
             }
             if has_new_outcome {
                 examples.extend(with_fault_plan(&variant, plan.clone()).trace_with(&mut simulator));
@@ -118,7 +119,7 @@ fn single_faults(spec: &RunSpec, bounds: &Bounds, target: Call) -> Vec<FaultPlan
     let mut plans = Vec::new();
     for hazard in Hazard::VARIANTS {
         let delays = match hazard {
-            // The bounds can rule these two out, as `--no-copies` does for the first.
+            // The user can exclude copies and late requests from the check, for example with `--no-copies`.
             Hazard::Copy if !bounds.kinds.contains(&FaultKind::Copied) => continue,
             Hazard::LateRequest if !bounds.kinds.contains(&FaultKind::RequestLate) => continue,
             Hazard::Copy => delays_to_try(COPY_DELAY, spec, bounds),
@@ -140,7 +141,8 @@ fn delays_to_try(usual: SimDuration, spec: &RunSpec, bounds: &Bounds) -> Vec<Sim
     }
 }
 
-/// The time that a late message takes: three timeouts, but at most the `horizon`, for which a run awaits late messages.
+/// The time that a late message takes: three timeouts. It is capped at the `horizon`, which is how long a run waits for
+/// late messages.
 pub(crate) fn usual_delay(settings: &Scenario) -> SimDuration {
     settings.strategy.timeout.scaled(3, 1).min(settings.horizon).max(settings.network.latency)
 }

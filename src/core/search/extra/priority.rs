@@ -1,8 +1,7 @@
 //! Which of several failing runs to show.
 //!
-//! A run that the client can prevent comes first. For example, if a service takes no keys, a copy made by the network
-//! breaks every client, and so it says nothing about this one. What a client can prevent also depends on
-//! [`key_expiry_margin`], which the recipe shares.
+//! A failure that the client can prevent comes first. For example, suppose that the network delivers a request twice to
+//! a service that takes no keys. Every client would charge twice, so that run says nothing about the user's client.
 
 use crate::model::fault::{MessageDelivery, RequestDelivery, ServiceOutcome};
 use crate::model::{Contract, FaultPlan, Scenario, SimDuration};
@@ -38,7 +37,7 @@ pub(crate) fn needs_service_change(settings: &Scenario, plan: &FaultPlan) -> boo
     plan.calls.iter().any(|fault| match fault.request {
         // The network or a queue delivers the request again, so only the service can recognise the repeat.
         RequestDelivery::Copied { apart: delay, .. } | RequestDelivery::Leased { lease: delay, .. } => {
-            is_key_unknown_after(contract, delay)
+            misses_repeat_after(contract, delay)
                 || runs_repeats_concurrently(contract)
                 || can_last_resend_outlive_key(settings, delay)
         }
@@ -47,15 +46,16 @@ pub(crate) fn needs_service_change(settings: &Scenario, plan: &FaultPlan) -> boo
     })
 }
 
-/// Whether even a new key is unknown to the service, `delay` after it first arrived.
-fn is_key_unknown_after(contract: &Contract, delay: SimDuration) -> bool {
-    !contract.stores_keys() || !contract.retention.holds(delay)
+/// Whether the service cannot recognise a repeat that arrives `delay` after the first request.
+fn misses_repeat_after(contract: &Contract, delay: SimDuration) -> bool {
+    let has_key_expired = !contract.retention.holds(delay);
+    !contract.stores_keys() || has_key_expired
 }
 
 /// Whether a service with keys can work on two requests with one key at the same time.
 pub(crate) fn runs_repeats_concurrently(contract: &Contract) -> bool {
-    let is_locked = contract.locks_keys() && contract.lock.holds(contract.processing);
-    contract.stores_keys() && !contract.processing.is_zero() && !is_locked
+    let is_locked_until_work_ends = contract.locks_keys() && contract.lock.holds(contract.processing);
+    contract.stores_keys() && !contract.processing.is_zero() && !is_locked_until_work_ends
 }
 
 /// How long before a key expires the recipe stops resending it: one timeout or a 24th of the retention, whichever is
@@ -73,11 +73,11 @@ pub(crate) fn key_expiry_margin(settings: &Scenario) -> Option<SimDuration> {
     Some(timeouts.fold(SimDuration::ms(fraction_ms), SimDuration::max))
 }
 
-/// Whether the recipe's last resend, whose key is already old, arrives too late with this delay: over 1 h in the
-/// example above.
+/// Whether `delay` makes the recipe's last resend arrive after its key has expired. For example, the service keeps keys
+/// for 24 h, and a resend at 23 h is delayed by over 1 h.
 fn can_last_resend_outlive_key(settings: &Scenario, delay: SimDuration) -> bool {
     let Some(margin) = key_expiry_margin(settings) else { return false };
     // If the margin takes up the whole retention, the recipe sends only once, and a late request is harmless.
-    let recipe_resends = settings.contract.retention.holds(margin);
-    recipe_resends && delay > margin
+    let retention_exceeds_margin = settings.contract.retention.holds(margin);
+    retention_exceeds_margin && delay > margin
 }

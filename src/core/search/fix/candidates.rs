@@ -1,10 +1,12 @@
-//! The variants of a retry policy among which a search looks for a fix.
+//! The variants of a retry strategy among which a search looks for a fix.
 
 use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, SuccessCache, Transport, Verify};
 use crate::model::{Scenario, Strategy};
 
-/// The candidates: the scenario's policy combined with each key, lookup, attempt limit from 1 to 3 and honest final
-/// report. An SDK's retries (`transport`) are also tried with a repeated key and turned off.
+/// The candidates: the scenario's strategy combined with each key, each lookup, 1 to 3 attempts, and a final report of
+/// "failed" or "unknown".
+///
+/// If an SDK retries too (`transport`), there are two more variants: the SDK repeats the key, or it does not retry.
 pub(crate) fn candidates(scenario: &Scenario) -> Vec<Strategy> {
     let original = &scenario.strategy;
     let mut all = vec![original.clone()];
@@ -15,61 +17,61 @@ pub(crate) fn candidates(scenario: &Scenario) -> Vec<Strategy> {
     }
 
     // Each of the following steps multiplies the list.
-    for policy in all.clone() {
-        push_if_new(&mut all, without_defects(&policy));
+    for strategy in all.clone() {
+        push_if_new(&mut all, without_defects(&strategy));
     }
     // A `Strategy` cannot hold a record, so `PerIntent` stands in for the pinned key.
-    vary(&mut all, &[KeyPolicy::None, KeyPolicy::PerAttempt, KeyPolicy::PerIntent], |policy, key| policy.key = key);
-    vary(&mut all, &[Verify::None, Verify::LookAlike, Verify::ByKey], |policy, verify| {
+    vary(&mut all, &[KeyPolicy::None, KeyPolicy::PerAttempt, KeyPolicy::PerIntent], |strategy, key| strategy.key = key);
+    vary(&mut all, &[Verify::None, Verify::LookAlike, Verify::ByKey], |strategy, verify| {
         // A candidate with a new lookup asks a person if that lookup fails.
-        if verify != Verify::None && verify != policy.verify {
-            policy.on_unverified = Reaction::Escalate;
+        if verify != Verify::None && verify != strategy.verify {
+            strategy.on_unverified = Reaction::Escalate;
         }
-        policy.verify = verify;
+        strategy.verify = verify;
     });
-    vary(&mut all, &[1, 2, 3].map(Attempts::new), |policy, attempts| policy.max_attempts = attempts);
-    vary(&mut all, &[OnExhausted::Failed, OnExhausted::Escalate], |policy, end| policy.on_exhausted = end);
+    vary(&mut all, &[1, 2, 3].map(Attempts::new), |strategy, attempts| strategy.max_attempts = attempts);
+    vary(&mut all, &[OnExhausted::Failed, OnExhausted::Escalate], |strategy, end| strategy.on_exhausted = end);
 
-    // A lookup by key needs a key and a service that supports it. The original policy always stays.
-    all.retain(|policy| {
-        let can_look_up_key = policy.key != KeyPolicy::None && scenario.contract.reads.by_key;
-        policy.verify != Verify::ByKey || can_look_up_key || policy == original
+    // A lookup by key needs a key and a service that supports it. The original strategy always stays.
+    all.retain(|strategy| {
+        let can_look_up_key = strategy.key != KeyPolicy::None && scenario.contract.reads.by_key;
+        strategy.verify != Verify::ByKey || can_look_up_key || strategy == original
     });
     all
 }
 
 /// Extends `all` with every variation of one setting.
 fn vary<T: Copy>(all: &mut Vec<Strategy>, values: &[T], set: fn(&mut Strategy, T)) {
-    for policy in all.clone() {
+    for strategy in all.clone() {
         for value in values {
-            let mut variant = policy.clone();
+            let mut variant = strategy.clone();
             set(&mut variant, *value);
             push_if_new(all, variant);
         }
     }
 }
 
-fn push_if_new(all: &mut Vec<Strategy>, policy: Strategy) {
-    if !all.contains(&policy) {
-        all.push(policy);
+fn push_if_new(all: &mut Vec<Strategy>, strategy: Strategy) {
+    if !all.contains(&strategy) {
+        all.push(strategy);
     }
 }
 
-/// Removes the defects that no idempotency key can fix: errors reported as success, caching by arguments, and
-/// arguments that change between attempts.
+/// Removes the defects that no idempotency key can fix: errors reported as success, a cache of results (`memo`) that
+/// goes by arguments, and arguments that change between attempts (`drift`).
 fn without_defects(original: &Strategy) -> Strategy {
-    let mut policy = original.clone();
-    let Strategy { on_refused, on_timeout, on_server_error, on_reset, on_conflict, on_unavailable, .. } = &mut policy;
+    let mut strategy = original.clone();
+    let Strategy { on_refused, on_timeout, on_server_error, on_reset, on_conflict, on_unavailable, .. } = &mut strategy;
     for reaction in [on_refused, on_timeout, on_server_error, on_reset, on_conflict, on_unavailable] {
         if *reaction == Reaction::Completed {
             *reaction = Reaction::Retry;
         }
     }
-    if policy.on_unverified == Reaction::Completed {
-        policy.on_unverified = Reaction::Escalate;
+    if strategy.on_unverified == Reaction::Completed {
+        strategy.on_unverified = Reaction::Escalate;
     }
-    if policy.memo == SuccessCache::ByArguments {
-        policy.memo = SuccessCache::ByTask;
+    if strategy.memo == SuccessCache::ByArguments {
+        strategy.memo = SuccessCache::ByTask;
     }
-    Strategy { drift: None, ..policy }
+    Strategy { drift: None, ..strategy }
 }

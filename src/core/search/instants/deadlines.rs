@@ -12,7 +12,10 @@ use crate::trace::{Event, EventKind, Payload};
 /// Collects every time that the simulator compares with another, in milliseconds.
 ///
 /// That includes deadlines that never become events: a lookup sent at 2 s with a timeout of 5 s adds 2 s and 7 s, even
-/// if it is answered in time. Runs with the same order of events give lists that correspond by index.
+/// if it is answered in time.
+///
+/// The caller collects the times of two runs, in which one message arrives 1 ms apart. It compares the lists entry by
+/// entry, to see which times move with that message. So the same events must always add their times in the same order.
 ///
 /// A needless time only costs a few more runs. A missing time can make the search skip an order of events.
 pub(super) fn collect_times(
@@ -24,7 +27,7 @@ pub(super) fn collect_times(
     let scenario = participants.scenario;
     let contract = &scenario.contract;
     let key_and_lock_lifetimes = [contract.retention.limit(), contract.lock.limit()];
-    // `Backoff::pause` asks this function to choose from the range that jitter allows.
+    // Jitter gives a backoff a range of lengths. This list uses the shortest.
     let shortest_jitter = |shortest: SimDuration, _longest| shortest;
     // The length of a backoff depends on the attempts so far, or for an SDK on its resends in the current attempt.
     let mut attempts_by_agent = [0_u32; Scenario::AGENTS_MAX];
@@ -63,8 +66,8 @@ pub(super) fn collect_times(
                     {
                         add_time(arrival + lease);
                     }
-                    if let Some(transport) = &strategy.transport {
-                        add_time(at + transport.timeout);
+                    if let Some(sdk) = &strategy.transport {
+                        add_time(at + sdk.timeout);
                     }
                 }
                 Payload::Lookup { .. } => add_time(at + strategy.timeout),
@@ -82,14 +85,14 @@ pub(super) fn collect_times(
                     }
                 }
             }
-            // The client waits for its backoff, or longer if `verify_after` demands it. The end of the whole wait was
-            // added above, so this adds the end of the backoff alone.
+            // The client waits until its backoff has ended and any lookup is due (`verify_after`). `scheduled_end`
+            // above is the later of those times, so the end of the backoff has to be added separately.
             EventKind::Paused { .. } => {
                 add_time(at + strategy.backoff.pause(attempts.saturating_sub(1), shortest_jitter));
             }
             EventKind::Resending { .. } => {
-                if let Some(transport) = &strategy.transport {
-                    add_time(at + transport.backoff.pause(*resends, shortest_jitter));
+                if let Some(sdk) = &strategy.transport {
+                    add_time(at + sdk.backoff.pause(*resends, shortest_jitter));
                 }
                 *resends += 1;
             }
@@ -125,9 +128,11 @@ fn pinned_key_deadlines(participants: &Participants<'_>, agent: AgentId, at: Tim
     let timeout = participants.spec(agent).strategy.timeout;
     let pin = participants.rules().and_then(|rules| rules.for_agent(agent).key.pin());
     pin.into_iter().flat_map(move |pin| {
-        // A tool call that finds an earlier attempt in flight waits for its result: for 10 s if the timeout is 30 s. It
-        // does so only if the key is still valid 1 s (`SENDING_MARGIN`) later, so the simulator compares that time too.
+        let key_expiry = at + pin.key_lifetime;
+        // If an earlier attempt is still in flight, the harness waits a while for its result before it resends.
         let end_of_wait = at + wait_before_resend(timeout);
-        [end_of_wait, end_of_wait + SENDING_MARGIN, at + pin.key_lifetime]
+        // The harness skips that wait if the key would expire by this time, because it needs a moment to resend.
+        let key_needed_until = end_of_wait + SENDING_MARGIN;
+        [end_of_wait, key_needed_until, key_expiry]
     })
 }

@@ -1,7 +1,11 @@
 //! The probability and the mean of a random delay within a range of lengths.
 //!
-//! The delay belongs to a late message or to a *pause*, which is a backoff with jitter. For example, a pause lasts
-//! from 0 to 999 ms. The range from 0 to 249 ms then has the probability 0.25, and is simulated once, at 124 ms.
+//! The delay belongs to a late message or to a *pause*, which is a backoff with jitter. It has too many possible
+//! lengths to simulate each. So the caller splits them into ranges, within which every length gives the same order of
+//! events.
+//!
+//! For example, a pause lasts from 0 to 999 ms. The range from 0 to 249 ms then has the probability 0.25, and is
+//! simulated once, at its mean of 124 ms.
 
 use crate::model::fault::{Call, FaultPlan, Pause};
 use crate::model::{SimDuration, Time};
@@ -21,9 +25,10 @@ pub(super) struct RandomDelay {
 
 #[derive(Clone, Copy)]
 pub(super) enum DelaySource {
-    /// The length has a log-uniform distribution.
+    /// A message of this call or lookup is late. The length is log-uniform, between the limits in [`Lateness::Tail`].
     LateMessage(Target, FaultKind),
-    /// The length has a uniform distribution.
+    /// The first pause of the run, whose length is uniform. To keep the search small, later pauses are not split into
+    /// ranges: the simulator draws one length for each.
     FirstPause { pause: JitteredPause, starts_at: Time },
 }
 
@@ -31,7 +36,11 @@ impl DelaySource {
     pub(super) fn set_length(self, plan: &mut FaultPlan, length: SimDuration) {
         match self {
             Self::LateMessage(target, kind) => target.set_fault(plan, kind, length),
-            Self::FirstPause { .. } => plan.pauses = vec![Pause { pause: Call::new(1), lasts: length }],
+            Self::FirstPause { .. } => {
+                // Pauses are numbered from 1 like calls, and use the same number type.
+                let pause_number = Call::new(1);
+                plan.pauses = vec![Pause { pause: pause_number, lasts: length }];
+            }
         }
     }
 }
@@ -61,14 +70,15 @@ impl RandomDelay {
         }
     }
 
-    /// Fixes the delay at its mean, so that the average time until the agent reports stays correct.
+    /// Sets the delay in `plan` to the mean of its range. Any length in the range would give the same outcome, but the
+    /// mean also keeps the average time until the agent's report correct.
     #[expect(
         clippy::cast_precision_loss,
         clippy::cast_possible_truncation,
         clippy::cast_sign_loss,
         reason = "spans are below 2^53 ms, and the mean lies between them"
     )]
-    pub(super) fn fix_at_mean(self, plan: &mut FaultPlan) {
+    pub(super) fn write_mean_into(self, plan: &mut FaultPlan) {
         let first = self.range.first.as_ms();
         let last = self.range.last.as_ms();
         let mean = match self.source {

@@ -4,9 +4,18 @@
 //! run built to break the assumption, here by rewording the retry. That run charges twice, so the assumption has
 //! *failed*, and the report says "It wrongly assumes that …".
 //!
-//! An assumption also fails if it explains the failing run that the report shows, or a failure under the fault that the
-//! user's scenario file states. All other assumptions are *relied on*, and the verdict states them: "Safe, if every
-//! retry arrives within 24 h."
+//! An assumption has failed if it explains the harm in any of these runs:
+//!
+//! - One of its own witnesses.
+//! - `shown_failure`: the failing run that the report shows.
+//! - `file_failure`: the user's scenario file, run with the fault that the file states.
+//!
+//! All other assumptions are *relied on*, and the verdict states them: "Safe, if every retry arrives within 24 h."
+//!
+//! One case is special. A client *never works* if the service refuses it even without a fault, as when a required key
+//! is missing. Only such a client has the assumption `RequestsAccepted`. It causes no duplicate, but a search of it has
+//! tested nothing. So it fails any check that forbids both duplicates and false successes ([`Forbid::USUAL`]). A check
+//! that forbids less lets it pass.
 //!
 //! [`ExtraRuns`] holds the list of assumptions and their simulated witnesses. Each `index` here refers to that list.
 //! `forbid` lists the outcomes that fail the check, such as a duplicate.
@@ -23,7 +32,7 @@ use crate::search::bounds::Forbid;
 use crate::search::counterexample::Counterexample;
 use crate::trace::OutcomeKind;
 
-/// The outcomes that the `advise` command forbids. [`Forbid::USUAL`] differs in allowing a false failure.
+/// The outcomes that the `advise` command forbids.
 pub(crate) const DUPLICATE_OR_FALSE_REPORT: [Forbid; 3] =
     [Forbid::Duplicate, Forbid::Kind(OutcomeKind::FalseSuccess), Forbid::Kind(OutcomeKind::FalseFailure)];
 
@@ -70,8 +79,7 @@ impl Assumptions {
 
     /// Whether the service refuses the client even without a fault, as when a required key is missing.
     pub fn never_works(&self) -> bool {
-        // Only such a client is given the assumption `RequestsAccepted`. It can be in either list: a check that forbids
-        // only duplicates passes this client, and after a pass, every assumption counts as relied on.
+        // Search both lists, because the check may have let this client pass.
         let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.relied_on);
         all.any(|assumption| assumption.kind == AssumptionKind::RequestsAccepted)
     }
@@ -137,10 +145,7 @@ impl ExtraRuns {
         causes.into_iter().find_map(|cause| self.failing_witness(cause.index, forbid))
     }
 
-    /// The failure of a client that never takes effect, because the service refuses its requests even without a fault.
-    ///
-    /// That is neither a duplicate nor a false report, but a search of such a client has tested nothing. So it fails
-    /// every check that forbids at least duplicates and false successes. A check that forbids less lets it pass.
+    /// The failure of a client that never works. `None` if the client works, or if the check lets it pass.
     pub(crate) fn failure_if_never_works(&self, forbid: &[Forbid]) -> Option<Failure> {
         if !Forbid::USUAL.iter().all(|usual| forbid.contains(usual)) {
             return None;
@@ -154,7 +159,7 @@ impl ExtraRuns {
     /// The first witness of the assumption with this index that fails the check.
     fn failing_witness(&self, index: usize, forbid: &[Forbid]) -> Option<Failure> {
         let kind = self.assumptions[index].kind;
-        // `failure_of` finds only duplicates and false reports, so it would overlook an honest, refused client.
+        // A client that never works needs its own test, because `failure_of` finds only duplicates and false reports.
         if kind == AssumptionKind::RequestsAccepted {
             return self.failure_if_never_works(forbid);
         }

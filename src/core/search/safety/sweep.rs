@@ -2,15 +2,6 @@
 //!
 //! The check runs every *plan* (list of faults) within the bounds, and then `ExtraRuns`, such as an agent crash. A
 //! run's [`Trigger`] says which part of the check it is from. For example, in `Exhaustion`, every attempt fails.
-//!
-//! | Field of the result | Meaning | The extra runs that can change it |
-//! |---|---|---|
-//! | `wrong` | The plan and outcome of the failing run to show | Any with a forbidden outcome |
-//! | `too_long` | If above zero, the check is inconclusive | Any that is left out for having too many events |
-//! | `plans`, `wrongs`, `escalations`, `false_failures` | Numbers of runs | `Exhaustion` |
-//! | `calls` | The most calls in one run | `Exhaustion` |
-//!
-//! So a policy that fails only after an agent crash has a `wrong` run, although `wrongs` is 0.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -40,22 +31,32 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
     result
 }
 
-/// Rebuilds the failing run that [`check`] has stored in [`SweepResult::wrong`].
+/// Rebuilds the failing run from a result of [`check`].
 ///
-/// That public field holds a fault plan, which cannot express a crash or a circumstance. If the plan alone does not
-/// give the outcome, the run is one of the [`ExtraRuns`].
+/// The result stores only the run's plan and outcome, in [`SweepResult::wrong`]. If the run also needed a crash or a
+/// circumstance, its plan alone does not give that outcome. The run is then looked for among the [`ExtraRuns`].
 pub(crate) fn rebuild_failure(spec: &RunSpec, bounds: &Bounds, result: &SweepResult) -> Option<Failure> {
     let (plan, kind) = result.wrong.as_ref()?;
     let forbid = [Forbid::Kind(*kind)];
+
+    // Judge the run as the search did: by the number of effects, whatever their arguments.
     let run = JudgedRun::ignoring_arguments(with_fault_plan(spec, plan.clone()).simulate().ok()?);
-    // The trigger was not stored, but here it only selects the wording. `Exhaustion` abridges a long list of faults to
-    // "…; the same up to call 5", so use it for any plan that is long enough.
-    let trigger = if exhaustion::is_abridged(plan) { Trigger::Exhaustion } else { Trigger::Faults };
-    failure_of(trigger, &run, &forbid).or_else(|| ExtraRuns::of(spec, bounds).failure(&forbid))
+    failure_of(trigger_for_display(plan), &run, &forbid).or_else(|| ExtraRuns::of(spec, bounds).failure(&forbid))
+}
+
+/// A [`Failure`] needs a trigger to describe itself, but the result stores none. `Faults` lists every fault of the
+/// plan. `Exhaustion` suits a long plan, because it shortens the list to "…; the same up to call 5".
+fn trigger_for_display(plan: &FaultPlan) -> Trigger {
+    if exhaustion::is_abridged(plan) { Trigger::Exhaustion } else { Trigger::Faults }
 }
 
 impl ExtraRuns {
-    /// Adds these runs to the result of a bounded search.
+    /// Adds these runs to the result of the search of all plans, by two rules:
+    ///
+    /// - Any extra run can become the failure to show (`result.wrong`).
+    /// - Only `Exhaustion` runs are added to the totals, such as the number of failing plans (`result.wrongs`).
+    ///
+    /// So a policy that fails only after an agent crash has a failure to show, but no failing plans.
     pub(super) fn merge_outcomes_into(
         &self,
         result: &mut SweepResult,
@@ -63,6 +64,7 @@ impl ExtraRuns {
         bounds: &Bounds,
         is_forbidden: fn(OutcomeKind) -> bool,
     ) {
+        // If an extra run had too many events to simulate, the whole check is inconclusive.
         if self.is_partial {
             result.too_long += 1;
         }
@@ -75,9 +77,9 @@ impl ExtraRuns {
             // Show the failure with the lowest rank: preferably one that the client can prevent, and then the more
             // harmful one. On a tie, the earlier failure stays.
             let forbidden = run.outcomes.iter().copied().filter(|kind| is_forbidden(*kind));
-            let lowest_ranked =
+            let run_failure =
                 forbidden.map(|kind| (Rank::of(scenario, plan, kind), kind)).min_by_key(|(rank, _)| *rank);
-            if let Some((rank, kind)) = lowest_ranked
+            if let Some((rank, kind)) = run_failure
                 && shown_rank.is_none_or(|shown| rank < shown)
             {
                 shown_rank = Some(rank);
@@ -85,14 +87,18 @@ impl ExtraRuns {
             }
 
             if *trigger == Trigger::Exhaustion && is_beyond_search(plan, bounds) {
-                result.count_plan(exhaustion::MessageCount::of(&run.trace).calls, |kind| run.outcomes.contains(&kind));
-                result.wrongs += u64::from(lowest_ranked.is_some());
+                let calls = exhaustion::MessageCount::of(&run.trace).calls;
+                let has_outcome = |outcome| run.outcomes.contains(&outcome);
+                result.count_plan(calls, has_outcome);
+                if run_failure.is_some() {
+                    result.wrongs += 1;
+                }
             }
         }
     }
 }
 
-/// Whether the search has left out this plan, so that adding it to the totals does not count it twice.
+/// Whether the search has left out this plan. Any other plan is already in the totals.
 fn is_beyond_search(plan: &FaultPlan, bounds: &Bounds) -> bool {
     let has_too_many_faults = plan.len() > bounds.faults as usize;
     // The search of `advise` injects faults only into calls.

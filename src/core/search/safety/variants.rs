@@ -44,10 +44,10 @@ pub(crate) fn passing_safety_check(
 fn simulate_extra_runs(variant: &RunSpec, bounds: &Bounds) -> ExtraRuns {
     let mut extra = ExtraRuns::crashes_and_exhaustion(variant, bounds).with_tests_of_assumptions(variant, bounds);
 
-    // A run's `trigger` is its category. The main tests of assumptions, such as a reworded retry, have one each.
-    // The miscellaneous tests include some that no variant can influence, such as a lock that expires while the service
-    // is still working. Those could reject every variant, so that whole category is left out.
-    let miscellaneous = Trigger::Witness;
-    extra.runs.retain(|run| run.trigger != miscellaneous);
+    // A run's `trigger` is its category. The main tests of assumptions, such as a reworded retry, each have their own
+    // category, and `Trigger::Witness` is the catch-all for the rest. It includes tests that no variant can influence,
+    // such as a lock that expires while the service is still working. Those tests could reject every variant, so the
+    // whole category is left out.
+    extra.runs.retain(|run| run.trigger != Trigger::Witness);
     extra
 }

@@ -34,16 +34,19 @@ impl Walk<'_> {
 
         let mut is_complete = true;
         for (index, &(target, kind)) in node.undecided_delays.iter().enumerate() {
-            let Some(start) = start_of_delay(events, target, kind, latency) else { continue };
-            let Some(latest) = self.latest_arrival(start, next_pause) else { continue };
-            // A copy may arrive with its original. Any other message is late only if it exceeds the latency.
-            let late_from = if kind == FaultKind::Copied { start } else { start + latency + SimDuration::ms(1) };
+            let Some(delay_start) = start_of_delay(events, target, kind, latency) else { continue };
+            let Some(latest) = self.latest_arrival(delay_start, next_pause) else { continue };
+            // With a latency of 2 s, a message sent at 10 s is late from 12.001 s on. A copy of a request has no such
+            // minimum: it may arrive together with its original.
+            let late_from =
+                if kind == FaultKind::Copied { delay_start } else { delay_start + latency + SimDuration::ms(1) };
+            // The arrival must not come before the latest decision either.
             let earliest = late_from.max(node.frontier.earliest_arrival(target, events));
 
             // The sweep calls this for each time that it wants to try, and compares the resulting `trial_events`.
             let mut trial_plan = node.plan.clone();
             let simulate_arrival = |at: Time, trial_events: &mut Vec<Event>| {
-                target.set_fault(&mut trial_plan, kind, at - start);
+                target.set_fault(&mut trial_plan, kind, at - delay_start);
                 if !is_cancelled() {
                     // If the run exceeds the event limit, the events up to that limit are compared.
                     self.simulator.run_under(participants, &trial_plan, scenario.seed, trial_events).ok();
@@ -55,7 +58,7 @@ impl Walk<'_> {
 
             for at in stretches.iter().flat_map(TimeRange::ends) {
                 let mut child = node.child(node.frontier.after_arrival(target, at, events));
-                target.set_fault(&mut child.plan, kind, at - start);
+                target.set_fault(&mut child.plan, kind, at - delay_start);
                 child.undecided_delays.remove(index);
                 children.push(child);
             }
@@ -75,9 +78,11 @@ impl Walk<'_> {
         };
 
         // In some scenarios, a person resolves an "unknown": they wait, look in the ledger, and have the operation run
-        // again if it is missing. The last report comes after that wait. A request could thus always arrive after they
-        // have looked, and no policy could pass the check, however long they wait. So in these scenarios, the horizon
-        // caps the delay.
+        // again if its effect is missing. A request that arrives after their look then causes a duplicate.
+        //
+        // The last report comes after that look. If the horizon counted from the report, the search would always find
+        // such a request, however long the person waits, and no policy could pass. So in these scenarios, the horizon
+        // counts from the start of the delay.
         if self.participants.can_person_decide() {
             return Some(latest.min(start_of_delay + horizon));
         }
@@ -96,8 +101,9 @@ impl Walk<'_> {
                 let plan = node.plan_with_pause(end - start.at);
                 self.simulator.run_under(participants, &plan, participants.scenario.seed, trial_events).ok();
             }
-            // A pause of 2 s ends unseen during a `Retry-After` of 20 s. The sweep sees only events, and would miss
-            // that a pause of 21 s delays the retry. So mark the end with a dummy event.
+            // The client waits for the longer of its pause and the service's `Retry-After`. If `Retry-After` is 20 s,
+            // pauses of 2 s and 3 s give identical events, and the sweep would conclude that the length never matters.
+            // A dummy event at the end of the pause lets the sweep find the change at 20 s.
             add_end_of_pause(trial_events, end);
         };
         let (stretches, is_complete) = self.sweep.stretches(participants, &node.plan, possible_ends, simulate_pause);

@@ -8,7 +8,8 @@
 //! 3. The start or the end of an outage.
 //! 4. The length of a *pause*, which is a backoff with jitter.
 //!
-//! A decision can itself make the client send a target in that millisecond. That target's fault is decided afterwards.
+//! There is one exception. A decision can itself make the client send a target in that millisecond, as when a late
+//! error arrives and the client retries at once. The retry's fault is then decided after the arrival.
 
 use super::Target;
 use crate::model::{SimDuration, Time};
@@ -17,8 +18,7 @@ use crate::trace::Event;
 /// The point in a run up to which everything is decided.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Frontier {
-    /// The last pause whose length is decided. It is kept apart from `last_decision`, because even after further
-    /// decisions, nothing more may arrive in the millisecond in which it starts.
+    /// The last pause whose length is decided. Everything before its start is decided too.
     last_pause: Option<PauseStart>,
     /// The last decision since `last_pause`, or since the start of the run.
     last_decision: Option<Decision>,
@@ -30,7 +30,10 @@ pub(super) struct PauseStart {
     pub(super) at: Time,
 }
 
-/// `sent_anyway` lists the targets that the client sends at time `at` even without this decision.
+/// A decision of step 1, 2 or 3.
+///
+/// `sent_anyway` lists the targets that the client sends at time `at` even without this decision. Their faults were
+/// already decided in step 1. Any other target sent at that time is caused by this decision, and may still get a fault.
 #[derive(Clone, Debug)]
 enum Decision {
     Fault(Target),
@@ -62,18 +65,19 @@ impl Frontier {
     /// The targets that are sent after the last decision, and so may still get a fault.
     pub(super) fn later_targets(&self, events: &[Event]) -> impl Iterator<Item = Target> {
         let start_index = self.last_pause.map_or(0, |pause| pause.event_index);
-        let mut remaining = events[start_index..].iter();
+        let mut remaining = &events[start_index..];
         if let Some(Decision::Fault(faulty)) = self.last_decision {
-            // Skip everything up to and including that target.
-            remaining.find(|event| Target::sent_in(event) == Some(faulty));
+            remaining = match remaining.iter().position(|event| Target::sent_in(event) == Some(faulty)) {
+                Some(faulty_index) => &remaining[faulty_index + 1..],
+                None => &[],
+            };
         }
 
-        remaining.filter_map(|event| {
+        remaining.iter().filter_map(|event| {
             let target = Target::sent_in(event)?;
             let is_later = match &self.last_decision {
                 None | Some(Decision::Fault(_)) => true,
                 Some(Decision::Arrival { at, sent_anyway, .. } | Decision::OutageChange { at, sent_anyway }) => {
-                    // For example, a late error arrives, and the client retries at once.
                     let is_caused_by_decision = event.at == *at && !sent_anyway.contains(&target);
                     event.at > *at || is_caused_by_decision
                 }

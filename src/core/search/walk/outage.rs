@@ -1,4 +1,5 @@
-//! `explore` is to try an *outage*, a period in which the service is down. When should it start and end?
+//! Chooses the start and the end of each *outage* that `explore` tries. An outage is a period in which the service is
+//! down.
 //!
 //! All that matters is which messages the outage hits. So it starts just as one reaches the service, and ends 1 ms
 //! after the same or a later one. The search is a tree in which each child [`Node`] adds one decision to its parent's
@@ -10,6 +11,12 @@
 //!    ├─ down until 2.001 s         only request 1 is hit
 //!    └─ down until 33.001 s        both are hit
 //! ```
+//!
+//! Decisions are made in the order of simulated time, so that no plan is reached twice. A node's `frontier` marks its
+//! latest decision.
+//!
+//! The search also decides the length of each *pause*, which is a backoff with jitter. `next_pause` is the first pause
+//! whose length is undecided. The times of all arrivals after that pause are still unknown.
 //!
 //! The search simulates a node's plan before it calls these methods, and `self.events` holds that run.
 
@@ -30,12 +37,13 @@ impl Walk<'_> {
         next_pause: Option<JitteredPause>,
         children: &mut Vec<Node>,
     ) {
-        if self.bounds.outages.is_empty() || !node.plan.outages.is_empty() {
+        // What the client can see during an outage, such as a 503.
+        let outage_responses = &self.bounds.outages;
+        if outage_responses.is_empty() || !node.plan.outages.is_empty() {
             return;
         }
         for at in self.arrivals_at_service(&self.period_to_decide(node, next_pause)) {
-            // Each kind of outage is stated by what the client sees, such as a 503.
-            for &response in &self.bounds.outages {
+            for &response in outage_responses {
                 let mut child = node.child(node.frontier.after_outage_change(at, &self.events));
                 child.plan.outages = vec![Outage { from: at.since(Time::ZERO), until: UNDECIDED, sees: response }];
                 children.push(child);
@@ -62,11 +70,9 @@ impl Walk<'_> {
 
     /// The period in which a child of `node` may start or end the outage.
     fn period_to_decide(&self, node: &Node, next_pause: Option<JitteredPause>) -> RangeInclusive<Time> {
-        // Decisions are made in the order of time, so that no plan is reached twice. The `frontier` is the latest one.
         let start = node.frontier.earliest_outage_change(&self.events);
 
-        // A *pause* is a backoff with jitter, and the search decides its length too. Until it has done so, the times of
-        // all later arrivals are unknown. So the period ends at the next such pause, or else with the run.
+        // The period ends at the next undecided pause, or else with the run.
         let start_of_pause = next_pause.and_then(|pause| self.events.get(pause.event_index as usize));
         let end = start_of_pause.or(self.events.last()).map_or(Time::ZERO, |event| event.at);
         start..=end

@@ -1,7 +1,13 @@
 //! The safety check has found that the user's agent goes wrong after a crash, for example by charging again with a new
 //! key. This file says what the agent has to save, with JSON to paste into the scenario file.
 //!
-//! An agent can save its key, and its *progress*: the attempts so far. The crash is simulated again to see which helps.
+//! An agent can save its key, and its *progress*: the attempts so far. The run is simulated again with the key saved,
+//! and if that is not enough, with the progress saved too. A finished hint looks like this:
+//!
+//! ```text
+//! If the agent saves its key before the first request, state that in its strategy:
+//! "crash": {"at": "2s", "resumeAfter": "5s", "key": "kept", "progress": "lost"}
+//! ```
 
 use super::{CrashScope, agent_name, cases, strategy_of, with_crash};
 use crate::model::spec::RunSpec;
@@ -17,34 +23,38 @@ pub(in crate::search) fn hint(crashed_run: &RunSpec, agent: AgentId) -> Option<S
 
     let saving_key = Crash { key: Survival::Kept, ..crash.clone() };
     let saving_both = Crash { progress: Survival::Kept, ..saving_key.clone() };
-    let key_is_enough = survives(crashed_run, agent, &saving_key);
-    if !key_is_enough && !survives(crashed_run, agent, &saving_both) {
+    let key_is_enough = is_harmless(crashed_run, agent, &saving_key);
+    if !key_is_enough && !is_harmless(crashed_run, agent, &saving_both) {
         return None;
     }
     let advised = if key_is_enough { saving_key } else { saving_both };
 
-    // Only a `PerRun` key, which is random and held in memory, can be lost. No other key is worth mentioning.
+    // A crash can lose only a `PerRun` key, which is random and held in memory. So the hint mentions the key only if it
+    // is of that kind.
     let saves = match strategy.key {
         KeyPolicy::PerRun if key_is_enough => "saves its key before the first request",
         KeyPolicy::PerRun => "saves its key and each attempt before sending",
         _ => "saves each attempt before sending",
     };
     let at = suggested_crash_time(scenario, &advised);
+    let who = agent_name(scenario, agent);
+    let downtime = advised.resume_after;
+    let progress = if advised.progress == Survival::Kept { "kept" } else { "lost" };
     Some(format!(
-        r#"If {} {saves}, state that in its strategy: "crash": {{"at": "{at}", "resumeAfter": "{}", "key": "kept", "progress": "{}"}}"#,
-        agent_name(scenario, agent),
-        advised.resume_after,
-        if advised.progress == Survival::Kept { "kept" } else { "lost" },
+        r#"If {who} {saves}, state that in its strategy: "crash": {{"at": "{at}", "resumeAfter": "{downtime}", "key": "kept", "progress": "{progress}"}}"#
     ))
 }
 
-/// A file can state what an agent saves only inside a `crash`, which needs a time. This picks one at which the crash
-/// does not make the user's scenario fail.
+/// The value of `at` in the JSON that the user will paste.
+///
+/// The JSON is only meant to declare what the agent saves. But it also makes the agent crash at this time whenever the
+/// user runs the scenario, and that crash should not keep the agent from completing its operation.
 fn suggested_crash_time(scenario: &Scenario, crash: &Crash) -> SimDuration {
     let preferred = match crash.progress {
-        // Saved progress counts an interrupted attempt, so an early crash could use up the only attempt. After an
-        // hour, the agent has normally reported. `explore` still adds its own crash at the worst moment.
+        // An agent that saves its attempts could restart with none left, and give up. So put the crash an hour into the
+        // run, when the agent has normally finished.
         Survival::Kept => SimDuration::hours(1),
+        // The agent restarts with all its attempts, so the time can stay.
         Survival::Lost => crash.at,
     };
     // Other agents may share the strategy, and a crash before an agent's start is invalid.
@@ -52,9 +62,9 @@ fn suggested_crash_time(scenario: &Scenario, crash: &Crash) -> SimDuration {
     preferred.max(latest_start)
 }
 
-/// Whether the run has no wrong outcome if the agent crashes in this way.
-fn survives(spec: &RunSpec, agent: AgentId, crash: &Crash) -> bool {
-    // Agents that have crashed together must do so in the trial too.
+/// Whether the run ends without a duplicate or a false report if the agent crashes in this way.
+fn is_harmless(spec: &RunSpec, agent: AgentId, crash: &Crash) -> bool {
+    // In some scenarios, the safety check crashes all agents that share a strategy at once. Do the same here.
     let scope = if cases(spec).contains(&(agent, CrashScope::SharedStrategy)) {
         CrashScope::SharedStrategy
     } else {
