@@ -70,7 +70,7 @@ impl TrackedOptions {
         self.given.selection.key.is_some()
     }
 
-    /// The access of a tool or command, if `--write-tool` or `--read-tool` matches one of its names.
+    /// Whether a tool or command reads or writes, if `--write-tool` or `--read-tool` matches one of its names.
     pub(super) fn declared_access(&self, names: &[&str]) -> Option<Access> {
         let matches = |pattern: &String| names.iter().any(|name| matches_pattern(pattern, name));
         // A mistyped `--write-tool` could hide a duplicate, so its matches are tracked. A mistyped `--read-tool` hides

@@ -19,7 +19,7 @@ const DETAILED_MAX: usize = 10;
 const CALLS_MAX: usize = 6;
 const CHANGED_ARGUMENTS_MAX: usize = 6;
 const ARGUMENT_COLUMNS: usize = 160;
-/// The width of a finding, unless the format gives one.
+/// The width of a finding, unless the format string gives one, as in `{analysis:80}`.
 const DEFAULT_COLUMNS: usize = 100;
 const MASKING_NOTE: &str = "Secrets are masked on a best-effort basis. Read this output before you share it.";
 
@@ -86,6 +86,7 @@ impl Finding {
             Some(text) => add("Reported", format!("\"{text}\"")),
             None => add("Reported", "not in the log".to_owned()),
         }
+        // "Next" says how to find out what happened. "Fix" says how to keep it from happening again.
         if let Some(how_to_settle) = &self.remedy {
             add("Next", how_to_settle.to_string());
         }
@@ -180,11 +181,12 @@ impl Summary {
 
     /// How much was read, such as `40 tool calls and 90 spans`.
     fn describe_input(&self) -> String {
+        let tool_calls_cover_writes = self.tool_calls >= self.writes;
         if self.spans > 0 && self.tool_calls > 0 {
             format!("{} and {}", counted(self.tool_calls, "tool call"), counted(self.spans, "span"))
         } else if self.spans > 0 {
             counted(self.spans, "span")
-        } else if self.transcripts > 0 && self.tool_calls >= self.writes {
+        } else if self.transcripts > 0 && tool_calls_cover_writes {
             counted(self.tool_calls, "tool call")
         } else {
             // An event log has neither spans nor tool calls, so its calls are counted only in `writes`. The larger

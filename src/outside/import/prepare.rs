@@ -1,8 +1,9 @@
 //! Prepares a task for display: merges redirects, aligns clocks, separates resends, and notes what is unknown.
 //!
-//! A *delivery* is one arrival of a call at the service, and is timed by the service's clock. A *resend* is a retry by
-//! an HTTP library or a proxy, which the caller does not see. `Call::is_logged_by_client` is false if only the service
-//! logged a call. A call's `link` is the reason why it belongs to its task. All times are nanoseconds.
+//! A *call* is one request that the client sent. A *delivery* is one arrival of that call at the service, and is timed
+//! by the service's clock. A log may have the client's side of a call, the service's side or both.
+//!
+//! A *resend* is a retry that the client's HTTP library makes by itself. All times are nanoseconds.
 
 use retryscope_core::model::SimDuration;
 use retryscope_core::model::number::counted;
@@ -30,7 +31,8 @@ pub(super) fn for_display(task: &mut Task) {
 
 fn merge_redirects(task: &mut Task) {
     let mut followed = 0;
-    // If the client logged a chain of redirects as one call, each hop is a delivery. The last delivery always stays.
+    // Suppose that `POST /a` is redirected to `POST /b`. Some clients log that as one call, which then has two
+    // deliveries. Remove the deliveries that only redirected, but always keep the last delivery.
     for call in &mut task.calls {
         let last = call.deliveries.pop();
         followed +=
@@ -38,7 +40,8 @@ fn merge_redirects(task: &mut Task) {
         call.deliveries.extend(last);
     }
 
-    // If each hop is a call, the last hop replaces the first but keeps its start.
+    // Other clients log two calls. `POST /b` then replaces `POST /a`, and takes over its sending time, its line in the
+    // log and its `link`, which is the reason why the call belongs to this task.
     for next in std::mem::take(&mut task.calls) {
         if let Some(call) = task.calls.last_mut()
             && is_followed_redirect(call, &next)
@@ -81,6 +84,7 @@ fn align_clocks(task: &mut Task) {
     let shift = match greatest_shift {
         // Assume the same latency in both directions.
         Some(greatest) if greatest >= least_shift => i128::midpoint(least_shift, greatest),
+        // The responses set no upper bound, or one that contradicts the requests. Go by the requests alone.
         _ => least_shift,
     };
     let shifted = |time: u64| u64::try_from(i128::from(time) + shift).unwrap_or_default();
@@ -90,6 +94,7 @@ fn align_clocks(task: &mut Task) {
         delivery.effect_times.iter_mut().for_each(|at| *at = shifted(*at));
     }
 
+    // The shift is an estimate. After a shift of 100 ms, events that are less than 100 ms apart may be out of order.
     let direction = if shift > 0 { "behind" } else { "ahead of" };
     task.note(format!(
         "The service's clock was {direction} the client's, so its times are shifted by {}. The order of events that \
@@ -131,8 +136,7 @@ fn shift_text(shift_ns: i128) -> String {
     SimDuration::ms(u64::try_from(ms).unwrap_or(u64::MAX)).human()
 }
 
-/// If the client logged one HTTP request, but that reached the service several times, its library sent the request
-/// again.
+/// Gives each resend a call of its own. In the log, a resend appears as a further delivery of the same call.
 fn separate_resends(task: &mut Task) {
     let before = task.calls.len();
     task.calls = std::mem::take(&mut task.calls).into_iter().flat_map(split_by_delivery).collect();
@@ -146,8 +150,12 @@ fn separate_resends(task: &mut Task) {
 
 /// Makes one call of each delivery. Every request is assumed to have had the latency of the first.
 fn split_by_delivery(mut call: Call) -> Vec<Call> {
-    // Unless every delivery came directly from the client, something in between may have copied the request.
-    if call.deliveries.len() < 2 || !call.deliveries.iter().all(|delivery| delivery.is_direct) {
+    if call.deliveries.len() < 2 {
+        return vec![call];
+    }
+    // A proxy or a queue between the client and the service may copy a request. Its copies are not resends.
+    let came_directly_from_client = call.deliveries.iter().all(|delivery| delivery.is_direct);
+    if !came_directly_from_client {
         return vec![call];
     }
 
@@ -158,7 +166,8 @@ fn split_by_delivery(mut call: Call) -> Vec<Call> {
         let mut next = Call { deliveries: vec![delivery], ..call.clone() };
         if let Some(previous) = requests.last_mut() {
             let estimated_sent_at = arrived_at.saturating_sub(latency);
-            // A retryable error that came before the resend explains it. Otherwise a timeout is assumed.
+            // The client did not log why its library gave up on the previous request. If the service had responded
+            // with 429 or 5xx by then, that error is taken for the reason. Otherwise a timeout is assumed.
             if let Delivery { status: Some(status @ (429 | 500..)), responded_at: Some(error_at), .. } =
                 previous.deliveries[0]
                 && error_at <= arrived_at
@@ -178,17 +187,20 @@ fn split_by_delivery(mut call: Call) -> Vec<Call> {
 }
 
 fn note_effects(task: &mut Task) {
-    // If a delivery's only evidence is a response in the client's log, the task already has a note about that.
-    let has_inferred_delivery = task.deliveries().any(|delivery| delivery.is_inferred_from_response);
+    // If the effects were counted from the ids in the client's responses, `count_from_client` has added its own note.
+    let is_already_noted = task.deliveries().any(|delivery| delivery.is_inferred_from_response);
     match task.effect_source {
         None => task.note("The log has only the client's side, so the effects are unknown."),
-        Some(Source::Inferred) if !has_inferred_delivery => task.note(
+        Some(Source::Inferred) if !is_already_noted => task.note(
             "The log shows no writes for this task, so each successful response counts as one effect. Pass --effect \
              to name the spans that are effects.",
         ),
         Some(_) => {}
     }
-    if task.deliveries().any(|delivery| delivery.write_count > delivery.effect_times.len().max(1)) {
+    let has_more_writes_than_effects = task
+        .deliveries()
+        .any(|delivery| delivery.write_count > 1 && delivery.write_count > delivery.effect_times.len());
+    if has_more_writes_than_effects {
         task.note("Several writes in one request count as one effect. Pass --effect to count a particular write.");
     }
     if task.calls.iter().any(|call| call.link.is_some_and(|link| !link.is_certain())) {

@@ -54,8 +54,8 @@ pub(super) fn propose(task: &Task, recorded: Option<&Scenario>) -> Proposal {
     let task = &merge_redeliveries(task.clone());
     let was_redelivered = task.calls.len() < call_count;
 
-    // The first preset is `naive-retry`.
-    let strategy = Strategy { name: Text::new(INFERRED_NAME), ..Strategy::presets()[0].clone() };
+    let naive_retry = Strategy::presets()[0].clone();
+    let strategy = Strategy { name: Text::new(INFERRED_NAME), ..naive_retry };
     let fault = Fault { name: Text::new(INFERRED_NAME), plan: FaultPlan::default() };
     let mut proposal = Proposal { scenario: Scenario::new(strategy, fault), parts: Vec::new() };
 
@@ -186,7 +186,7 @@ impl Proposal {
         let (certainty, reason) = certainty_of_faults(&self.scenario.fault.plan, task, fault_count, was_redelivered);
         self.explain("fault", self.scenario.fault.plan.describe(), certainty, reason);
 
-        // An empty plan is the first preset, `none`.
+        // If nothing failed, use the first preset, which is the fault named `none`.
         if self.scenario.fault.plan.is_empty() {
             self.scenario.fault = Fault::presets()[0].clone();
         }
@@ -212,7 +212,7 @@ fn certainty_of_faults(
 ) -> (Certainty, String) {
     let FaultPlan { calls: call_faults, lookups: lookup_faults, .. } = plan;
     let is_truncated = fault_count > call_faults.len();
-    let earlier_calls_ended = task.calls.iter().rev().skip(1).all(|call| call.end.is_some());
+    let all_but_last_call_ended = task.calls.iter().rev().skip(1).all(|call| call.end.is_some());
     if is_truncated {
         let reason =
             format!("truncated: {} had a fault, and a plan holds {}", counted(fault_count, "call"), call_faults.len());
@@ -223,7 +223,7 @@ fn certainty_of_faults(
         (Certainty::Inferred, "the client timed out during processing, which looks like a slow request to it".into())
     } else if lookup_faults.iter().any(|lookup| matches!(lookup.service, LookupOutcome::Lag(_))) {
         (Certainty::Inferred, "the client retried after a read, so the read is assumed to be stale".into())
-    } else if earlier_calls_ended && task.effect_visibility == EffectVisibility::Observed {
+    } else if all_but_last_call_ended && task.effect_visibility == EffectVisibility::Observed {
         (Certainty::Observed, "from both sides of each call".into())
     } else {
         (Certainty::Inferred, "from the part of each call that was logged".into())

@@ -45,7 +45,8 @@ fn sql_access(body: &Value) -> Option<Access> {
     // `sql::classify` assumes that its input is a database statement, so it takes the sentence "Select a plan" for a
     // read. A body may hold any text, so the result counts only if the text also looks like SQL.
     match sql::classify(text)? {
-        // An unknown statement may write, as in `SELECT 1; COPY orders FROM 'file'`.
+        // `classify` skips statements that it does not know, so it takes `SELECT 1; COPY orders FROM 'file'` for a
+        // read. But the skipped statement may write.
         Statement::Read if may_be_sql_query(text) && !sql::is_understood(text) => Some(Access::MayWrite),
         Statement::Read if looks_like_sql_query(text) => Some(Access::Read),
         Statement::Write(_) if looks_like_sql_change(text) => Some(Access::MayWrite),
@@ -97,8 +98,11 @@ fn is_emphasised(word: &str) -> bool {
     word.starts_with('*') && word != "*from" && word.trim_start_matches('*').starts_with(char::is_alphabetic)
 }
 
-/// False if a text starts with two ordinary words, such as "a plan". In SQL, one of the two is nearly always a keyword
-/// (`id from`), has a symbol (`count(*) total`), or is a one-letter alias (`orders o`).
+/// False if a text starts with two ordinary words, such as "a plan". SQL nearly always shows one of three signs:
+///
+/// - Either word is a keyword: `id from`.
+/// - The first word has a symbol: `count(*) total`.
+/// - The second word is a one-letter alias: `orders o`.
 fn starts_with_sql_term(text: &str) -> bool {
     let mut terms = text.split_whitespace();
     let (Some(first), Some(second)) = (terms.next(), terms.next()) else { return true };

@@ -43,8 +43,9 @@ fn make_storable(value: &mut Value, depth_left: usize) {
     }
 }
 
-/// The refusal that an HTTP status means. `None` for a success, and for a server error other than 503, which may have
-/// followed an effect. 503 says that the service was unavailable.
+/// The refusal that an HTTP status means. `None` for a success.
+///
+/// 503 says that the service was unavailable. Other server errors may have followed an effect, so they are no refusals.
 pub(super) const fn refusal(status: u16) -> Option<Refusal> {
     match status {
         503 => Some(Refusal::Unavailable),

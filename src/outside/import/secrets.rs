@@ -53,7 +53,7 @@ fn visit_json_line(pass: &mut Pass<'_>, line: &mut String) {
 
 fn visit_task(pass: &mut Pass<'_>, task: &mut Task) {
     // People need an idempotency key to find a request, so a key is masked only where it contains a credential such as
-    // `sk_live_…`. The pass remembers the other keys, and leaves them readable in the texts that it visits later.
+    // `sk_live_…`. The pass remembers the keys without a credential, and leaves them readable in later texts.
     // Any call's result may quote another call's key, so the keys of all calls must be visited first.
     for call in &mut task.calls {
         if let Key::Known(key) = &mut call.key {

@@ -3,8 +3,8 @@
 //! Agents rerun builds and tests all the time, so a command counts as a write only if it is recognised as one.
 //!
 //! ```text
-//! line ──▶ tokens ──▶ syntax ──▶ wrappers ─────▶ programs, http, code ──▶ Write
-//!          words      commands   without `sudo`  what it does
+//! Module:  tokens ──▶ syntax ──▶ wrappers ───────────────▶ programs, http, code
+//! Result:  words      commands   commands without `sudo`   writes
 //! ```
 
 mod arguments;
@@ -104,13 +104,13 @@ impl Source {
         let Identity { fields, key, key_name, credential_headers } = Identity::of_arguments(&words);
 
         // The line is parsed to find the program, because its first word may be a secret: `TOKEN="a b" deploy`.
-        let mut parser = Parser::with_limits_for(self.text());
+        let mut parser = Parser::new(self.text());
         let commands = parser.parse(self.text());
         // Commands inside `$(...)` are skipped.
         let first_command = commands.iter().find(|command| !command.is_substituted);
         let program = first_command
             .map(|command| programs::base_name(&command.words[0]))
-            .filter(|name| name.chars().all(|letter| letter.is_alphanumeric() || "._-+".contains(letter)));
+            .filter(|name| looks_like_program_name(name));
 
         Write {
             program: program.unwrap_or("command").to_owned(),
@@ -124,6 +124,10 @@ impl Source {
             place_in_command: PlaceInCommand::new(ProgramKind::Client),
         }
     }
+}
+
+fn looks_like_program_name(word: &str) -> bool {
+    word.chars().all(|letter| letter.is_alphanumeric() || "._-+".contains(letter))
 }
 
 /// The programs that write in a shell line.

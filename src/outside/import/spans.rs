@@ -56,7 +56,7 @@ pub(super) fn analyze(
     warnings
 }
 
-/// The size limits that were reached in reading the spans of calls, if they may hide a duplicate.
+/// A span that exceeds a size limit is read only in part. Lists the cases in which that may have hidden a duplicate.
 fn limits_of_requests(tree: &SpanTree, nodes: &[CallNode]) -> Vec<LimitHit> {
     let requests = nodes.iter().filter_map(|node| Some((node, tree.spans[node.span].request()?)));
     let has_failed_command = requests

@@ -106,8 +106,9 @@ impl Proposal {
         }
 
         let fits_typical_retention = recognised_for < TYPICAL_RETENTION && TYPICAL_RETENTION <= repeated_after;
+        let was_never_recognised = recognised_for == SimDuration::ZERO;
         // The service never recognised the key, and the repeat came too soon for a typical expiry to explain it.
-        if may_ignore_keys && !fits_typical_retention && recognised_for == SimDuration::ZERO {
+        if was_never_recognised && !fits_typical_retention && may_ignore_keys {
             contract.keys = Keys::Ignored;
             let is_only_explanation = repeated_after < SHORTEST_RETENTION && !follows_error;
             let certainty = if is_only_explanation { Certainty::Observed } else { Certainty::Inferred };

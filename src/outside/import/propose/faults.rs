@@ -76,7 +76,7 @@ impl CallEvidence<'_> {
     }
 
     fn service_outcome(&self) -> ServiceOutcome {
-        // The status that the client received counts, even if a gateway sent it.
+        // The two logs may disagree, as when a gateway sends 504 and the service sends 201. The client's status wins.
         match self.call.status().or(self.logged_arrival.and_then(|first| first.status)) {
             Some(500..=599) if self.effect_at.is_some() || self.must_assume_effect() => ServiceOutcome::ErrorAfter,
             Some(503) => ServiceOutcome::Unavailable,
@@ -99,11 +99,11 @@ impl CallEvidence<'_> {
 
     fn request_fate(&self) -> RequestDelivery {
         let call = self.call;
-        let Some(first) = self.logged_arrival else { return self.request_fate_from_client_log() };
-        // A simulated request that arrives would normally have an effect. This one was reset and had none, so it is
-        // simulated as reset on its way, even though the service logged its arrival.
+        let Some(first) = self.logged_arrival else { return self.request_fate_without_arrival() };
+        // The service logged this request, but the connection was reset and there was no effect. In the simulation, an
+        // arrival would cause an effect. So the request is treated as if the service had not logged it.
         if self.is_known_to_have_no_effect() && call.outcome() == Some(Outcome::Reset) {
-            return self.request_fate_from_client_log();
+            return self.request_fate_without_arrival();
         }
 
         // Several arrivals are simulated as evenly spaced copies.
@@ -120,7 +120,7 @@ impl CallEvidence<'_> {
         RequestDelivery::Once(delay.map_or(MessageDelivery::Delivered, MessageDelivery::Delayed))
     }
 
-    fn request_fate_from_client_log(&self) -> RequestDelivery {
+    fn request_fate_without_arrival(&self) -> RequestDelivery {
         if self.call.outcome() == Some(Outcome::NotSent) {
             return RequestDelivery::Refused;
         }
@@ -128,6 +128,8 @@ impl CallEvidence<'_> {
         if self.lacks_service_log() {
             return RequestDelivery::Once(MessageDelivery::Delivered);
         }
+        // The service's log is available, and does not show the request. If the client got no response either, the
+        // request failed on its way.
         RequestDelivery::Once(match self.call.outcome() {
             Some(Outcome::Reset) => MessageDelivery::Reset,
             Some(Outcome::TimedOut) | None => MessageDelivery::Lost,
@@ -139,19 +141,23 @@ impl CallEvidence<'_> {
     ///
     /// To the client, an effect after its timeout looks like a slow request, whatever the real cause.
     fn delay_for_late_effect(&self, effect_at: u64) -> Option<SimDuration> {
-        let latency = self.baseline.network.latency;
-        let processing = self.baseline.contract.processing;
-        let strategy = &self.baseline.strategy;
-        let delay = rounded(effect_at.saturating_sub(self.call.sent_at + processing.as_ms() * MILLISECOND_NS));
+        let contract = &self.baseline.contract;
+        // If the effect came 90 s after the call was sent, and processing takes 2 s, the request travelled for 88 s.
+        let processing_ns = contract.processing.as_ms() * MILLISECOND_NS;
+        let delay = rounded(effect_at.saturating_sub(self.call.sent_at + processing_ns));
 
-        // The baseline has `BothRun` if the log shows two requests racing, so the simulated ones must race too.
-        let must_race = self.next_sent_at.is_some() && self.baseline.contract.in_progress == InProgress::BothRun;
-        // To race, this request must arrive by the time that the retry is half processed. Like `delay`, that time is
-        // measured from the sending of this call.
-        let middle_of_retry =
-            strategy.timeout + strategy.backoff.first + latency + SimDuration::ms(processing.as_ms() / 2);
-        let delay = if must_race { delay.min(middle_of_retry) } else { delay };
-        (delay > latency).then_some(delay)
+        // `BothRun` means that the service runs two requests with one key, if they are in progress at the same time.
+        // To reproduce such a duplicate, this request must arrive before the service has finished the retry.
+        let must_overlap_retry = self.next_sent_at.is_some() && contract.in_progress == InProgress::BothRun;
+        let delay = if must_overlap_retry { delay.min(self.time_until_retry_is_half_processed()) } else { delay };
+        (delay > self.baseline.network.latency).then_some(delay)
+    }
+
+    /// Measured in the simulation, from the sending of this call.
+    fn time_until_retry_is_half_processed(&self) -> SimDuration {
+        let Scenario { strategy, network, contract, .. } = self.baseline;
+        let until_retry_arrives = strategy.timeout + strategy.backoff.first + network.latency;
+        until_retry_arrives + SimDuration::ms(contract.processing.as_ms() / 2)
     }
 
     fn response_fate(&self) -> MessageDelivery {
@@ -180,7 +186,8 @@ impl CallEvidence<'_> {
         // A timeout means a lost response, unless a lost request, a late request or a crash already explains it.
         if let Some(timed_out_at) = self.call.timed_out_at() {
             let acted_at = self.effect_at.or(self.logged_arrival.map(|delivery| delivery.arrived_at));
-            // A request with copies is never simulated as late.
+            // `request_fate` gives no delay to a request that arrived several times, so lateness cannot explain that
+            // request's timeout.
             let has_copies = self.call.deliveries.len() > 1;
             let was_late = !has_copies && acted_at.is_some_and(|at| at > timed_out_at);
             return self.may_have_arrived() && !was_late && self.service_outcome() != ServiceOutcome::Crash;

@@ -176,8 +176,8 @@ impl Proposal {
             self.explain(path, "retry", Certainty::Observed, "a call followed a refusal");
         } else if let Some(status) = refusal_status(last) {
             let reaction = match task.reported() {
-                // The client got a 409, say, looked the order up, and reported success. `Retry` models that, because it
-                // verifies before it resends. `Completed` would take the 409 itself for a success.
+                // The client got a 409, say, looked the order up, and reported success. `Reaction::Retry` models that,
+                // because it verifies before it resends. `Reaction::Completed` would take the 409 itself for a success.
                 Some(Report::Completed) if was_satisfied_by_lookup(task) => Reaction::Retry,
                 Some(Report::Completed) => Reaction::Completed,
                 Some(Report::UnknownEscalate) => Reaction::Escalate,
@@ -254,6 +254,7 @@ const fn roughly_equals(delay_ns: u64, median_ns: u64) -> bool {
 
 /// Whether the next delay is 1.7 to 2.5 times as long.
 fn roughly_doubles(delay_ns: u64, next_ns: u64) -> bool {
+    // Both sides are multiplied by 10, so that the comparison needs only integers.
     let allowed_tenths = delay_ns.saturating_mul(17)..=delay_ns.saturating_mul(25);
     rounded(delay_ns) > SimDuration::ZERO && allowed_tenths.contains(&next_ns.saturating_mul(10))
 }

@@ -84,7 +84,7 @@ struct Event {
 
 struct CollectedCall {
     call: Call,
-    /// The value of the argument that `--task-field` names, such as an order id.
+    /// With `--task-field order_id`, the call's order id. It groups the calls whose events name no `task`.
     task_argument: Option<Fingerprint>,
 }
 
@@ -339,7 +339,8 @@ fn emit_tasks(name: TaskName<'_>, events: Vec<&Event>, emit: &mut dyn FnMut(Task
         if task.calls.iter().any(|call| call.link == Some(Link::Repeat)) {
             task.note("No event names a task. Equal calls are treated as one task, even after a success.");
         }
-        // An event log may omit effects. But it is not sampled, so its calls are treated as one trace.
+        // An event log may omit effects, so it is not complete. `has_one_trace` says that sampling cannot have dropped
+        // the service's side of just some calls. That holds here, because an event log is not sampled.
         count::count_effects_unless_read_only(&mut task, Coverage { is_complete: false, has_one_trace: true });
         emit(task);
     }

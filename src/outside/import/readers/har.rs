@@ -38,7 +38,8 @@ pub(in crate::import) fn entry(members: Map<String, Value>, number: usize) -> Re
     // Chromium and Playwright each have a field for a request that got no response.
     let message = response.text("_error")? + &response.text("_failureText")? + &entry.text("_error")?;
 
-    // A proxy that got no response records how long sending took, not when the client gave up.
+    // A proxy that got no response records how long sending took, not when the client gave up. Such an entry has a
+    // `send` time above 0, and a `wait` time of 0.
     let mut timings = entry.object("timings")?;
     let send_ms = timings.take("send").and_then(|time| time.as_f64());
     let wait_ms = timings.take("wait").and_then(|time| time.as_f64());

@@ -40,8 +40,9 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
 
     add_logs(&mut record, span.objects("logs")?)?;
 
-    // The parent is the first `CHILD_OF` reference. `FOLLOWS_FROM` normally points to a span that is merely related.
-    // But if a server or a message consumer has just one reference, it points to the sender, whatever its type.
+    // A reference overrides `parentSpanID`: the first `CHILD_OF` reference names the parent. `FOLLOWS_FROM` normally
+    // points to a span that is merely related. But if a server or a message consumer has just one reference, that
+    // reference points to the sender, whatever its type.
     let references = span.objects("references")?;
     let refers_to_sender = references.len() == 1 && record.kind.is_server_or_consumer();
     for mut reference in references {

@@ -48,6 +48,7 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
         && record.kind.is_server_or_consumer()
         && record.parent.span.is_empty()
     {
+        // Like the span, the link may spell `traceId` as `trace_id`.
         let mut link = Item::with_camel_case(std::mem::take(&mut link.0));
         record.parent = SpanId { trace: hex_id(link.text("traceId")?), span: hex_id(link.text("spanId")?) };
     }

@@ -216,8 +216,8 @@ impl Reader<'_> {
                     arguments: (!arguments.is_empty()).then(|| Arc::new(Arguments::from_payload(arguments.clone()))),
                     // Two calls in a row within one attempt mean that the HTTP library sent the request again.
                     is_transport_retry: previous.is_some_and(|previous| previous + 1 == index),
-                    // A simulated agent's calls are certainly one task, as if the log had named it.
-                    // `split_by_operation` regroups those of a real client.
+                    // A link says why a call belongs to its task. A simulated agent has only one task, which is as
+                    // certain as if the log had named the task. `split_by_operation` replaces a real client's links.
                     link: (index > 0).then_some(Link::Name),
                     ..Call::default()
                 });

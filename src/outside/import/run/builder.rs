@@ -315,8 +315,6 @@ impl<'a> TraceBuilder<'a> {
         for index in 0..self.commits.len() {
             let Commit { at, request, key } = self.commits[index];
             let charge = ChargeId::from_index(saturating_u32(index));
-            // `earlier` would mean an unobserved effect that is known only from a replay. `nth` is only for a run whose
-            // scenario does not list its tasks.
             let kind =
                 EventKind::Committed { charge, request, key, task: TaskId::default(), nth: None, earlier: false };
             self.add_event(at, Phase::ServiceActs, kind);

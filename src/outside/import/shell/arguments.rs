@@ -24,7 +24,9 @@ const OPERAND: &str = "operand";
 #[derive(Debug, Default)]
 pub(super) struct Identity {
     pub fields: Map<String, Value>,
-    /// The idempotency key. A retry may change it, so it is left out of `fields`, unless it is in a request's body.
+    /// The idempotency key. A retry may change it, so it is left out of `fields`.
+    ///
+    /// The `http` module may also set this to a key that it finds in a request's body. That body stays whole.
     pub key: Option<String>,
     /// The header or option that held the key. `None` for a key in a request's body.
     pub key_name: Option<String>,

@@ -36,8 +36,9 @@ pub(super) fn direct_write(code: &str, literals: &[String], interpreter: &str) -
     }
 
     let key_name = literals.iter().find(|literal| fields::is_key(literal)).cloned();
-    // Two writes are compared by their `Identity` to find a retry, which may have a longer timeout.
+    // A retry is recognised by its `Identity`, which here is the code itself.
     let mut identity = Identity { key: idempotency_key(code, literals), key_name, ..Identity::default() };
+    // Timeouts are ignored, because a retry may raise them.
     identity.add("code", without_timeouts(code).into());
     Some(ProgramWrite { kind: ProgramKind::Script, ..ProgramWrite::new(interpreter, Access::MayWrite, identity) })
 }
@@ -100,8 +101,8 @@ pub(super) fn shell_lines(code: &str, literals: &[String]) -> Vec<String> {
     // One literal may be a whole line: `os.system("curl -d a=1 URL")`.
     lines.extend(literals.iter().filter(|literal| literal.contains(' ')).cloned());
     // Each literal may be one word: `subprocess.run(["curl", "-d", "a=1", "URL"])`.
-    if let Some(program) = words::first_listed("curl gh aws psql kubectl", literals) {
-        lines.push(syntax::quote_and_join(&literals[program..]));
+    if let Some(program_index) = words::first_listed("curl gh aws psql kubectl", literals) {
+        lines.push(syntax::quote_and_join(&literals[program_index..]));
     }
     lines
 }
@@ -171,7 +172,8 @@ fn called_names(code: &str) -> impl Iterator<Item = &str> {
     callees.filter_map(move |part| part.rsplit(|letter| !is_name(letter)).next())
 }
 
-/// Whether the `POST` requests only read. GraphQL documents decide that, or else URLs such as `/search`.
+/// Whether the `POST` requests only read. They are judged by the code's GraphQL documents if there are any, and
+/// otherwise by their URLs, such as `/search`.
 fn are_all_posts_reads(literals: &[String]) -> bool {
     let mut urls = literals.iter().filter(|literal| literal.contains("://")).peekable();
     if urls.peek().is_none() {

@@ -24,7 +24,7 @@ const INFALLIBLE: &str = "echo printf cat head tail tee true sleep date done fi 
 
 pub(super) fn find_writes(source: &Source) -> WriteList {
     let mut finder = Finder {
-        parser: Parser::with_limits_for(source.text()),
+        parser: Parser::new(source.text()),
         budget: Budget::for_source(source.text()),
         list: WriteList::default(),
         written_files: HashMap::new(),
@@ -33,7 +33,7 @@ pub(super) fn find_writes(source: &Source) -> WriteList {
         Source::Shell(line) => finder.search_line(line, None, &Scope::default()),
         Source::Code(code) => finder.search_code(&code::without_patches(code), "code", &Scope::default()),
     }
-    finder.list.limits_reached.append(&mut finder.parser.limits);
+    finder.list.limits_reached.append(&mut finder.parser.limits_reached);
     finder.list
 }
 
@@ -82,14 +82,15 @@ impl Finder {
         // After `curl ... & wait`, the shell does wait for the background command.
         let waits = commands.iter().any(|command| command.words[0] == "wait");
         let preconditions = preconditions::of_commands(&commands);
+        // In `curl ... > out; cat out`, curl's output is visible although it goes to a file.
         let file_printed_last = commands
             .last()
             .filter(|last| words::list_contains("cat tail", &last.words[0]))
             .and_then(|last| last.words.last().cloned());
-        for (mut command, in_this_line) in commands.into_iter().zip(preconditions) {
+        for (mut command, own_preconditions) in commands.into_iter().zip(preconditions) {
             // Preconditions are checked against the output, which a wrapper may redirect. So an inner command only
             // inherits those of the outermost line.
-            let preconditions = if scope.depth == 0 { in_this_line } else { scope.preconditions.clone() };
+            let preconditions = if scope.depth == 0 { own_preconditions } else { scope.preconditions.clone() };
             command.input = command.input.or(input.take());
             let is_detached = scope.is_detached || (command.is_detached && !waits);
             let is_output_hidden = scope.is_output_hidden || hides_output(&command, file_printed_last.as_deref());
@@ -116,6 +117,7 @@ impl Finder {
         }
 
         self.list.note_fallible_step();
+        // In `curl A; curl B`, an error message from curl may be about B, and so proves nothing about A.
         if programs::base_name(program) == "curl" {
             self.list.note_curl();
         }

@@ -18,8 +18,8 @@ use crate::import::access::Access;
 use crate::import::query;
 use crate::import::tool_kind::ToolKind;
 
-/// Clients that are also recognised with capitals, as PowerShell allows.
-const CLIENTS_IN_ANY_CASE: &str = "curl wget invoke-restmethod invoke-webrequest irm iwr";
+/// PowerShell's HTTP commands and their aliases, which include `curl` and `wget`. PowerShell ignores case.
+const POWERSHELL_CLIENTS: &str = "curl wget invoke-restmethod invoke-webrequest irm iwr";
 const METHODS: &str = "GET HEAD POST PUT PATCH DELETE OPTIONS";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -29,7 +29,8 @@ enum Client {
     GitApi,
     Httpie,
     Wget,
-    /// Such as `Invoke-RestMethod`, or `Wget` with a capital. Its short options are read like curl's.
+    /// Such as `Invoke-RestMethod`, or an alias such as `Wget` that only PowerShell would accept with a capital.
+    /// Its short options are read like curl's.
     PowerShell,
 }
 
@@ -40,7 +41,7 @@ impl Client {
             "wget" => Some(Self::Wget),
             "gh" | "glab" if arguments.first().is_some_and(|word| word == "api") => Some(Self::GitApi),
             "http" | "https" | "xh" => Some(Self::Httpie),
-            _ if words::list_contains(CLIENTS_IN_ANY_CASE, &program.to_lowercase()) => Some(Self::PowerShell),
+            _ if words::list_contains(POWERSHELL_CLIENTS, &program.to_lowercase()) => Some(Self::PowerShell),
             _ => None,
         }
     }
@@ -256,6 +257,7 @@ fn is_form(body: &str) -> bool {
 /// Splits a word into an option and its attached value. `--data=x` gives `--data` and `x`, `-XPOST` gives `-X` and
 /// `POST`, and `-sSd` gives only `-d`.
 fn split_option(word: &str, client: Client) -> (String, Option<&str>) {
+    // PowerShell's `-Method` has one dash, like a cluster. So first check whether the whole word is a known option.
     let is_single_option = word.starts_with("--") || Part::set_by(word, client).is_some();
     if is_single_option {
         return match word.split_once('=') {

@@ -74,7 +74,7 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
         match command.words.as_slice() {
             [program, text] if program == "echo" && is_constant(text) => {
                 for_rest_of_chain.marker = Some(text.trim().into());
-                // After `&&`, even in `A=$(false) && echo a`, the `echo` may be skipped while the line goes on.
+                // An `echo` at the start or after `;` always runs, so its marker holds for the rest of the line.
                 if command.follows == Separator::Sequence {
                     for_rest_of_line.marker.clone_from(&for_rest_of_chain.marker);
                 }

@@ -10,6 +10,7 @@
 //! | `grpcurl` | Its method | `grpcurl HOST Shop/CreateOrder` | `grpcurl HOST Shop/GetOrder` |
 //! | Script | Its name or first argument | `./send_mail.py` | `./build.sh` |
 //! | Unknown program | A verb in its arguments | `chat send --to ann` | `chat history` |
+//! | Any runner, script or unknown program with input | A verb, even as the last argument | `mailer send < a.eml` | `grep send < a.txt` |
 //!
 //! A write's [`Identity`] holds the arguments by which its retry is recognised. For `chat send --to ann --timeout 5`,
 //! that is `{"to": "ann"}`.
@@ -102,7 +103,7 @@ pub(super) fn write_of(command: &Command) -> Option<ProgramWrite> {
         ProgramWrite::new(program, Access::Create, Identity::of_arguments(arguments))
     } else if let Some((_, subcommand_words_max)) = service {
         service_write(program, arguments, *subcommand_words_max)?
-    } else if is_runner(program) {
+    } else if is_script_runner(program) {
         runner_write(arguments).or_else(|| stdin_sender_write(command))?
     } else if program == "grpcurl" {
         // The last argument is the method, as in `shop.Orders/CreateOrder`.
@@ -234,7 +235,8 @@ fn database_write(program: &str, arguments: &[String], input: Option<&str>) -> O
     // `RETURNING id` changes only the output, so a retry that adds it is the same write.
     let text = text.split(" RETURNING ").next().unwrap_or(&text);
     let mut identity = Identity::default();
-    // Remove all whitespace, so that the statement is compared exactly, and not as prose that a retry may reword.
+    // When writes are compared, a value with spaces may be taken for prose that a retry can reword. A statement must
+    // match exactly, so its whitespace is removed.
     identity.add("statement", text.split_whitespace().collect::<String>().trim_end_matches(';').into());
     let tool_kind = if program == "redis-cli" { ToolKind::Command } else { ToolKind::Sql };
     Some(ProgramWrite { tool_kind, ..ProgramWrite::new(program, Access::MayWrite, identity) })
@@ -258,7 +260,7 @@ pub(super) fn unversioned(program: &str) -> &str {
     program.trim_end_matches(|letter: char| letter.is_ascii_digit() || letter == '.')
 }
 
-pub(super) fn is_runner(program: &str) -> bool {
+pub(super) fn is_script_runner(program: &str) -> bool {
     words::list_contains(INTERPRETERS, unversioned(program))
         || words::list_contains(TASK_RUNNERS, program)
         || program == "cargo"
@@ -285,8 +287,11 @@ pub(super) fn inline_code(command: &Command) -> Option<&str> {
 /// The name of the file that a command runs, itself or through an interpreter.
 pub(super) fn script_file(command: &Command) -> Option<&str> {
     let (program, arguments) = command.words.split_first()?;
-    let path =
-        if is_runner(base_name(program)) { arguments.iter().find(|word| has_script_extension(word))? } else { program };
+    let path = if is_script_runner(base_name(program)) {
+        arguments.iter().find(|word| has_script_extension(word))?
+    } else {
+        program
+    };
     Some(base_name(path))
 }
 
@@ -311,12 +316,13 @@ fn is_http_or_database_client(program: &str) -> bool {
     words::list_contains("curl wget", program) || words::list_contains(DATABASE_CLIENTS, unversioned(program))
 }
 
-/// Whether `words`, found inside another command, are certainly a client's write. Those in `retry gh issue create` are,
-/// but those in `brew install gh aws` are not, although [`write_of`] assumes that an unknown subcommand may write. So a
-/// service client must have a subcommand that is known to `Create`.
-pub(super) fn is_certain_write(words: &[String]) -> bool {
-    let Some(path) = words.first().filter(|path| is_client(path)) else { return false };
-    let write = write_of(&Command { words: words.to_vec(), ..Command::default() });
+/// Whether some arguments of another command are themselves a command that certainly writes.
+///
+/// This is stricter than [`write_of`]: a service client must have a subcommand that is known to create something. So
+/// `retry gh issue create` contains a write, but `brew install gh aws` does not.
+pub(super) fn is_certain_write(arguments: &[String]) -> bool {
+    let Some(path) = arguments.first().filter(|path| is_client(path)) else { return false };
+    let write = write_of(&Command { words: arguments.to_vec(), ..Command::default() });
     write.is_some_and(|write| is_http_or_database_client(base_name(path)) || write.access == Access::Create)
 }
 

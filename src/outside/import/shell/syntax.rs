@@ -25,11 +25,10 @@ pub(super) enum Separator {
     /// `;`, `&`, a line break or nothing.
     Sequence,
     And,
-    /// `&&` after an assignment that starts a chain, as in `A=1 && curl ...`. Assignments are not kept as commands, so
-    /// this marks `curl` as the start of the chain. Unlike after `Sequence`, it may be skipped, because `A=$(false)`
-    /// fails.
+    /// The `&&` in `make; A=$(cmd) && curl`. The assignment is not a command, so the command before `curl` is `make`.
+    /// Here `curl` does not depend on `make`, but is skipped if the assignment fails.
     AndAfterAssignment,
-    /// `||`, or an unknown separator, because `||` promises the least about which commands ran.
+    /// `||`. An unknown separator is treated as `||` too, which assumes the least about which commands ran.
     #[default]
     Or,
     Pipe,
@@ -49,7 +48,7 @@ impl Separator {
 /// A command's standard input.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Input {
-    /// Text that the line spells out. Each `cat` in a pipeline shares the same text.
+    /// Text that the line spells out. It is an `Rc`, so that `echo hi | cat | cat` need not copy the text.
     Text(Rc<str>),
     File(Rc<str>),
     /// The output of other commands, identified by their words and their own input.
@@ -75,9 +74,9 @@ pub(super) struct Command {
     pub words: Vec<String>,
     /// Its standard input, if the line gives it any.
     pub input: Option<Input>,
-    /// The file that it replaces with its standard output.
+    /// The file that the command itself overwrites: `out` in `echo hi > out`.
     pub output_file: Option<String>,
-    /// The file in which its output ends up, also by appending, or through its pipeline or group.
+    /// The file in which the command's output ends up. In `curl URL | jq . >> out`, that is `out` for both commands.
     pub final_output_file: Option<Rc<str>>,
     /// Whether its pipeline ends with `&`.
     pub is_detached: bool,
@@ -92,13 +91,14 @@ pub(super) struct Parser {
     variables: HashMap<String, String>,
     /// Limits the bytes that variables expand to, because each `A=$A$A` doubles a value.
     budget: Budget,
-    pub limits: BTreeSet<Limit>,
+    /// The size limits that stopped the parser from reading a line fully.
+    pub limits_reached: BTreeSet<Limit>,
 }
 
 impl Parser {
     /// `source` is the whole text that the tool runs.
-    pub(super) fn with_limits_for(source: &str) -> Self {
-        Self { variables: HashMap::new(), budget: Budget::for_source(source), limits: BTreeSet::new() }
+    pub(super) fn new(source: &str) -> Self {
+        Self { variables: HashMap::new(), budget: Budget::for_source(source), limits_reached: BTreeSet::new() }
     }
 
     /// The commands in the order in which they start. A substitution comes before the command that contains it.
@@ -107,7 +107,7 @@ impl Parser {
             Ok(tokens) => self.group_into_commands(&tokens),
             Err(tokens::Error::Unclosed) => self.split_roughly(line),
             Err(tokens::Error::Limit(limit)) => {
-                self.limits.insert(limit);
+                self.limits_reached.insert(limit);
                 self.split_roughly(line)
             }
         }
@@ -126,7 +126,7 @@ impl Parser {
                 commands.push(Command { words, ..Command::default() });
             }
             if unread.next().is_some() {
-                self.limits.insert(Limit::Words);
+                self.limits_reached.insert(Limit::Words);
                 break;
             }
         }
@@ -145,11 +145,11 @@ impl Parser {
         for token in tokens {
             match *token {
                 Token::Redirection(operator) => {
-                    // `<(` is two tokens, `<` and `(`. So in `mail < <(render)`, a second `<` comes in place of a file
-                    // name. `render` is not parsed yet, so the operator's fingerprint is a placeholder for its output.
-                    // All such inputs therefore compare as equal.
+                    // In `mail < <(render)`, the first `<` is followed by another `<` instead of a file name. That is
+                    // process substitution: `mail` reads the output of `render`. The parser does not track this output.
                     if pending_redirection == Some("<") {
-                        command.input = Some(Input::Output(Fingerprint::of(operator)));
+                        let placeholder = Fingerprint::of(operator);
+                        command.input = Some(Input::Output(placeholder));
                     }
                     pending_redirection = Some(operator);
                     command.is_redirected = true;
@@ -177,7 +177,9 @@ impl Parser {
                     match pending_redirection.take() {
                         Some(operator) => {
                             if matches!(operator, ">" | ">>" | ">|" | "&>" | "&>>") && !word.starts_with("/dev/std") {
-                                // The start of a group is not tracked, so it is assumed to hold all commands so far.
+                                // In `a | b > out`, the file gets the output of the pipeline. In `{ a; b; } > out`, it
+                                // gets the output of the group. The parser does not track where a group starts, and
+                                // assumes that the group holds all commands so far.
                                 let start = if command.ends_group() { 0 } else { pipeline_start };
                                 let file = Rc::from(word.as_str());
                                 for member in commands[start..]
@@ -241,7 +243,7 @@ impl Parser {
     fn expand_variable(&mut self, source: &str) -> Option<&str> {
         let value = self.variables.get(source.trim_matches(['$', '{', '}']))?;
         if !self.budget.try_spend(value.len()) {
-            self.limits.insert(Limit::Growth);
+            self.limits_reached.insert(Limit::Growth);
             return None;
         }
         Some(value)
@@ -249,7 +251,8 @@ impl Parser {
 }
 
 impl Command {
-    /// Whether it is only the end of a group, loop or branch. After `)`, it has no words.
+    /// Whether this "command" only closes a group, loop or branch, as `done > out` does. A `)` is an operator and not a
+    /// word, so `(a; b) > out` ends with a command that has no words.
     fn ends_group(&self) -> bool {
         self.line_has_nesting
             && self.words.first().is_none_or(|word| matches!(word.as_str(), "}" | "done" | "fi" | "esac"))
@@ -274,7 +277,8 @@ impl Command {
             return separator;
         }
 
-        // An assignment is dropped, so the next command takes its place. In `make || A=1 && curl`, curl follows `||`.
+        // This command is only an assignment, and will not be listed. The next command takes over its separator: in
+        // `make || A=1 && curl`, curl follows `||`.
         if self.follows == Separator::Sequence { Separator::AndAfterAssignment } else { self.follows }
     }
 

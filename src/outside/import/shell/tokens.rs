@@ -14,7 +14,7 @@ const OPERATORS: [&str; 21] = [
     "(", ")",
 ];
 /// An invented operator for `2>` and the like, so that the `log` of `2>log` is not taken for the command's output file.
-/// It contains `<` in order to count as a redirection.
+/// The tokenizer treats any operator with `<` or `>` as a redirection, and so this one too.
 const OTHER_STREAM: &str = "n<>";
 /// The characters that end an unquoted word.
 const WORD_ENDS: [char; 11] = [' ', '\t', '\r', '\n', '<', '>', '&', '|', ';', '(', ')'];
@@ -117,6 +117,7 @@ impl<'a> Tokenizer<'a> {
                 let is_complete = until == Until::End && documents.is_empty();
                 return if is_complete { Ok(tokens) } else { Err(Error::Unclosed) };
             }
+            // Operators count towards the limit on words too.
             self.token_count += 1;
             if self.token_count > WORDS_MAX {
                 return Err(Error::Limit(Limit::Words));
@@ -174,6 +175,7 @@ impl<'a> Tokenizer<'a> {
             self.rest = after_descriptor;
         }
 
+        // Descriptors 0 and 1 are the standard input and output. Others, as in `2>` and `3<`, give `OTHER_STREAM`.
         match OPERATORS.into_iter().find(|operator| self.eat(operator))? {
             "<" if !matches!(descriptor, "" | "0") => Some(OTHER_STREAM),
             ">" | ">>" | ">|" if !matches!(descriptor, "" | "1") => Some(OTHER_STREAM),
@@ -356,15 +358,23 @@ mod tests {
     #[test]
     fn a_line_is_split_as_a_shell_splits_it() {
         for (line, expected) in [
+            // Quotes, escapes, an empty word and a comment.
             (r#"a 'b c'"d\"\n"\ e '' #f"#, r#"[a][b cd"\n e][]"#),
+            // A `#` inside a word, and continued lines.
             ("a#b \\\r\n c\\\nd", "[a#b][cd]"),
+            // A digit as a word and as a descriptor, and operators with `&`.
             ("a 2 2>&1&>f|&b&", "[a][2]>&[1]&>[f]|&[b]&"),
+            // Dollar signs that expand nothing.
             (r"$'a\'\n' '$b' $", "[a'\n][$b][$]"),
+            // Nested parameters and arithmetic.
             ("$a-${b:-${c}}$((1<<(2)))", "[<$a>-<${b:-${c}}><$((1<<(2)))>]"),
+            // Both forms of substitution.
             (r#""$( (a ")") )" `b c`"#, "[<([a][)])>][<[b][c]>]"),
             // Two here-documents. One line break ends the command, and the other ends the last delimiter's line.
             ("a <<A <<-'B-1' | b\nit's\nA\n\t$(\n\tB-1\nc", "[a]<<<[it's]<<<[\t$(]|[b]\n\n[c]"),
+            // A here-document inside a substitution.
             ("a \"$(cat <<E\n)\nE)\" b", "[a][<[cat]<<<[)]\n>][b]"),
+            // A quoted `<<` starts no here-document.
             ("a '<<E'\nb\nE", "[a][<<E]\n[b]\n[E]"),
         ] {
             assert_eq!(outline(&tokenize(line).unwrap()), expected, "{line}");

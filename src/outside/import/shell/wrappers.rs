@@ -9,7 +9,7 @@ use crate::evidence::words;
 use crate::import::limit::{CLIENTS_MAX, Limit};
 
 const SHELLS: &str = "sh bash zsh dash ksh ash fish su pwsh powershell cmd";
-const CONTAINER_CLIENTS: &str = "docker podman nerdctl docker-compose podman-compose";
+const CONTAINER_PROGRAMS: &str = "docker podman nerdctl docker-compose podman-compose";
 /// The options of `docker exec` and `docker run` that take no value.
 const CONTAINER_FLAGS: &str = "-i -t -T -d -it -ti -itd -dit -P -q --rm --init --tty --interactive --detach --privileged \
     --no-deps --no-TTY --build --read-only --service-ports --quiet";
@@ -92,7 +92,7 @@ pub(super) fn wrapped_command(command: &Command) -> Option<Wrapped> {
         let line = arguments.get(option + 1)?.clone();
         return Some(Wrapped { target: arguments[..option].join(" "), inner: Inner::Line(line) });
     }
-    if words::list_contains(CONTAINER_CLIENTS, program) {
+    if words::list_contains(CONTAINER_PROGRAMS, program) {
         return container_command(arguments);
     }
 
@@ -103,7 +103,7 @@ pub(super) fn wrapped_command(command: &Command) -> Option<Wrapped> {
     // `kubectl exec POD -- COMMAND`, `doppler run -- COMMAND` and many more. In `npm run test -- ARGUMENTS`, however,
     // the words after `--` are not a command.
     let after_verb = after_exec_or_run(arguments)?;
-    if programs::is_runner(program) {
+    if programs::is_script_runner(program) {
         return None;
     }
     let separator = after_verb.iter().position(|word| word == "--")?;
@@ -141,6 +141,7 @@ fn after_exec_or_run(arguments: &[String]) -> Option<&[String]> {
 }
 
 /// Treats an unknown program as a wrapper if its arguments hold a client that writes, as in `retry curl ...`.
+/// A *client* is a program that is known to call a server, such as `curl`, `psql` or `gh`.
 pub(super) fn client_in_arguments(command: &Command) -> Result<Option<Inner>, Limit> {
     let Some((program, arguments)) = command.words.split_first() else { return Ok(None) };
     // `find . -exec curl ...` runs the client, but `grep curl ...` only searches for its name.
@@ -157,7 +158,7 @@ pub(super) fn client_in_arguments(command: &Command) -> Result<Option<Inner>, Li
         if !names_client {
             continue;
         }
-        // Each client is read with all the words after it, so only a limit keeps the time linear.
+        // Each try scans all the remaining words, so without a limit the time would be quadratic.
         if clients_tried == CLIENTS_MAX {
             return Err(Limit::Clients);
         }

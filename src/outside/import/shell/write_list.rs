@@ -36,11 +36,11 @@ impl WriteList {
         let url = fields.get("url").and_then(Value::as_str).and_then(|url| url.split('?').next());
         // What is called, such as `gh issue create`. It is used together with the identity to compare calls.
         let operation = format!("{program} {subcommand} {}", url.unwrap_or_default());
-        let identity = identity_as_json(target, &subcommand, &fields);
+        let identity_json = identity_as_json(target, &subcommand, &fields);
 
         // Equal writes in one line become one entry. They share one result, which does not show how many of them ran.
         let same_write =
-            self.writes.iter_mut().find(|earlier| earlier.program == program && earlier.identity == identity);
+            self.writes.iter_mut().find(|earlier| earlier.program == program && earlier.identity == identity_json);
         if let Some(earlier) = same_write {
             // In `cd app && curl X; curl X`, one entry stands for both requests. A failed `cd` stops only the first, so
             // the entry must no longer depend on it.
@@ -51,7 +51,7 @@ impl WriteList {
                 operation,
                 tool_kind,
                 access,
-                identity,
+                identity: identity_json,
                 key,
                 key_name,
                 credential_headers,

@@ -45,8 +45,9 @@ pub(super) struct CallNode {
     pub server_span: Option<SpanIndex>,
     /// If a service made this call while it handled another one, the delivery of that other call.
     pub outer_delivery: Option<DeliveryRef>,
-    pub is_from_tool: bool,
-    /// When the tool that made it failed, in nanoseconds. The agent then learns of no success, and may retry at once.
+    pub is_tool_or_inside_tool: bool,
+    /// When the tool that made it failed, in nanoseconds. The agent sees that failure even if the request succeeds,
+    /// and may retry at once.
     pub tool_failed_at: Option<u64>,
 }
 
@@ -75,9 +76,14 @@ impl CallNode {
             task_name: request.task_name,
             server_span: None,
             outer_delivery: None,
-            is_from_tool: request.protocol == Protocol::Tool,
+            is_tool_or_inside_tool: request.protocol == Protocol::Tool,
             tool_failed_at: None,
         }
+    }
+
+    /// Treats the call as a presumed read. The importer drops such calls, unless the log shows that they wrote.
+    pub(super) const fn import_only_if_it_had_effect(&mut self) {
+        self.access = Access::Read;
     }
 }
 
@@ -120,6 +126,7 @@ pub(super) fn collect(tree: &SpanTree, roles: &[SpanRole]) -> Calls {
     builder.add_calls();
     builder.inherit_failures_of_steps();
     builder.inherit_from_wrappers();
+    // For example, equal requests from two different tools get different routes, so that they are different tasks.
     builder.adjust_routes_in_wrappers();
     builder.add_deliveries();
 
@@ -165,6 +172,7 @@ impl<'a> Builder<'a> {
             for wrapper in wrappers {
                 self.nodes_by_wrapper.entry(wrapper).or_default().push(node);
             }
+            // If a write has more wrappers than were read, the user is warned.
             if request.access.may_duplicate() && self.wrappers(index).nth(SPAN_DEPTH_MAX).is_some() {
                 self.calls.limits.push(span.reached_limit(Limit::SpanDepth));
             }
@@ -178,7 +186,7 @@ impl<'a> Builder<'a> {
         for (index, span) in self.tree.spans.iter().enumerate() {
             if let Some(parent) = self.tree.parent(index)
                 && let Some(&node) = self.calls.node_by_span.get(&parent)
-                && self.calls.nodes[node].is_from_tool
+                && self.calls.nodes[node].is_tool_or_inside_tool
                 && matches!(span.activity, Activity::Other)
             {
                 let last = last_steps.entry(node).or_insert(span);

@@ -29,7 +29,6 @@ use super::span::Activity;
 use super::sql::Statement;
 use super::tree::{SpanIndex, SpanTree};
 use crate::evidence::Source;
-use crate::import::access::Access;
 use crate::import::options::TrackedOptions;
 use crate::import::write_kind::WriteKind;
 
@@ -37,6 +36,7 @@ struct Write {
     delivery: DeliveryRef,
     span: WriteSpan,
     at: u64,
+    /// Whether the write was committed or rolled back.
     durability: Durability,
     /// The nearest server or consumer span around the write.
     handler: Option<SpanIndex>,
@@ -70,8 +70,11 @@ pub(super) fn attach(tree: &SpanTree, roles: &[SpanRole], calls: &mut Calls, opt
             _ => continue,
         };
 
-        let may_lack_ancestor = work.may_lack_ancestor(index);
-        if let Some(cause) = attributor.attribute(index, may_lack_ancestor) {
+        // A service that is killed may have logged its `INSERT`, but not the server's span around it. The attributor
+        // then has to guess the delivery, and `found_by` says which guess it made. That matters for durability,
+        // because a killed service may never have committed the write.
+        let may_lack_handler = work.may_lack_handler(index);
+        if let Some(cause) = attributor.attribute(index, may_lack_handler) {
             writes.push(Write {
                 delivery: cause.delivery,
                 span: write_span,
@@ -107,16 +110,16 @@ pub(super) fn attach(tree: &SpanTree, roles: &[SpanRole], calls: &mut Calls, opt
 /// The user has said what an effect looks like, as in `--effect "INSERT charges"`, and the log has such spans.
 fn apply_effect_option(calls: &mut Calls, options: &TrackedOptions) {
     for node in calls.nodes.iter_mut().filter(|node| !node.call.deliveries.is_empty()) {
-        // A delivery without such a span was observed to have no effect, so none must be inferred from its status.
+        // Without logged writes, the importer would infer an effect from a status such as 201. Here the named spans are
+        // the only effects, so every delivery's count is observed, even if that count is zero.
         for delivery in &mut node.call.deliveries {
             delivery.source = Some(Source::Observed);
         }
 
-        // `POST /cart` succeeds without a charge, so it would be reported as missing its effect. Only `--match` can say
-        // which requests ought to charge. Without it, each call is marked as a read, because
-        // `count_effects_unless_read_only` later drops the reads that had no effect, and keeps the others.
+        // Not every request is meant to have the named effect. `POST /cart` succeeds without a charge, and must not be
+        // reported for that. Unless `--match` says which requests ought to charge, only those that did are imported.
         if !options.has_match_option() {
-            node.access = Access::Read;
+            node.import_only_if_it_had_effect();
         }
     }
 }

@@ -47,6 +47,7 @@ pub(super) fn find(tree: &SpanTree, nodes: &[CallNode]) -> Vec<Orphan> {
             continue;
         }
         // If the client logged a success for this request, only a span between the two is missing, such as a proxy's.
+        // Claiming a success uses it up, so that it explains only one orphan.
         let client_saw_success = clients.claim_unpaired_success(span, request);
         if !client_saw_success && traffic.may_hide_repeat(span, request) {
             suspects.push(Orphan { file: span.file, line: span.line });

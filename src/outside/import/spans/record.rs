@@ -1,4 +1,4 @@
-//! A span as its file has it, and its attributes read by OpenTelemetry's semantic conventions, old and new
+//! A span from a log, with accessors for its OpenTelemetry attributes under their old and new names
 //! (<https://opentelemetry.io/docs/specs/semconv/>).
 
 use std::borrow::Cow;
@@ -104,6 +104,7 @@ impl SpanRecord {
         self.attribute(names)?.as_str().filter(|text| !text.is_empty())
     }
 
+    /// The HTTP method, without any spaces or punctuation around it.
     pub(in crate::import) fn method(&self) -> Option<&str> {
         self.string_attribute(&["http.request.method", "http.method"]).map(keyword)
     }
@@ -224,10 +225,11 @@ impl SpanRecord {
         }
 
         match failure::of_span_error(&message) {
-            // A message such as "tool error" names no cause, but the result may.
+            // A message such as "something went wrong" suggests that the tool responded, but names no cause. The result
+            // may name one.
             Some(Outcome::Failed) => Some(failure_in_result.unwrap_or(Outcome::Failed)),
             Some(outcome) => Some(outcome),
-            // A message such as "Error" does not even show that a response arrived.
+            // A single word such as "Error" does not even show that a response arrived.
             None => failure_in_result,
         }
     }

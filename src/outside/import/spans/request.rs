@@ -152,7 +152,7 @@ impl Request {
     }
 
     /// Whether it is a read with a method such as `GET`. A `POST /search` is only guessed to be a read.
-    pub(super) fn is_read_by_method(&self) -> bool {
+    pub(super) fn has_read_only_method(&self) -> bool {
         let method = self.target.split(' ').next().unwrap_or_default();
         self.access == Access::Read && Access::of_method(method) == Access::Read
     }
@@ -305,6 +305,7 @@ fn protocol(record: &SpanRecord) -> Protocol {
     }
 }
 
+/// Guesses whether a span reads or writes. Tool runs are judged by [`CallDetails::from_tool_arguments`] instead.
 fn guess_access(record: &SpanRecord, protocol: Protocol, operation: &str, options: &TrackedOptions) -> Access {
     // `--write-tool` and `--read-tool` override every guess.
     if let Some(access) = options.declared_access(&[operation]) {
@@ -321,7 +322,7 @@ fn guess_access(record: &SpanRecord, protocol: Protocol, operation: &str, option
         }
         Protocol::Message => Access::MayWrite,
         Protocol::Rpc | Protocol::Tool | Protocol::Unknown => {
-            // Tool calls do not get here, so this MCP request would be one that runs no tool, such as `tools/list`.
+            // An MCP request that runs no tool, such as `tools/list`, only reads.
             let is_mcp = record.attribute(&["mcp.method.name"]).is_some();
             let exports_telemetry = operation.contains("opentelemetry.proto");
             if is_mcp || exports_telemetry {

@@ -13,6 +13,9 @@
 //! | The service's handler | `Delivery` | It does the work. |
 //!
 //! All three client spans start as a `Call`. One pass from the top then corrects them, and classifies the handlers.
+//!
+//! The user can name the only requests to import, as in `--match "POST /charges"`. Those requests are *selected*.
+//! Without that option, all requests are selected, except those to a language model.
 
 mod proxies;
 
@@ -45,7 +48,8 @@ pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole>
     let hops = tree.nearest(|index| roles[index] == SpanRole::Call || is_handler(&tree.spans[index]));
     let only_forwards = proxies::find_forwarders(tree, &roles, &hops);
 
-    // For each span, the role of the nearest hop above it, skipping hops whose role is `Other`.
+    // For each span, the role of the nearest hop above it. A hop with the role `Other` passes on the role from above.
+    // In the table, the role above the service's handler is therefore `Proxy`.
     let mut role_above = vec![SpanRole::Other; tree.spans.len()];
     for &index in &tree.top_down {
         let Some(request) = tree.spans[index].request() else { continue };
@@ -57,19 +61,13 @@ pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole>
         if is_handler(&tree.spans[index]) {
             let caller = hop_above.and_then(|hop| tree.spans[hop].request());
             roles[index] = handler_role(request, caller, role_above[index], only_forwards[index]);
-        } else if roles[index] == SpanRole::Call
-            && let Some(hop) = hop_above
-        {
-            match role_above[index] {
-                // A call that contains another call only wraps it.
-                SpanRole::Call => roles[hop] = SpanRole::Wrapper,
-                // A proxy's outgoing request continues the client's call.
-                SpanRole::Proxy => roles[index] = SpanRole::Other,
-                // A message that a service sends is part of its work on the request, unless `--match` names it.
-                SpanRole::Delivery if request.protocol == Protocol::Message && !options.has_match_option() => {
-                    roles[index] = SpanRole::Other;
-                }
-                _ => {}
+        } else if roles[index] == SpanRole::Call {
+            roles[index] = client_role(request, role_above[index], options);
+            // A call that contains another call only wraps it.
+            if let Some(hop) = hop_above
+                && roles[hop] == SpanRole::Call
+            {
+                roles[hop] = SpanRole::Wrapper;
             }
         }
     }
@@ -85,6 +83,17 @@ const fn is_handler(span: &Span) -> bool {
     matches!(span.activity, Activity::Handler(_))
 }
 
+/// Decides whether a client span that may write is a call of its own.
+fn client_role(request: &Request, role_above: SpanRole, options: &TrackedOptions) -> SpanRole {
+    match role_above {
+        // A proxy's outgoing request continues the client's call.
+        SpanRole::Proxy => SpanRole::Other,
+        // A message that a service sends is part of its work on the request, unless `--match` names the message.
+        SpanRole::Delivery if request.protocol == Protocol::Message && !options.has_match_option() => SpanRole::Other,
+        _ => SpanRole::Call,
+    }
+}
+
 fn handler_role(request: &Request, caller: Option<&Request>, role_above: SpanRole, only_forwards: bool) -> SpanRole {
     // The call has already arrived. This is an inner layer of the same server, or a consumer that works for the call.
     if role_above == SpanRole::Delivery {
@@ -92,12 +101,12 @@ fn handler_role(request: &Request, caller: Option<&Request>, role_above: SpanRol
     }
 
     let is_below_call = matches!(role_above, SpanRole::Call | SpanRole::Wrapper | SpanRole::Proxy);
-    // If `--match` names only the client's `POST /charges`, the server's span below it is still needed, as its
-    // delivery. That does not hold directly below a tool run, which may send any request.
+    // `--match` may select the client's `POST /charges`, but not the handler below it. That handler is imported anyway,
+    // because it is the call's delivery. The exception is a handler directly below a tool's span. The tool's requests
+    // were then not traced, so the handler may serve any request that the tool made.
     let handles_imported_request = is_below_call && caller.is_some_and(|caller| caller.protocol != Protocol::Tool);
-    // A request `is_selected` if `--match` names it. Without that option, all are, except requests to a model.
     let is_imported = request.is_selected || handles_imported_request;
-    if request.is_read_by_method() || !is_imported {
+    if request.has_read_only_method() || !is_imported {
         SpanRole::Unrelated
     } else if is_below_call && only_forwards {
         SpanRole::Proxy
@@ -108,8 +117,8 @@ fn handler_role(request: &Request, caller: Option<&Request>, role_above: SpanRol
 
 /// Marks the client spans that may write, except those that talk to a model.
 fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
-    // A *step* is a model request, a tool run or a handler. The nearest step says what a client span was sent for.
-    let steps = tree.nearest(|index| match &tree.spans[index].activity {
+    // The nearest model request, tool run or handler around a client span shows why that span's request was sent.
+    let purposes = tree.nearest(|index| match &tree.spans[index].activity {
         Activity::Model | Activity::Handler(_) => true,
         Activity::Client(request) => request.protocol == Protocol::Tool,
         _ => false,
@@ -121,19 +130,21 @@ fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
     for (index, span) in tree.spans.iter().enumerate() {
         let Activity::Client(request) = &span.activity else { continue };
         let is_for_model = !has_match_option
-            && steps.at_or_above(index).is_some_and(|step| matches!(tree.spans[step].activity, Activity::Model));
-        if request.is_selected && !request.is_read_by_method() && !is_for_model {
+            && purposes
+                .at_or_above(index)
+                .is_some_and(|purpose| matches!(tree.spans[purpose].activity, Activity::Model));
+        if request.is_selected && !request.has_read_only_method() && !is_for_model {
             roles[index] = SpanRole::Call;
         }
     }
     if !has_match_option {
-        unmark_unknown_protocols(tree, &steps, &mut roles);
+        unmark_unknown_protocols(tree, &purposes, &mut roles);
     }
     roles
 }
 
 /// A client span that is not recognisably HTTP, RPC, a message or a tool stays a call, except in two cases.
-fn unmark_unknown_protocols(tree: &SpanTree, steps: &Nearest<'_>, roles: &mut [SpanRole]) {
+fn unmark_unknown_protocols(tree: &SpanTree, purposes: &Nearest<'_>, roles: &mut [SpanRole]) {
     let has_protocol =
         |index: SpanIndex, protocol| tree.spans[index].request().is_some_and(|request| request.protocol == protocol);
 
@@ -143,7 +154,7 @@ fn unmark_unknown_protocols(tree: &SpanTree, steps: &Nearest<'_>, roles: &mut [S
         let Some(parent) = tree.parent(index).filter(|parent| has_protocol(*parent, Protocol::Unknown)) else {
             continue;
         };
-        if matches!(span.activity, Activity::Model) || span.request().is_some_and(Request::is_read_by_method) {
+        if matches!(span.activity, Activity::Model) || span.request().is_some_and(Request::has_read_only_method) {
             roles[parent] = SpanRole::Other;
         } else if span.kind.is_server_or_consumer() {
             spans_answered_by_server.insert(parent);
@@ -153,7 +164,7 @@ fn unmark_unknown_protocols(tree: &SpanTree, steps: &Nearest<'_>, roles: &mut [S
     // Inside a tool, such a span is only part of the tool's work, unless a server answered it.
     for (index, role) in roles.iter_mut().enumerate() {
         if has_protocol(index, Protocol::Unknown)
-            && steps.above(index).is_some_and(|step| has_protocol(step, Protocol::Tool))
+            && purposes.above(index).is_some_and(|purpose| has_protocol(purpose, Protocol::Tool))
             && !spans_answered_by_server.contains(&index)
         {
             *role = SpanRole::Other;

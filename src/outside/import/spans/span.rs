@@ -183,7 +183,8 @@ fn annotations(record: &SpanRecord, options: &TrackedOptions) -> Annotations {
         report: record
             .string_attribute(&["retryscope.report"])
             .and_then(|report| Report::named(report.split(':').next()?)),
-        // An export that may lack effects has the outcome `not known, REASON`.
+        // An export that may lack effects has the outcome `not known, REASON`. With `--effect`, the user's own spans
+        // count as the effects instead of the exported ones, so the export no longer vouches for their completeness.
         has_complete_ledger: !options.has_effect_option()
             && record
                 .string_attribute(&["retryscope.outcome"])
@@ -202,6 +203,7 @@ fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interne
     let matches = |pattern: &Pattern| pattern.matches_span(record);
     let system = record.database().map(Fingerprint::of);
 
+    // Rule 1.
     let is_effect = if options.has_effect_option() {
         options.matched.note_matches(OptionValue::Effect, &options.given.selection.effects, matches)
     } else {
@@ -212,6 +214,7 @@ fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interne
         return if record.has_failed { Activity::Other } else { Activity::Effect { system } };
     }
 
+    // Rule 3, unless rule 2 applies.
     let is_matched = options.note_matching_patterns(matches);
     if !is_matched && let Some(system) = system {
         return statement(record, options)
@@ -220,6 +223,7 @@ fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interne
 
     let calls_model = record.calls_model() && !record.runs_tool();
     let is_certain_request = record.kind.is_server_or_consumer() || is_matched || record.runs_tool();
+    // The exceptions in rule 5. Every span that gets past them is a request.
     if !is_certain_request {
         if calls_model {
             return Activity::Model;

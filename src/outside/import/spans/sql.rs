@@ -15,7 +15,9 @@ const INCREMENTS: &str = "incr incrby incrbyfloat decr decrby hincrby zincrby ap
 const OVERWRITES: &str = "update updateone updatemany updateitem findandmodify findoneandupdate bulkwrite delete \
     deleteone deletemany deleteitem merge upsert replace replaceone call exec execute transactwriteitems batchwriteitem";
 const READS: &str = "select show explain find findone aggregate count get mget hget hgetall exists getitem query scan";
-/// Clauses that make an insert do nothing new if the row exists.
+/// The words after `CREATE` in a change to the schema. `or` is for `CREATE OR REPLACE`.
+const SCHEMA_WORDS: &str = "table index unique temp temporary view schema or";
+/// Clauses with which an insert adds no second row if the row exists.
 const CONDITIONS: [[&str; 2]; 6] = [
     ["on", "conflict"],
     ["or", "ignore"],
@@ -60,7 +62,7 @@ pub(in crate::import) fn is_write(script: &str) -> bool {
     matches!(classify(script), Some(Statement::Write(_)))
 }
 
-/// Whether every statement of a script is understood. Otherwise one of them may write, as `DO` and `COPY` do.
+/// Whether every statement of a script is understood. An unknown statement, such as `DO` or `COPY`, may write.
 pub(in crate::import) fn is_understood(script: &str) -> bool {
     let script = unquoted(script).to_lowercase();
     tokens(&script).split(|token| *token == ";").all(|statement| {
@@ -80,12 +82,10 @@ fn classify_one(tokens: &[&str]) -> Option<Statement> {
 
     match (verb, &tokens[1..]) {
         // `CREATE TABLE` and `CREATE OR REPLACE VIEW` change the schema, whereas an operation named `create` inserts.
-        ("create", [next_word, ..])
-            if words::list_contains("table index unique temp temporary view or schema", next_word) =>
-        {
+        ("create", [next_word, ..]) if words::list_contains(SCHEMA_WORDS, next_word) => {
             return None;
         }
-        // `SELECT create_order($1)`.
+        // `SELECT create_order($1)` calls a function whose name suggests a write.
         ("select", [function, "(", ..]) if Access::name_writes(function) => {
             return Some(Statement::Write(WriteKind::Overwrite));
         }

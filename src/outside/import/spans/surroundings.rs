@@ -120,7 +120,8 @@ impl<'a> Surroundings<'a> {
         let status = if let Some(annotations) = span.annotations.as_deref()
             && (annotations.report.is_some() || annotations.has_complete_ledger)
         {
-            // A run that retryscope exported states its report. If it states none, the agent made none.
+            // Only a run that retryscope exported has either annotation. Such a run states its report. If it states
+            // none, the agent made none.
             annotations.report?
         } else if span.failure.is_some() {
             Report::Failed
@@ -154,12 +155,15 @@ impl<'a> Surroundings<'a> {
         for index in reads_during_task {
             let span = &self.tree.spans[*index];
             let Some(request) = read_request(span) else { continue };
-            // A tool has no path to compare, so any tool that reads may be a lookup.
-            let is_related = span.service == call_span.service
-                && (first_path_segment(request) == call_span.request().and_then(first_path_segment)
-                    || request.protocol == Protocol::Tool)
-                && self.task_name_hash(*index) == self.task_name_hash(first.span);
-            if is_related {
+            let is_from_same_service = span.service == call_span.service;
+            if !is_from_same_service {
+                continue;
+            }
+            // `GET /orders/7` may check on `POST /orders`. A tool has no path to compare, so any tool that reads may
+            // be a lookup.
+            let may_read_same_data = first_path_segment(request) == call_span.request().and_then(first_path_segment)
+                || request.protocol == Protocol::Tool;
+            if may_read_same_data && self.task_name_hash(*index) == self.task_name_hash(first.span) {
                 lookups.push(lookup(span, request, nodes));
             }
         }

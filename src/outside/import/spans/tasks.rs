@@ -7,11 +7,14 @@
 //! depth 1    └ POST /charges            └ POST /charges            the shop's task
 //! ```
 //!
+//! A *delivery* is one arrival of a call at a service. The shop sends `POST /charges` while it handles a delivery of
+//! `POST /orders`, which is called the charge's `outer_delivery`.
+//!
 //! Calls are grouped from the top down, because a retry above explains a repeat below. Effects are counted from the
 //! bottom up, because an effect below is also an effect of the call above.
 //!
-//! One duplicate may thus show at several levels. It is reported only at the level with the most severe finding. In a
-//! tie, the level nearest the top wins.
+//! One duplicate may thus show at several levels. It is reported only at the level with the most severe *finding*: for
+//! example, "duplicate" is more severe than "possible duplicate". In a tie, the level nearest the top wins.
 
 mod grouping;
 mod reruns;
@@ -33,9 +36,7 @@ use crate::import::{count, downstream};
 /// The calls at one depth.
 #[derive(Default)]
 struct Level {
-    /// In sending order. A node's `outer_delivery` is the arrival of the call, one level above, that its service was
-    /// handling. Its `span` is the request's own, and its `outermost_span` is the outermost tool or SDK span around
-    /// that, or else the same.
+    /// One node for each call, in sending order.
     nodes: Vec<CallNode>,
     /// For each node, its task within this level.
     memberships: Vec<Membership>,
@@ -64,6 +65,7 @@ impl WorstTasks {
     }
 }
 
+/// Groups the calls in `nodes` into tasks, counts their effects, and passes the tasks to report to `emit`.
 pub(super) fn build(tree: &SpanTree, nodes: Vec<CallNode>, options: &TrackedOptions, emit: &mut dyn FnMut(Task)) {
     let builder = Builder {
         tree,
@@ -85,6 +87,7 @@ pub(super) fn build(tree: &SpanTree, nodes: Vec<CallNode>, options: &TrackedOpti
     while let Some(level) = levels.pop() {
         let depth = levels.len();
         let nodes_with_top_task = level.nodes.into_iter().zip(level.top_tasks).collect();
+        // Splitting also records in each call why it belongs to its task, so it needs mutable access to the call.
         let calls_by_task = split_into_tasks(nodes_with_top_task, &level.memberships, |(node, _)| &mut node.call);
         for task_calls in calls_by_task {
             let (_, top_task) = task_calls[0];
@@ -134,9 +137,11 @@ fn nesting_depths(tree: &SpanTree, nodes: &[CallNode]) -> Vec<usize> {
     let mut ancestors_first: Vec<NodeIndex> = (0..nodes.len()).collect();
     ancestors_first.sort_unstable_by_key(|node| top_down_rank[nodes[*node].outermost_span]);
 
-    // The order's span is an ancestor of the charge's, so the order's depth is set before it is read. But if the agent
-    // passed on no trace context, its order was matched to the shop's span by key or payload. The order is then no
-    // ancestor, and may come later. Such an outer call always has depth 0, so the initial 0 is right.
+    // A call's depth is one more than the depth of its outer call, so the outer call must be visited first. Normally it
+    // is, because the span of `POST /orders` is an ancestor of the span of `POST /charges`.
+    //
+    // If the agent passed on no trace context, `POST /orders` is not an ancestor, and may be visited later. It was then
+    // paired with its delivery by key or payload. Only calls at depth 0 are paired that way, so the initial 0 is right.
     let mut depths = vec![0; nodes.len()];
     for node in ancestors_first {
         depths[node] = nodes[node].outer_delivery.map_or(0, |outer| depths[outer.node] + 1);
@@ -158,16 +163,17 @@ impl Builder<'_> {
         let first = &nodes[0];
         let span = &self.tree.spans[first.span];
         let request = span.request()?;
+        // `outermost_span` is the tool or SDK span around the call. If there is none, it is the call's own span.
         let trace = &self.tree.spans[first.outermost_span].trace;
         let report = self.surroundings.report(&nodes);
         let mut task = Task {
             file: span.file,
             trace_id: (!trace.is_empty()).then(|| trace.clone()),
-            // The greatest access is the most harmful to repeat.
+            // The call that is most harmful to repeat decides: `Read < Idempotent < MayWrite < Create`.
             access: nodes.iter().map(|node| node.access).max()?,
             lookups: self.surroundings.lookups(&nodes, report),
             report,
-            is_tool: first.is_from_tool,
+            is_tool: first.is_tool_or_inside_tool,
             is_http: request.protocol == Protocol::Http,
             tool_kind: request.tool_kind,
             notes: self.notes(&nodes),
@@ -196,14 +202,15 @@ impl Builder<'_> {
 
     /// Takes a task's calls out of their nodes, and corrects the facts that a single span gets wrong.
     fn calls_for_counting(&self, mut nodes: Vec<CallNode>, format: Format) -> Vec<Call> {
-        // A HAR file has all headers, and `--key-attribute` says where keys are logged.
+        // A call may have had a key that its span omits. That is ruled out in a browser's HAR file, which has all
+        // headers. It is also ruled out if the user has said where keys are logged, with `--key-attribute`.
         let logs_every_key = format == Format::Har || self.options.has_key_option();
         if !logs_every_key {
             self.doubt_absent_keys(&mut nodes);
         }
         for CallNode { call, span, .. } in &mut nodes {
             keep_one_consumer(call);
-            // Only the client may have recorded the header that marks a replay.
+            // A response header marks a replay. The client's span may have that header even if the server's lacks it.
             if let Some(last) = call.deliveries.last_mut() {
                 last.is_replay |= self.tree.spans[*span].request().is_some_and(|request| request.is_replay);
             }
@@ -251,14 +258,15 @@ impl Builder<'_> {
             let got_no_response = call.is_logged_by_client && call.status().is_none();
             let server_would_show_key = server_records_keys && !call.deliveries.is_empty();
             if got_no_response && !server_would_show_key {
-                // This keeps a key that is known.
+                // `fill_from` changes an absent key to unknown, and leaves a known key alone.
                 call.key.fill_from(&Key::Unknown);
             }
         }
     }
 }
 
-/// Several consumers may each process a message once. Keeps the deliveries of the one that did the most.
+/// If the call is a message, several consumers may each process it once, which is no duplicate. So only the deliveries
+/// to one consumer are kept: the consumer with the most effects.
 fn keep_one_consumer(call: &mut Call) {
     #[derive(Default)]
     struct Tally {

@@ -143,7 +143,7 @@ fn adopt_requests_of_tools(spans: &[Span], parents: &mut [Option<SpanIndex>]) {
             recent.push_front(index);
         } else if span.is_root()
             && request.protocol == Protocol::Http
-            && !request.is_read_by_method()
+            && !request.has_read_only_method()
             && let Some(recent) = recent_tools.get(&*span.service)
             && let Some(tool_run) = likely_sender(span, recent, spans)
         {

@@ -71,11 +71,11 @@ pub(super) fn resolve_ambiguous_times(events: &mut [Event]) -> Option<String> {
     }
 
     // A call from 1772366400 to 1772396400 takes 30 s if the numbers are milliseconds, but 8 hours if they are seconds.
-    // They have been read as milliseconds so far, so each millisecond here would become a second.
     let longest_call_ns =
         longest_wait(events, |kind| kind != EventKind::Sent).unwrap_or_else(|| total_duration(events));
-    let longest_call_if_seconds = longest_call_ns.div_ceil(MILLISECOND_NS);
-    let is_too_long_for_seconds = longest_call_if_seconds > USUAL_CALL_S_MAX;
+    // The numbers have been read as milliseconds so far. Undo that conversion, which gives 30,000 in the example.
+    let longest_call_in_logged_units = longest_call_ns.div_ceil(MILLISECOND_NS);
+    let is_too_long_for_seconds = longest_call_in_logged_units > USUAL_CALL_S_MAX;
 
     // A number such as 5000 cannot be a date, so a log that has one counts elapsed time.
     let (unit, other) = if has_elapsed || is_too_long_for_seconds {

@@ -13,6 +13,7 @@ use crate::import::shell::wrappers::skip_options;
 const CONTEXT_OPTIONS: &str = "-n -R --namespace --context --kubeconfig --profile --region --project --repo \
     --endpoint-url --cli-read-timeout --cli-connect-timeout --request-timeout --output --api-key";
 /// Subcommands that only read, only change the local machine, or set a state that a repeat leaves as it is.
+/// `exec` only runs another command. In `kubectl exec POD -- COMMAND`, that command is judged separately.
 const REPEATABLE: &str = "status checks logs tail top events explain ps resources version help whoami info listen forward proxy exec \
     attach auth login logout config configure completion extension alias components checkout clone cp sync delete remove \
     rm set unset update edit close reopen ready lock unlock merge apply patch label annotate scale rollout cancel stop \
@@ -20,7 +21,10 @@ const REPEATABLE: &str = "status checks logs tail top events explain ps resource
 /// Groups of subcommands that concern the client itself.
 const CLIENT_MANAGEMENT: &str = "auth config configure extension alias components help";
 
-/// In `gh -R shop issue create --title a`, the *context* is `-R shop`, and the subcommand is `issue create`.
+/// The command's write, or `None` if the command is safe to repeat.
+///
+/// In `gh -R shop issue create --title a`, the *context* is `-R shop`, and the subcommand is `issue create`. For `gh`,
+/// `subcommand_words_max` is 2.
 pub(super) fn service_write(program: &str, arguments: &[String], subcommand_words_max: usize) -> Option<ProgramWrite> {
     let after_context = skip_options(arguments, |option| words::list_contains(CONTEXT_OPTIONS, option));
     let context = &arguments[..arguments.len() - after_context.len()];
@@ -28,6 +32,7 @@ pub(super) fn service_write(program: &str, arguments: &[String], subcommand_word
     let (subcommand, options) = after_context.split_at(length);
 
     let access = subcommand_access(subcommand)?;
+    // The identity holds the arguments by which a retry of this command is recognised.
     let identity = Identity::of_arguments(&[options, context].concat());
     Some(ProgramWrite { subcommand: subcommand.join(" "), ..ProgramWrite::new(program, access, identity) })
 }
@@ -39,7 +44,7 @@ fn may_be_subcommand(word: &str) -> bool {
 
 /// An unknown subcommand is assumed to write. `None` if it is known to be safe to repeat.
 fn subcommand_access(subcommand: &[String]) -> Option<Access> {
-    // The first verb decides, as in `get-send-quota` and `label create`.
+    // If the first known verb reads or creates, it decides: `get-send-quota` reads, and `issue create` creates.
     let by_verb = subcommand.iter().flat_map(|word| words::split(word)).find_map(|word| access::of_verb(&word));
     match by_verb {
         Some(Access::Read) => return None,

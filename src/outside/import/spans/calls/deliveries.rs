@@ -99,6 +99,7 @@ impl Builder<'_> {
         let window = candidates.iter().skip(centred_start.min(latest_start)).take(CALLERS_MAX).copied();
         let mut undelivered = window.filter(|node| nodes[*node].call.deliveries.is_empty());
 
+        // If the span names no parent, the client passed on no trace context. The caller may then be in any trace.
         if server.is_root() {
             // If all calls have been delivered, the last one that was sent has arrived again.
             return undelivered.next().or(candidates[..sent_count].last().copied());
@@ -111,11 +112,10 @@ impl Builder<'_> {
     /// Adds a call of which the log has only the server's span.
     fn add_call_without_client(&mut self, index: SpanIndex, span: &Span, request: &Request) -> NodeIndex {
         let mut node = CallNode::new(index, span, request);
-        // Consumed messages, and spans of unknown protocol that name a parent, are taken for reads, so that they become
-        // tasks only if the log shows their effects.
+        // A consumed message need not be a write. Neither need a span of unknown protocol that names a parent.
         let is_unknown_child_span = request.protocol == Protocol::Unknown && !span.is_root();
         if request.protocol == Protocol::Message || is_unknown_child_span {
-            node.access = Access::Read;
+            node.import_only_if_it_had_effect();
         }
         self.calls.nodes.push(node);
         self.calls.nodes.len() - 1
@@ -129,7 +129,8 @@ impl Builder<'_> {
         node.task_name = node.task_name.or(request.task_name);
         node.call.key.fill_from(&request.key);
         if node.call.arguments.is_none() {
-            // Only a real payload is taken. Other attributes, such as a new order's ID, differ between duplicates.
+            // The server's arguments are either the real payload, which has `fingerprints`, or only attributes of its
+            // span. Attributes are not taken, because they may differ between duplicates, as a new order's ID does.
             node.call.arguments = request.arguments.clone().filter(|arguments| arguments.fingerprints.is_some());
         }
         // The server's span may show that a `POST` only reads, as for a GraphQL query.

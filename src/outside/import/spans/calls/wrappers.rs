@@ -2,6 +2,15 @@
 //!
 //! Such a span is a *wrapper*. For example, `execute_tool pay` has the arguments that the `POST /charges` inside it
 //! lacks. If the tool timed out, the call counts as timed out too, because its response never reached the agent.
+//!
+//! A call may have several wrappers, which are applied from the inside out:
+//!
+//! ```text
+//! shop_pay               a tool, under a longer name
+//! └ pay                  the same tool
+//!   └ charges.create     an SDK
+//!     └ POST /charges    the call
+//! ```
 
 mod ending;
 
@@ -23,18 +32,17 @@ impl Builder<'_> {
     }
 }
 
-/// Applies one wrapper to a call. Wrappers are applied from the inside out, so `node.outermost_span` is the span that
-/// this wrapper encloses.
+/// Applies the next wrapper to a call, and makes that wrapper the call's `outermost_span`.
 fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls_in_wrapper: usize) {
     let wrapper_span = &tree.spans[wrapper_index];
     let (Some(call_request), Some(wrapper)) = (tree.spans[node.span].request(), wrapper_span.request()) else { return };
-    let wraps_call_directly = node.outermost_span == node.span;
-    let enclosed_tool = tree.spans[node.outermost_span].tool_request();
-    node.outermost_span = wrapper_index;
-    node.is_from_tool |= wrapper.protocol == Protocol::Tool;
+    let enclosed_span = std::mem::replace(&mut node.outermost_span, wrapper_index);
+    let wraps_call_directly = enclosed_span == node.span;
+    let enclosed_tool = tree.spans[enclosed_span].tool_request();
+    node.is_tool_or_inside_tool |= wrapper.protocol == Protocol::Tool;
 
-    // Two nested tool spans such as `shop_pay` and `pay` describe one call. With unrelated names, the outer one is an
-    // agent that runs as a tool, and its arguments are not those of this call.
+    // `shop_pay` ends with `pay`, so those two spans are taken for the same tool. A wrapper with an unrelated name,
+    // such as `billing_agent`, is taken for an agent that called `pay`. An agent's arguments are not those of the call.
     if enclosed_tool.is_some_and(|tool| !wrapper.operation.ends_with(&*tool.operation)) {
         return;
     }
@@ -42,19 +50,21 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
     inherit_arguments_and_key(&mut node.call, wrapper, enclosed_tool);
     node.task_name = node.task_name.or(wrapper.task_name);
 
-    // As a heuristic, a tool's name is taken to describe only the request or tool directly inside it. With an SDK span
-    // in between, the name is not used to decide whether the call writes.
+    // A tool's name helps to decide the call's `access`: whether it reads or writes. As a heuristic, the name is used
+    // only if the tool directly encloses the call or another tool, and not an SDK's span.
     if wrapper.protocol == Protocol::Tool && (wraps_call_directly || enclosed_tool.is_some()) {
         node.access = access_inside_tool(node.access, wrapper.access);
     }
 
-    // If the wrapper made several calls, its result or error may be that of another call.
+    // The wrapper's result or error can be attributed to this call only if the wrapper made no other call.
     if calls_in_wrapper == 1 {
         ending::inherit(node, call_request, wrapper, wrapper_span.end);
     }
 }
 
 fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, enclosed_tool: Option<&Request>) {
+    // The call's arguments are either its real payload, which has `fingerprints`, or only attributes of its span. The
+    // wrapper's arguments replace attributes, but never a real payload.
     let call_logged_payload = call.arguments.as_ref().is_some_and(|arguments| arguments.fingerprints.is_some());
     let takes_arguments = wrapper.arguments.is_some() && !call_logged_payload;
     if takes_arguments {
@@ -66,12 +76,11 @@ fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, enclosed_tool: 
         (Key::Absent | Key::Unknown, Key::Known(_)) => call.key.clone_from(&wrapper.key),
         // The tool `pay` logged no arguments, but `shop_pay` around it did, and they show that there was no key.
         (Key::Unknown, Key::Absent) if takes_arguments && enclosed_tool.is_some() => call.key = Key::Absent,
-        // The POST shows no key, but the tool around it may hide one, such as a redacted argument. So the key counts as
-        // absent only if the POST logged its body, and the tool logged no arguments.
-        (Key::Absent, Key::Unknown) => {
-            let only_call_logged_payload = call_logged_payload && wrapper.arguments.is_none();
-            call.key = if only_call_logged_payload { Key::Absent } else { Key::Unknown };
-        }
+        // The tool's key is unknown only because the tool logged no arguments. The POST did log its payload, which
+        // shows that there was no key.
+        (Key::Absent, Key::Unknown) if call_logged_payload && wrapper.arguments.is_none() => {}
+        // Otherwise the tool may have sent a key that the POST's span omits, such as a redacted argument.
+        (Key::Absent, Key::Unknown) => call.key = Key::Unknown,
         _ => {}
     }
 }
@@ -79,7 +88,8 @@ fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, enclosed_tool: 
 /// A tool's name usually says more than its request does: `search_orders` only reads, even if it sends a `POST`.
 const fn access_inside_tool(by_request: Access, by_tool_name: Access) -> Access {
     match (by_request, by_tool_name) {
-        // `MayWrite` adds nothing, and a `PUT` is safe to repeat even inside `create_order`.
+        // There are two exceptions. A name that only says "may write" is too vague to overrule the request. And an
+        // idempotent request, such as a `PUT`, is safe to repeat even inside `create_order`.
         (_, Access::MayWrite) | (Access::Idempotent, Access::Create) => by_request,
         _ => by_tool_name,
     }

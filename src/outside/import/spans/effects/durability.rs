@@ -34,7 +34,7 @@ impl Durability {
         /// If more boundaries than this are needed for a decision, the result is `Unknown`. That keeps the time linear.
         const FOLLOWING_MAX: usize = 200;
 
-        // At one instant, a transaction opens before the write and closes after it.
+        // If timestamps are equal, assume the order `BEGIN`, the write, `COMMIT`.
         let earlier_count = boundaries.partition_point(|timed| match timed.boundary {
             Boundary::Begin | Boundary::Savepoint(_) => timed.at <= written_at,
             Boundary::Commit | Boundary::Rollback | Boundary::RollbackTo(_) => timed.at < written_at,

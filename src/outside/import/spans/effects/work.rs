@@ -20,11 +20,15 @@ use crate::import::spans::span::{Activity, Span};
 use crate::import::spans::sql::Statement;
 use crate::import::spans::tree::{Nearest, SpanIndex, SpanTree};
 
+type UnitId = Fingerprint;
+type DatabaseId = Fingerprint;
+
 pub(super) struct UnitsOfWork<'a> {
     tree: &'a SpanTree,
+    /// Finds the top of each span's unit.
     tops: Nearest<'a>,
     /// The statements such as `BEGIN` and `COMMIT` in time order, by unit and database.
-    boundaries: HashMap<(Fingerprint, Fingerprint), Vec<TimedBoundary>>,
+    boundaries: HashMap<(UnitId, DatabaseId), Vec<TimedBoundary>>,
 }
 
 impl<'a> UnitsOfWork<'a> {
@@ -45,7 +49,7 @@ impl<'a> UnitsOfWork<'a> {
     }
 
     /// Decides whether a write was committed. `found_by` says how the write was matched to its request.
-    pub(super) fn durability(&self, write: SpanIndex, database: Option<Fingerprint>, found_by: FoundBy) -> Durability {
+    pub(super) fn durability(&self, write: SpanIndex, database: Option<DatabaseId>, found_by: FoundBy) -> Durability {
         let span = &self.tree.spans[write];
         let by_transaction = match database {
             Some(database) => {
@@ -74,7 +78,8 @@ impl<'a> UnitsOfWork<'a> {
             FoundBy::Ancestor => WorkOutcome::NotLogged,
             // The request has no server span at all. The service was probably killed before it could export one.
             FoundBy::MissingServerSpan => WorkOutcome::Failed,
-            // The request has a server span elsewhere in the trace. The service lived to export it, so assume success.
+            // The write was matched to the only request in its trace, and that request has a server span. The service
+            // lived to export that span, so assume success.
             FoundBy::OnlyDeliveryInTrace => WorkOutcome::Succeeded,
         }
     }
@@ -85,7 +90,7 @@ impl<'a> UnitsOfWork<'a> {
 
     /// For a write with no handler above it, tells whether its handler's span may be missing from the log: the write's
     /// highest logged ancestor still names a parent.
-    pub(super) fn may_lack_ancestor(&self, span: SpanIndex) -> bool {
+    pub(super) fn may_lack_handler(&self, span: SpanIndex) -> bool {
         self.top(span).parent.is_some()
     }
 
@@ -93,7 +98,7 @@ impl<'a> UnitsOfWork<'a> {
         &self.tree.spans[self.tops.at_or_above(span).unwrap_or(span)]
     }
 
-    fn unit_id(&self, span: SpanIndex) -> Fingerprint {
+    fn unit_id(&self, span: SpanIndex) -> UnitId {
         let top = self.top(span);
         if top.kind.is_server_or_consumer() {
             return top.id;

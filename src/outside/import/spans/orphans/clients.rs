@@ -1,7 +1,10 @@
 //! Looks for the client of an *orphan*: a server's span for a write, whose parent is missing from the log.
 //!
-//! The client may have abandoned the request, and so never exported its span. This file tests two harmless
-//! explanations: the client's spans are not in the log at all, or the missing span is only a proxy's.
+//! A client that abandons a request may never export that request's span. It may also have retried, so an orphan can be
+//! the sign of a duplicate, and the user is warned. This file recognises two cases that need no warning:
+//!
+//! - The log has none of the client's spans, so every request lacks its parent.
+//! - The client logged a success, and the missing span is only that of a proxy in between.
 
 use std::collections::{HashMap, HashSet};
 
@@ -46,14 +49,17 @@ impl<'a> Clients<'a> {
         }
     }
 
-    /// Whether the orphan's client seems to export its spans. Either sign is enough: the trace starts at a client, or
-    /// another request to the same endpoint in that trace has its parent.
+    /// Whether the log seems to have spans from the orphan's client. If it has none, the missing parent is expected.
+    ///
+    /// One sign of the client's spans is that the trace starts at a client. The other sign is that the trace has
+    /// another request to the same endpoint, whose parent is in the log.
     pub(super) fn exports_spans(&self, orphan: &'a Span, request: &Request) -> bool {
         self.traces_starting_at_client.contains(&*orphan.trace)
             || self.routes_with_logged_parent.contains(&(&*orphan.trace, route(orphan, request)))
     }
 
-    /// Pairs the orphan with a successful call that has no server span, and returns whether one was left.
+    /// Pairs the orphan with a successful call that has no server span, and returns whether there was such a call.
+    /// Each call can be paired only once.
     ///
     /// In agent -> proxy -> shop, a missing proxy span leaves the agent's success without a server span, and the shop's
     /// span without a parent. The two are one call, which the agent did not abandon.
@@ -65,14 +71,16 @@ impl<'a> Clients<'a> {
     }
 }
 
-/// The traces that start at a client. A span with nothing above it in the log is taken for a client's in two cases:
+/// A trace is assumed to start at a client if the log has one of these spans for it:
 ///
-/// - It is the true root of its trace.
-/// - Its service received none of the trace's orphans. For example, it is the agent's, and all orphans are the shop's.
+/// - A root span, which has no parent ID.
+/// - A span whose parent is missing, but which belongs to another service than the orphans do. For example, the span is
+///   the agent's, and all orphans of the trace are the shop's.
 fn traces_starting_at_client<'a>(tree: &'a SpanTree, orphans: &[(&'a Span, &Request)]) -> HashSet<&'a str> {
-    let servers: HashSet<_> = orphans.iter().map(|(span, _)| (&span.trace, &span.service)).collect();
+    let services_with_orphans: HashSet<_> = orphans.iter().map(|(span, _)| (&span.trace, &span.service)).collect();
     let topmost = tree.spans.iter().enumerate().filter(|(index, _)| tree.parent(*index).is_none());
-    let clients = topmost.filter(|(_, span)| span.is_root() || !servers.contains(&(&span.trace, &span.service)));
+    let clients =
+        topmost.filter(|(_, span)| span.is_root() || !services_with_orphans.contains(&(&span.trace, &span.service)));
     clients.map(|(_, span)| &*span.trace).collect()
 }
 

@@ -38,7 +38,8 @@ fn is_usual_key_name(name: &str) -> bool {
         && (fields::is_key(name) || name.rsplit_once('.').is_some_and(|(_, last)| fields::is_key(last)))
 }
 
-/// Whether an attribute is the one that `--key-attribute` names, or else has a usual name for a key.
+/// Whether an attribute is the one that `--key-attribute` names. Without that option, whether the attribute has a
+/// usual name for a key.
 fn holds_key(name: &str, options: &TrackedOptions) -> bool {
     match &options.given.selection.key {
         Some(wanted) => {
@@ -61,7 +62,7 @@ pub(super) fn as_arguments(
     record: &SpanRecord,
     key: &Key,
     options: &TrackedOptions,
-    limits: &mut Vec<Limit>,
+    limits_reached: &mut Vec<Limit>,
 ) -> Option<Arc<Arguments>> {
     let of_application = record.attributes.iter().filter(|(name, value)| {
         let is_scalar = matches!(value, Value::String(_) | Value::Number(_) | Value::Bool(_));
@@ -83,7 +84,7 @@ pub(super) fn as_arguments(
         let (identifying, others): (Vec<_>, Vec<_>) =
             attributes.into_iter().partition(|(name, _)| LabelKind::from_attribute_name(name).is_some());
         if identifying.len() > ATTRIBUTES_MAX {
-            limits.push(Limit::Attributes);
+            limits_reached.push(Limit::Attributes);
         }
         attributes = identifying.into_iter().chain(others).take(ATTRIBUTES_MAX).collect();
     }

@@ -70,7 +70,8 @@ impl Builder<'_> {
     fn turn(&self, node: &CallNode, trace: Fingerprint) -> Option<Fingerprint> {
         // Agents repeat harmless tools on purpose. The service's spans would show whether a repeat had an effect.
         // Without them, only a name such as `create_order` suggests harm.
-        let may_be_harmless_tool = node.is_from_tool && node.access != Access::Create && node.server_span.is_none();
+        let may_be_harmless_tool =
+            node.is_tool_or_inside_tool && node.access != Access::Create && node.server_span.is_none();
         if may_be_harmless_tool {
             return None;
         }

@@ -31,6 +31,7 @@ pub(super) fn inherit(node: &mut CallNode, request: &Request, wrapper: &Request,
     };
 
     // The request succeeded, but its wrapper failed.
+    // A request with "mcp" in its path, such as `POST /mcp`, is assumed to run a tool on an MCP server.
     let request_runs_tool = request.protocol == Protocol::Tool || request.target.contains("mcp");
     let outcome = if request_runs_tool {
         // Over MCP, a tool's error arrives in a successful HTTP response, so the wrapper has the true outcome.
