@@ -67,7 +67,8 @@ impl Probe {
     /// Runs the checks, calling `progress` before each. Setting `stop` ends the run with [`Error::Interrupted`].
     pub fn run(&self, mut progress: impl FnMut(Check), stop: &AtomicBool) -> Result<Report, Error> {
         let mut reported_check = None;
-        let on_new_check = |Progress { check, .. }| {
+        let on_new_check = |update: Progress| {
+            let check = update.check;
             if reported_check != Some(check) {
                 reported_check = Some(check);
                 progress(check);

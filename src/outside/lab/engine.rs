@@ -97,8 +97,20 @@ pub struct CallHooks {
     pub work: Option<Box<dyn Fn(Dispatch) + Send>>,
 }
 
-// `in_hand` is a released name, so these methods give it a clearer one.
+// `in_hand`, `cut` and `work` are released names, so these methods give the callbacks clearer ones.
 impl CallHooks {
+    pub(super) fn for_mock(
+        ticket: Arc<OnceLock<Ticket>>,
+        on_arrival: Option<Box<dyn FnOnce() + Send>>,
+        on_lost_response: Option<Box<dyn FnOnce() + Send>>,
+    ) -> Self {
+        Self { ticket, in_hand: on_arrival, cut: on_lost_response, work: None }
+    }
+
+    pub(super) fn for_proxy(on_delivery: Box<dyn Fn(Dispatch) + Send>) -> Self {
+        Self { work: Some(on_delivery), ..Self::default() }
+    }
+
     const fn has_arrival_hook(&self) -> bool {
         self.in_hand.is_some()
     }
@@ -343,8 +355,13 @@ impl Engine {
     }
 
     /// The number of the current run, which each reset increments.
-    pub fn run(&self) -> u32 {
+    pub(crate) fn run_number(&self) -> u32 {
         self.lock().run
+    }
+
+    /// The number of the current run. This is the released name of `run_number`.
+    pub fn run(&self) -> u32 {
+        self.run_number()
     }
 
     /// Reads the current run and its time, under the engine's lock.
@@ -431,7 +448,7 @@ impl<F: Fn(&mut State)> Drop for DisconnectGuard<'_, F> {
 }
 
 /// Parses `ch_12`, but not the id of a payment intent.
-pub(crate) fn charge_id_excluding_intents(text: &str) -> Option<ChargeId> {
+pub(crate) fn charge_id_excluding_payment_intents(text: &str) -> Option<ChargeId> {
     if text.starts_with("ch_") { charge_id(text) } else { None }
 }
 

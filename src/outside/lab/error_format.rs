@@ -3,7 +3,7 @@
 pub(super) mod mcp;
 pub(super) mod stripe;
 
-use retryscope_core::trace::{Refusal, Response};
+use retryscope_core::trace::{Refusal, Response as SimulatedResponse};
 use serde_json::json;
 
 use super::config::options::Options;
@@ -64,7 +64,9 @@ fn problem(error: &ApiError) -> BufferedResponse {
     if let Some(param) = error.param {
         body["param"] = param.into();
     }
-    if let Some(Response::Refused(Refusal::KeyMissing | Refusal::KeyReused | Refusal::InProgress)) = error.answer {
+    if let Some(SimulatedResponse::Refused(Refusal::KeyMissing | Refusal::KeyReused | Refusal::InProgress)) =
+        error.answer
+    {
         body["type"] = KEY_DOCUMENTATION.into();
     }
     let mut response = http::json(error.status, &body);
@@ -78,8 +80,8 @@ pub(super) fn add_error_headers(response: &mut BufferedResponse, error: &ApiErro
         set_header(response, "allow", methods);
     }
     match error.answer {
-        Some(Response::Error { replayed: true }) => mark_replayed(response),
-        Some(Response::Refused(Refusal::RateLimited { retry_after_s })) => {
+        Some(SimulatedResponse::Error { replayed: true }) => mark_replayed(response),
+        Some(SimulatedResponse::Refused(Refusal::RateLimited { retry_after_s })) => {
             set_header(response, "retry-after", &retry_after_s.to_string());
         }
         _ => {}

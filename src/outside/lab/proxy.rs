@@ -40,7 +40,7 @@ use crate::mcp::http::SESSION_HEADER;
 
 #[derive(Debug)]
 pub(crate) struct Proxy {
-    patterns: Vec<Pattern>,
+    match_patterns: Vec<Pattern>,
     forwarder: Forwarder,
     http: Arc<HttpProxy>,
     mcp: Arc<McpProxy>,
@@ -62,8 +62,7 @@ impl Proxy {
         let meter = Meter::new(engine.clone(), counter, IN_FLIGHT_TIMEOUT);
         let forwarder = Forwarder { client, engine };
         Ok(Self {
-            // The patterns of `--match`.
-            patterns: upstream.struck,
+            match_patterns: upstream.struck,
             mcp: Arc::new(McpProxy::new(forwarder.clone(), Arc::clone(&meter), tool_counter)),
             http: Arc::new(HttpProxy { forwarder: forwarder.clone(), meter }),
             forwarder,
@@ -94,7 +93,7 @@ impl Proxy {
                 self.forwarder.engine.record_unmatched_write();
             }
             // This may be a retry that went to the wrong path, which the report would point out.
-            self.forwarder.engine.record_unread_request(&head);
+            self.forwarder.engine.record_streamed_request(&head);
             let reply = self.forwarder.pass_through(&head, body).await?;
             return Ok(self.mcp.watch_for_tool_results(&head, reply));
         }
@@ -137,17 +136,18 @@ impl Proxy {
         self.http.intercept(request, is_declared_write).await
     }
 
-    /// Whether to warn that an unmatched request probably writes. A user who names routes has excluded it on purpose.
+    /// Whether to warn that an unmatched request probably writes. There is no warning if the user has chosen specific
+    /// routes with `--match`, because the request was then left out on purpose.
     fn is_overlooked_write(&self, head: &Parts) -> bool {
         // By default, every POST is matched already.
         let has_write_method = matches!(head.method, Method::PUT | Method::PATCH | Method::DELETE);
         // A DELETE with a session header only ends an MCP session.
         let is_mcp = head.headers.contains_key(SESSION_HEADER);
-        let has_only_catch_all_patterns = self.patterns.iter().all(Pattern::is_catch_all);
+        let has_only_catch_all_patterns = self.match_patterns.iter().all(Pattern::is_catch_all);
         has_write_method && !is_mcp && has_only_catch_all_patterns
     }
 
     fn patterns_for_route(&self, head: &Parts) -> impl Iterator<Item = &Pattern> {
-        self.patterns.iter().filter(|pattern| pattern.matches_route(&head.method, head.uri.path()))
+        self.match_patterns.iter().filter(|pattern| pattern.matches_route(&head.method, head.uri.path()))
     }
 }

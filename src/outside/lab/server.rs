@@ -62,8 +62,11 @@ impl Lab {
     ) -> io::Result<Self> {
         options.key = options.key.or_else(|| upstream.as_ref()?.key.clone());
         let engine = Engine::with_options(setup, options);
-        let proxy = upstream.map(|upstream| Proxy::new(upstream, engine.clone())).transpose();
-        let proxy = proxy.map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?.map(Arc::new);
+        let proxy = match upstream.map(|upstream| Proxy::new(upstream, engine.clone())) {
+            Some(Ok(proxy)) => Some(Arc::new(proxy)),
+            Some(Err(error)) => return Err(io::Error::new(io::ErrorKind::InvalidData, error)),
+            None => None,
+        };
 
         let listener = listen(address)?;
         let address = listener.local_addr()?;
@@ -136,12 +139,12 @@ impl Router {
     /// Serves one client until it disconnects. Sets `has_request` to tell the listener that a request has arrived.
     async fn serve_connection(self, stream: TcpStream, peer: IpAddr, has_request: Arc<AtomicBool>) {
         _ = stream.set_nodelay(true);
-        let client = Connection::new(stream);
+        let socket = Connection::new(stream);
         // Only for WebSocket upgrades.
         let tunnel = Tunnel::default();
         let service = service_fn(|mut request: Request<Body>| {
             has_request.store(true, Ordering::Relaxed);
-            let interim_sender = client.begin_request();
+            let interim_sender = socket.begin_request();
             // Lets the proxy pass on interim (1xx) responses, which HTTP/1.0 does not have.
             if self.proxy.is_some() && request.version() == Version::HTTP_11 {
                 request.extensions_mut().insert(interim_sender);
@@ -151,34 +154,34 @@ impl Router {
                 // then cuts the reply's body short.
                 let breaker = Breaker::default();
                 let reply = breaker.attach(self.route(request, peer)).await;
-                client.end_request();
+                socket.end_request();
                 let reply = reply?;
                 if breaker.is_tripped() && reply.body().is_end_stream() {
                     self.engine.warn(NO_BODY_TO_BREAK);
                     return Err(reset());
                 }
-                Ok(breaker.wrap_reply(tunnel.prepare(reply), client.clone()))
+                Ok(breaker.wrap_reply(tunnel.prepare(reply), socket.clone()))
             })
         });
 
         let mut settings = http1::Builder::new();
         settings.timer(TokioTimer::new()).header_read_timeout(HEAD_TIMEOUT).max_buf_size(HEAD_BYTES_MAX);
         settings.half_close(true).preserve_header_case(self.proxy.is_some());
-        let mut connection = settings.serve_connection(TokioIo::new(client.clone()), service);
+        let mut http = settings.serve_connection(TokioIo::new(socket.clone()), service);
         // `drive` returns `None` if the client disconnects first. Returning then drops its pending request, which tells
         // the engine that it gave up.
-        let Some(ended) = client.drive(poll_fn(|context| connection.poll_without_shutdown(context))).await else {
+        let Some(ended) = socket.drive(poll_fn(|context| http.poll_without_shutdown(context))).await else {
             return;
         };
         if let Err(error) = ended {
-            return self.handle_error(&error, &client);
+            return self.handle_error(&error, &socket);
         }
 
         // If the last reply accepted a WebSocket upgrade, the tunnel takes over. Otherwise it returns at once.
-        let parts = connection.into_parts();
-        let mut client = parts.io.into_inner();
-        tunnel.run(&mut client, &parts.read_buf).await;
-        _ = client.shutdown().await;
+        let parts = http.into_parts();
+        let mut socket = parts.io.into_inner();
+        tunnel.run(&mut socket, &parts.read_buf).await;
+        _ = socket.shutdown().await;
     }
 
     /// An error resets the connection.
@@ -207,11 +210,11 @@ impl Router {
     }
 
     /// Handles the error that ended a connection. hyper has already responded to a malformed request.
-    fn handle_error(&self, error: &hyper::Error, client: &Connection) {
+    fn handle_error(&self, error: &hyper::Error, socket: &Connection) {
         // hyper calls an error from `route` or from a reply's body a "user" error. Such an error asks for a TCP reset,
         // except that a body which ends early closes the connection normally.
         if error.is_user() && !is_early_close(error) {
-            client.reset_on_close();
+            socket.reset_on_close();
         } else if error.is_parse_too_large() {
             _ = self.refuse_long_head();
         } else if error.is_parse() {

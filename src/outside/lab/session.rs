@@ -102,6 +102,8 @@ impl Session {
         if self.runs_client() {
             // The client may be a test suite. Forget the tests of its previous run.
             *self.engine.suite() = Suite::default();
+            // A client may remember its write from an earlier run, and skip it this time. Have the engine check for
+            // that.
             self.engine.expect_earlier_writes_again();
             self.child = Some(Child::start(&self.options.client, &self.url, self.output)?);
         }
@@ -116,6 +118,7 @@ impl Session {
     pub fn restart(&mut self) {
         // Kill a running client, so that it cannot write to the new ledger.
         self.kill_now.store(true, Ordering::Relaxed);
+        // Dropping the child kills its process.
         if self.child.take().is_some() {
             drain_requests(&self.url);
         }
@@ -133,7 +136,8 @@ impl Session {
         }
     }
 
-    /// The closing thread, if there is one, drops its clone of `kill_now` once the client has exited.
+    /// Waits until the closing thread, if there is one, has stopped the client. That thread drops its clone of
+    /// `kill_now` once the client has exited, so the reference count then falls to 1.
     fn wait_for_client_exit(&self) {
         while Arc::strong_count(&self.kill_now) > 1 {
             thread::sleep(Duration::from_millis(1));
@@ -178,7 +182,7 @@ impl Session {
     /// Stops the client and finishes the run on another thread, because both can take a while.
     fn start_closing(&mut self) -> io::Result<JoinHandle<LabResult>> {
         let engine = self.engine.clone();
-        let run_number = self.engine.run();
+        let run_number = self.engine.run_number();
         let kill_now = Arc::clone(&self.kill_now);
         let url = self.url.clone();
         let child = self.child.take();
@@ -208,7 +212,7 @@ impl Session {
         let closing = self.closing.take().unwrap_or_else(|| self.start_closing());
         let result = closing.ok().and_then(|closing| closing.join().ok()).unwrap_or_else(|| {
             // The closing thread could not start, or has panicked.
-            self.engine.finish(self.engine.run());
+            self.engine.finish(self.engine.run_number());
             let cut_off = false;
             LabResult::of(&self.engine, self.started.elapsed(), cut_off)
         });

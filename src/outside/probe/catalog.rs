@@ -20,7 +20,10 @@ pub(super) const SECOND_INSTANCE_ROUNDS: usize = 4;
 pub(super) const REPLAYS: usize = 3;
 
 /// The times at which `disconnect` hangs up and retries at once, in percent of the response time. If a response takes
-/// 200 ms, 10 means a hang-up after 20 ms. The order matters: the first two are far apart, and the rest may be skipped.
+/// 200 ms, 10 means a hang-up after 20 ms.
+///
+/// If the service makes each retry wait, only the first [`DISCONNECT_WAITS_MAX`] times are tried. That is why the list
+/// starts with two times that are far apart.
 pub(super) const HANG_UPS_RETRIED_AT_ONCE: [Percent; 5] = [10, 70, 0, 40, 90];
 /// An immediate retry may be told to wait by `Retry-After`. After this many waits, `disconnect` skips such retries.
 pub(super) const DISCONNECT_WAITS_MAX: usize = 2;

@@ -2,6 +2,9 @@
 //!
 //! A *trial* is one experiment of a check, such as a request and its retry. The *count* is the service's number of
 //! effects, read through an option such as `--count`.
+//!
+//! If a check finds a duplicate, a *diagnosis* follows. It repeats a request in further patterns, such as in bursts and
+//! one retry at a time, to tell the possible causes apart.
 
 mod diagnosis;
 mod disconnect;
@@ -25,7 +28,8 @@ use super::trial::Role;
 use super::{Check, Error, Options};
 use crate::evidence::fields;
 
-/// The pause before a single reuse of a key. A service may store its response just after sending it.
+/// How long the checks in the submodules pause between a response and the next request with the same key. A service may
+/// store its response only just after sending it.
 const STORE_WAIT: Duration = Duration::from_millis(100);
 /// How often a check is rerun to confirm its failure. Once is not enough, because a race does not happen on every try.
 const CONFIRMATIONS_MAX: usize = 2;
@@ -51,8 +55,9 @@ pub(super) async fn run(target: &Target, progress: &Tracker<'_>) -> Result<Obser
         runner.run_check(check).await?;
         runner.confirm_failure(check).await?;
         if check == Check::History {
-            // A history is a long, random sequence of requests. The diagnosis may explain its failure, and
-            // `shrink_history` then skips its search for a shorter one.
+            // A history is a long, random sequence of requests. If it fails, `shrink_history` searches for a shorter
+            // sequence that fails too. Diagnose first, because the search is skipped if the diagnosis explains the
+            // failure.
             runner.diagnose_duplicates().await;
             runner.shrink_history().await;
         }
@@ -68,7 +73,8 @@ pub(super) async fn run(target: &Target, progress: &Tracker<'_>) -> Result<Obser
     Ok(runner.observations)
 }
 
-/// Looks up `--tool`. Returns a new target if the user has named no key and the tool declares an argument for it.
+/// Looks up the MCP tool that `--tool` names. The tool's schema may declare an argument for an idempotency key. If so,
+/// and if the user has not said where the key goes, this returns a new target that uses that argument.
 async fn with_declared_key(target: &Target, transport: &mut Transport) -> Result<Option<Target>, Error> {
     let Some(name) = &target.options.tool else { return Ok(None) };
     let Some(tools) = transport.list_tools(&target.template.new_request()).await else { return Ok(None) };
@@ -107,21 +113,25 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// A failure that only the count shows could be the late effect of an earlier trial. Such a failure is confirmed
-    /// if the count then stays still and the check fails again. Otherwise the check becomes unknown.
+    /// Reruns a failed check, if the failure may be a false alarm.
+    ///
+    /// An effect of an earlier trial can appear late, and look like a duplicate in this check. So the failure stands
+    /// only if the check fails again. Otherwise the check's result becomes unknown.
     async fn confirm_failure(&mut self, check: Check) -> Result<(), Error> {
         let finding = judge::finding_of(check, &self.observations);
         if finding.status != Status::Fail || !self.may_be_late_effect(check, &finding) {
             return Ok(());
         }
 
+        // If the count changes while nothing is being sent, the runner stops using the count.
         self.verify_count_stays_still().await;
         if !self.is_counting() {
             // The count is unreliable, so a rerun could confirm nothing.
             return Ok(());
         }
 
-        // Only `trials` is judged, so it holds one try of the check at a time. The other tries go to `auxiliary`.
+        // `judge` decides a check's result from `observations.trials`, so that map must hold only one try at a time.
+        // The other tries are moved to `observations.auxiliary`.
         let mut first_try = self.observations.trials.remove(&check).unwrap_or_default();
         for _ in 0..CONFIRMATIONS_MAX {
             if !self.can_afford(check.requests_max()) {
@@ -135,6 +145,7 @@ impl Runner<'_> {
             self.observations.auxiliary.extend(self.observations.trials.remove(&check).unwrap_or_default());
         }
 
+        // No rerun failed. Put the first try back, with a problem that makes its result unknown.
         first_try[finding.trial_index].problem = Some(UNCONFIRMED.to_owned());
         self.observations.trials.insert(check, first_try);
         Ok(())
@@ -172,7 +183,7 @@ impl Runner<'_> {
         self.finish_trial(check, expected_effects).await;
     }
 
-    /// Adds the effects since the previous count to the latest request.
+    /// Reads the count without waiting for an effect to appear. Any new effects are credited to the latest request.
     async fn count_now(&mut self) {
         let effects_to_wait_for = 0;
         self.count_until_effects_reach(effects_to_wait_for).await;

@@ -80,7 +80,7 @@ pub(super) fn inject_fault(engine: &Engine, fault: Fault) -> Result<Value, Contr
 /// The run's result once no request is in flight, with the extra fields `passed` and `failure`.
 pub(super) fn result(engine: &Engine) -> Value {
     activate_suite(engine);
-    let run_number = engine.run();
+    let run_number = engine.run_number();
     let traffic = traffic(engine);
     let is_overlapping = engine.suite().overlap.record_result(traffic);
 
@@ -88,11 +88,11 @@ pub(super) fn result(engine: &Engine) -> Value {
     // The test asks about its own run, so the result of the whole suite must not replace that.
     summary.suite = None;
     // Another test may have reset the lab while `settle` was waiting.
-    let was_reset = engine.run() != run_number;
+    let was_reset = engine.run_number() != run_number;
     let failure = if is_overlapping || was_reset { Some(OVERLAP.to_owned()) } else { run_failure(engine, &summary) };
 
     let mut suite = engine.suite();
-    suite.result_read_at = Some(Position { run: run_number, calls: summary.result.attempts });
+    suite.position_at_last_read = Some(Position { run: run_number, calls: summary.result.attempts });
     suite.has_tested = true;
 
     let mut body = json!(summary);

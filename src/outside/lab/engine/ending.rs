@@ -39,7 +39,7 @@ impl Engine {
     /// wait began.
     pub(in crate::lab) fn wait_for_requests_in_flight(&self) -> Duration {
         let elapsed = Duration::from_millis(self.lock().now().as_ms());
-        self.drain(self.run());
+        self.drain(self.run_number());
         elapsed
     }
 
@@ -58,7 +58,7 @@ impl Engine {
     /// calls this at startup, to check that counting works.
     pub fn count_upstream(&self) {
         let (done, finished) = channel();
-        let run = self.run();
+        let run = self.run_number();
         match &self.lock().upstream {
             Some(upstream) => _ = upstream.count_request_sender.send(done),
             // Closing the channel ends the wait below.

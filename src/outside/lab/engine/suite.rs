@@ -17,7 +17,7 @@ pub(in crate::lab) struct Suite {
     /// The setup from the command line, which a reset restores. `None` until the API is used.
     pub original_setup: Option<Arc<Setup>>,
     /// The state of the run when its result was last read.
-    pub result_read_at: Option<Position>,
+    pub position_at_last_read: Option<Position>,
     /// Whether any earlier run had a request or was read.
     pub has_tested: bool,
     /// The first failure among the runs whose result no test has read.

@@ -1,4 +1,4 @@
-//! Passes a real service's responses and counts to the evidence ledger, and its conclusions to the trace.
+//! Passes a real service's responses and counts to the evidence ledger, and the ledger's conclusions to the trace.
 //!
 //! The *upstream* is that service, and a *count* is its total number of effects, as `--count` reads it. A *call* is one
 //! write request of the client. A *delivery* is one forwarding of it, and a fault can cause none or several.
@@ -45,7 +45,7 @@ pub(super) struct UpstreamLink {
     /// How long to wait for the responses that are still in flight when a run ends.
     pub in_flight_timeout: Duration,
     pub counting: Counting,
-    /// The longest time from a response to the count that showed its effect. It outlives a reset.
+    /// The longest time from a response to the count that showed its effect. It is kept from run to run.
     pub lag: Duration,
 }
 
@@ -97,6 +97,8 @@ impl Engine {
             }
 
             state.add_effects_to_trace(&effects);
+            // Both branches pass the response to the simulator, `state.live`. The simulator returns false if a fault
+            // replaces the response.
             let reaches_client = if response.is_broken {
                 // The real client gets the part that arrived, while the trace shows a broken connection.
                 state.record_broken_upstream_response(dispatch.call);

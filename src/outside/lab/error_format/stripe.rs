@@ -44,7 +44,7 @@ pub(in crate::lab) fn response(error: &ApiError, details: &Map<String, Value>) -
 const fn should_retry(response: Response) -> Option<bool> {
     match response {
         Response::Refused(Refusal::InProgress) => Some(true),
-        // In order: the key came with other arguments, its response is not replayed, it is absent, or keys are refused.
+        // Resending cannot help if the service objects to the key or to its absence, or replays a stored error.
         Response::Refused(Refusal::KeyReused | Refusal::AlreadyUsed | Refusal::KeyMissing | Refusal::KeyNotTaken)
         | Response::Error { replayed: true } => Some(false),
         _ => None,

@@ -14,6 +14,7 @@ use serde_json::json;
 
 use crate::http::buffer::RequestBuffer;
 use crate::http::{ApiError, BufferedResponse, Reply, closing, encoding, into_reply, reset};
+use crate::lab::config::upstream::Pattern;
 use crate::lab::engine::call::{Call, KeyKind, validate_key};
 use crate::lab::engine::key::{KeyRule, VendorRule};
 use crate::lab::engine::{Attempt, CallEnd, CallHooks, Engine, UrlWrite};
@@ -45,6 +46,8 @@ impl AnyPath {
         let (body, buffer_space) = match self.buffer.read(body, |bytes| attempt.set_progress(bytes)).await {
             Ok(read) => read,
             Err(error) => {
+                // The body was too large, too slow or cut short, or the lab's buffer is full. All count as over a
+                // limit.
                 self.engine.record_write_over_limit(&error.message);
                 return Ok(into_reply(closing(ErrorFormat::Problem.response(&error))));
             }
@@ -90,9 +93,12 @@ impl AnyPath {
         Ok(into_reply(response))
     }
 
+    fn match_patterns(&self) -> &[Pattern] {
+        &self.engine.options().any_path_writes
+    }
+
     fn is_write(&self, head: &Parts, body: &Bytes) -> bool {
-        // The patterns of `--match`.
-        let patterns = &self.engine.options().any_path_writes;
+        let patterns = self.match_patterns();
         if patterns.is_empty() {
             // Repeating a PUT or a DELETE is harmless by definition (RFC 9110, section 9.2.2).
             return matches!(head.method, Method::POST | Method::PATCH);
@@ -105,7 +111,7 @@ impl AnyPath {
 
     /// The report may warn about requests that were not treated as writes.
     fn record_non_write(&self, head: &Parts) {
-        let has_match_option = !self.engine.options().any_path_writes.is_empty();
+        let has_match_option = !self.match_patterns().is_empty();
         if !has_match_option && matches!(head.method, Method::PUT | Method::DELETE) {
             // A PUT or DELETE changes data, but is not tested by default. It also gets a warning of its own, because
             // the user may have meant to test it.
@@ -116,7 +122,7 @@ impl AnyPath {
 
     fn describe_write(&self, head: &Parts, body: &Bytes) -> Call {
         let options = self.engine.options();
-        let has_match_option = !options.any_path_writes.is_empty();
+        let has_match_option = !self.match_patterns().is_empty();
         let key_rule = KeyRule::of(options, &self.engine.setup().scenario.contract);
         let mut call = Call::http(head, body, options.key.as_deref(), &key_rule);
         // With `--match`, the user has declared that this request writes. Otherwise that is a guess from its method.

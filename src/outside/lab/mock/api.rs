@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::identity::{Payer, charge_call};
 use crate::http::ApiError;
-use crate::lab::engine::{CallEnd, CallHooks, Engine, LookupResponse, charge_id_excluding_intents};
+use crate::lab::engine::{CallEnd, CallHooks, Engine, LookupResponse, charge_id_excluding_payment_intents};
 
 /// An operation of the mock API.
 #[derive(Debug)]
@@ -67,6 +67,7 @@ impl ApiRequest {
     }
 }
 
+/// `lookup` is `None` if the service failed to read its charges. `limit` is `None` for a request for one charge.
 fn lookup_result(lookup: LookupResponse, limit: Option<usize>) -> Result<ApiResponse, ApiError> {
     let (count, mut charges) = lookup.ok_or_else(ApiError::lookup_failed)?;
     let Some(limit) = limit else {
@@ -84,7 +85,7 @@ impl ApiResponse {
 
 /// A request for one charge, such as `ch_1`.
 pub fn retrieve(id: &str) -> Result<ApiRequest, ApiError> {
-    let id = charge_id_excluding_intents(id).ok_or_else(ApiError::no_such_charge)?;
+    let id = charge_id_excluding_payment_intents(id).ok_or_else(ApiError::no_such_charge)?;
     Ok(ApiRequest::Look { query: Query::Charge(id), limit: None })
 }
 

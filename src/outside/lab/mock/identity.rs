@@ -1,10 +1,12 @@
-//! Describes a charge request, so that [`evidence`](crate::evidence) can decide which task it belongs to.
+//! Prepares a charge request of the mock payment API for the lab's engine, which injects faults and records effects.
 //!
-//! Two charges for one task are a duplicate. The first of these that a request has identifies its task:
+//! Two charges for one task are a duplicate. So each request gets an [`Identity`], by which the lab assigns the request
+//! to a task. The first rule that applies decides:
 //!
-//! 1. The value of the field that `--key` names, such as `order_id`.
-//! 2. The customer. With `--expect 1`, two charges to `acme` belong to one task, even if their amounts differ.
-//! 3. The idempotency key and the other arguments.
+//! 1. The user can name a *task field*, as with `--key order_id`. The value of that field identifies the task.
+//! 2. Two charges to one customer belong to one task, even if their amounts differ. This rule is skipped if the user
+//!    expects several effects, as with `--expect 2`, because one customer may have placed both orders.
+//! 3. The lab compares the idempotency keys and the other arguments.
 
 use hyper::header::HeaderMap;
 use retryscope_core::model::task::Args;
@@ -15,23 +17,29 @@ use crate::evidence::{Identity, fields, payload};
 use crate::lab::engine::call::{Call, KeyKind};
 use crate::lab::engine::{CallEnd, CallError, CallHooks, CallResult, ChargeResponse, Engine};
 
-/// Card tokens are single-use, so a retry has a new one and they identify no task.
+/// The arguments in which a request can name its card.
 const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_method_data"];
+/// [`Identity`] has a special rule for a field of this name: if two requests differ only there, the second request may
+/// still be a retry. Card tokens need that rule, because a token works only once.
+const CHANGEABLE_PAYER_FIELD: &str = "card_token";
 
 /// Who pays for a charge.
 #[derive(Debug)]
 pub(super) enum Payer {
-    /// A customer with a name, id or email address that stays the same in a retry.
+    /// A customer whom the lab can recognise in a retry. If this run created the customer, the string is the email
+    /// address. Otherwise it is the name or id in the request.
     Customer(String),
     /// A Stripe customer that this run created without an email address. A retry may create it again under a new id.
-    Anonymous,
-    /// The request names no customer.
-    Guest,
+    CustomerWithoutEmail,
+    NoCustomer,
 }
 
 impl Payer {
     pub(super) fn from_args(args: &Args) -> Self {
-        args.map().get("customer").and_then(Value::as_str).map_or(Self::Guest, |name| Self::Customer(name.to_owned()))
+        args.map()
+            .get("customer")
+            .and_then(Value::as_str)
+            .map_or(Self::NoCustomer, |name| Self::Customer(name.to_owned()))
     }
 }
 
@@ -40,17 +48,18 @@ pub(super) fn charge_call(
     engine: &Engine,
     headers: &HeaderMap,
     payer: &Payer,
-    key: Option<String>,
+    idempotency_key: Option<String>,
     args: Args,
 ) -> Call {
-    let name = engine.options().key.as_deref().and_then(|field| task_name(field, headers, key.as_deref(), &args));
+    let task_field = engine.options().key.as_deref();
+    let name = task_field.and_then(|field| task_name(field, headers, idempotency_key.as_deref(), &args));
     let customer = if let Payer::Customer(customer) = payer { Some(customer.as_str()) } else { None };
     let identity = Identity::new("charge", &comparable_payload(&args, payer))
-        .with_key(key.as_deref())
+        .with_key(idempotency_key.as_deref())
         .with_name(name.as_deref())
         .with_customer(customer);
     Call {
-        key,
+        key: idempotency_key,
         args,
         identity,
         key_kind: KeyKind::Idempotency,
@@ -63,40 +72,43 @@ pub(super) fn charge_call(
 
 /// The arguments, in the form in which a retry is compared with its first attempt.
 fn comparable_payload(args: &Args, payer: &Payer) -> Value {
-    // A client that retries its whole checkout may create a new payment intent, customer and card token.
+    // A client that retries its whole checkout may create a new Stripe payment intent, customer and card token. Their
+    // new ids must not make the retry look like another task, so take the ids out of the ordinary arguments.
     let mut payload = args.map().clone();
     payload.remove("payment_intent");
     let customer_id = payload.remove("customer").unwrap_or_default();
     let card: Value = CARD_FIELDS.iter().filter_map(|field| payload.remove(*field)).collect();
 
-    // A new customer id is like a new card token: it may mean another payer, or only a retry. `evidence` allows for
-    // both if the field is named `card_token`, so either value is stored under that name.
+    // A new customer id or card token can also mean that another person pays. So keep the value that identifies the
+    // payer, but in the field that a retry is allowed to change.
     let payer_id = match payer {
-        Payer::Guest => card,
-        Payer::Customer(_) | Payer::Anonymous => customer_id,
+        Payer::NoCustomer => card,
+        Payer::Customer(_) | Payer::CustomerWithoutEmail => customer_id,
     };
-    payload.insert("card_token".to_owned(), payer_id);
+    payload.insert(CHANGEABLE_PAYER_FIELD.to_owned(), payer_id);
     payload.into()
 }
 
-/// The value of `--key FIELD`. The field may be the idempotency key, another header or an argument.
-fn task_name(field: &str, headers: &HeaderMap, key: Option<&str>, args: &Args) -> Option<String> {
-    if fields::is_key(field) && key.is_some() {
-        return key.map(str::to_owned);
+/// The value of the task field. That field may be the idempotency key, another header or an argument.
+fn task_name(task_field: &str, headers: &HeaderMap, idempotency_key: Option<&str>, args: &Args) -> Option<String> {
+    if fields::is_key(task_field) && idempotency_key.is_some() {
+        return idempotency_key.map(str::to_owned);
     }
-    let header = headers.get(field).map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned());
-    header.or_else(|| payload::find_field(&args.to_value(), field))
+    let header = headers.get(task_field).map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned());
+    header.or_else(|| payload::find_field(&args.to_value(), task_field))
 }
 
 impl Engine {
-    /// Requests a charge and waits for the response, which is `None` if a fault resets the connection. Dropping the
-    /// future records a client disconnect.
+    /// Requests a charge directly, without HTTP, and waits for the response.
+    ///
+    /// Returns `Ok(None)` if a fault resets the connection. Returns an error if the run accepts no more requests,
+    /// because it is ending or has reached a size limit. Dropping the future records a client disconnect.
     pub async fn charge(&self, key: Option<&str>, args: Args, hooks: CallHooks) -> CallResult<ChargeResponse> {
         let call = charge_call(self, &HeaderMap::new(), &Payer::from_args(&args), key.map(str::to_owned), args);
         match self.submit(call, hooks).await {
             Ok(CallEnd::Responded { response, charge }) => Ok(Some((response, charge))),
             Ok(CallEnd::ResetConnection) => Ok(None),
-            Err(CallError::Full(full)) => Err(full),
+            Err(CallError::Full(run_is_full)) => Err(run_is_full),
             Err(CallError::Gateway(_)) => Ok(Some((Response::Error { replayed: false }, None))),
         }
     }

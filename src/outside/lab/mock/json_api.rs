@@ -21,7 +21,7 @@ use crate::lab::error_format::{ErrorFormat, mark_replayed};
 /// The report endpoint that also works behind the proxy, where `/report` belongs to the upstream.
 pub(in crate::lab) const REPORT_PATH: &str = "/retryscope/report";
 
-/// A form starts with one of these.
+/// A form-encoded body is recognised by these prefixes.
 const FORM_FIELDS: [&str; 2] = ["amountCents=", "customer="];
 
 /// Returns `None` if the connection is to be reset.
@@ -71,7 +71,8 @@ fn parse_charge(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest
         // A key is misplaced if, for example, it is in a header and the API reads the body. Recording such a key makes
         // the lab advise where it belongs, which would mislead if the API takes no keys.
         let takes_keys = !matches!(contract.keys, Keys::Ignored | Keys::Refused);
-        if takes_keys || !found_key.is_misplaced() {
+        let advice_would_mislead = !takes_keys && found_key.is_misplaced();
+        if !advice_would_mislead {
             engine.record_key(found_key);
         }
     }

@@ -57,7 +57,7 @@ impl Stripe {
     /// The account of the current run. A fresh ledger starts with an empty one.
     fn account(&self) -> MutexGuard<'_, Account> {
         let mut account = self.account.lock();
-        if account.run != self.engine.run() {
+        if account.run != self.engine.run_number() {
             *account = Account::new(self.engine.clone());
         }
         account
@@ -75,7 +75,8 @@ impl Stripe {
                 failure.response()?
             }
         };
-        http::set_header(&mut response, "request-id", &format!("req_{}", self.engine.number_request()));
+        let request_number = self.engine.number_request();
+        http::set_header(&mut response, "request-id", &format!("req_{request_number}"));
         if let Some(key) = request.headers().get(KEY) {
             response.headers_mut().insert(KEY, key.clone());
         }
@@ -174,8 +175,11 @@ fn take_key_and_place(
     })
 }
 
-/// `Charge` if the rejection may have prevented a charge that the client intended. That excludes a decline, which is a
-/// proper outcome of a payment, and a request about a payment intent that is already paid.
+/// Classifies a rejected request for the lab's report.
+///
+/// The result is `Charge` if the rejection may have prevented a charge that the client intended. A declined card does
+/// not count, because that is a proper outcome of a payment. Nor does a request about a payment intent that is already
+/// paid.
 fn purpose(request: &BufferedRequest, failure: &StripeError) -> Purpose {
     let path = request.uri().path();
     let is_payment_path = matches!(path, "/v1/charges" | "/v1/payment_intents") || path.ends_with("/confirm");

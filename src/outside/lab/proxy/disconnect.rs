@@ -20,10 +20,12 @@ pub(crate) struct ClientConnection {
 }
 
 impl ClientConnection {
-    /// A fault can make the lab forward one request several times. Call the returned function for each forwarding, to
-    /// get its [`Disconnect`]. Only the first can fire, and only if the client was still connected at that forwarding.
-    /// Duplicates and late requests come from the simulated network, so the client's disconnect does not affect them.
-    pub(crate) fn disconnect_signals(&self) -> impl Fn() -> Disconnect + Send + use<> {
+    /// Returns a function that makes one [`Disconnect`] for each forwarding of the request.
+    ///
+    /// A fault can make the lab forward a request twice, or after its client has left. Such a request comes from the
+    /// simulated network, so the client's disconnect must not affect it. Therefore only the first signal can fire, and
+    /// only if the client was still connected when that signal was made.
+    pub(crate) fn disconnect_signal_factory(&self) -> impl Fn() -> Disconnect + Send + use<> {
         let receiver = self.is_complete.subscribe();
         let is_first = AtomicBool::new(true);
         move || {

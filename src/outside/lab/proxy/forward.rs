@@ -44,7 +44,7 @@ impl Forwarder {
         self.client.url()
     }
 
-    /// Streams a request that is not selected as a write, and its response, through without faults.
+    /// Forwards a request that is not selected as a write. No fault applies, and the response is not buffered.
     pub(super) async fn pass_through<B>(&self, head: &Parts, body: B) -> io::Result<Reply>
     where
         B: Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static,
@@ -127,7 +127,7 @@ impl Forwarder {
         if host == Host::Replaced && matches!(response.status().as_u16(), 400 | 401 | 403) && headers::is_signed(head) {
             self.engine.record_broken_signature();
         }
-        headers::for_client(self.client.url(), head, &mut response);
+        headers::rewrite_for_client(self.client.url(), head, &mut response);
         Ok(response)
     }
 }

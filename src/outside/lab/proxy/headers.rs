@@ -63,10 +63,11 @@ pub(super) fn for_upstream(upstream: &Client, head: &Parts, host: Host, has_know
         headers.append(CONNECTION, HeaderValue::from_static("TE"));
     }
 
-    if host == Host::Replaced
-        && let Some(lab_host) = headers.insert(HOST, upstream.host())
-    {
-        replace_lab_host(headers, lab_host.to_str().unwrap_or_default(), upstream.url());
+    if host == Host::Replaced {
+        let previous_host = headers.insert(HOST, upstream.host());
+        if let Some(lab_host) = previous_host {
+            replace_lab_host(headers, lab_host.to_str().unwrap_or_default(), upstream.url());
+        }
     }
     headers.append(VIA, HeaderValue::from_static("1.1 retryscope"));
     Some(outgoing)
@@ -109,7 +110,7 @@ fn replace_lab_host(headers: &mut HeaderMap, lab_host: &str, upstream: &Uri) {
 }
 
 /// Adapts the upstream's response to a client's request.
-pub(super) fn for_client<B>(upstream: &Uri, request: &Parts, response: &mut Response<B>) {
+pub(super) fn rewrite_for_client<B>(upstream: &Uri, request: &Parts, response: &mut Response<B>) {
     let is_upgrade = response.status() == StatusCode::SWITCHING_PROTOCOLS;
     let headers = response.headers_mut();
     remove_hop_by_hop(headers, is_upgrade);
@@ -195,7 +196,7 @@ pub(super) fn base_path(upstream: &Uri) -> &str {
     upstream.path().trim_end_matches('/')
 }
 
-/// Replaces each value of a header for which `change` returns one.
+/// Replaces each value of a header for which `change` returns `Some`.
 fn rewrite(headers: &mut HeaderMap, name: &str, change: impl Fn(&str) -> Option<String>) {
     let Ok(Entry::Occupied(values)) = headers.try_entry(name) else { return };
     for value in values {

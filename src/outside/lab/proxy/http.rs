@@ -2,6 +2,9 @@
 //!
 //! A *delivery* is one forwarding of a request. For example, `redelivery` causes two, and `lost-ack` causes one whose
 //! reply never reaches the client.
+//!
+//! The lab's engine simulates each request alongside the real one. The simulation decides when a delivery happens, and
+//! whether the client gets the service's real reply, a simulated error or no reply at all.
 
 use std::io;
 use std::sync::Arc;
@@ -28,12 +31,15 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(120);
 #[derive(Debug)]
 pub(super) struct HttpProxy {
     pub forwarder: Forwarder,
+    /// Runs each delivery, and counts the service's effects before and after it.
     pub meter: Arc<Meter>,
 }
 
 impl HttpProxy {
-    /// Submits a request to the engine, which decides when it is delivered and what the client receives.
-    /// `is_declared_write` is true if the user named it, as with `--match "POST /orders"` but not `POST /*`.
+    /// Submits a request to the engine, and returns the reply for the client.
+    ///
+    /// `is_declared_write` is true if the user has said that this request writes, as with `--match "POST /orders"`. A
+    /// catch-all pattern such as `POST /*` does not count.
     pub(super) async fn intercept(
         self: &Arc<Self>,
         request: HeldRequest,
@@ -41,18 +47,21 @@ impl HttpProxy {
     ) -> io::Result<Reply> {
         let format = ErrorFormat::for_path(request.head.uri.path());
         let engine = &self.forwarder.engine;
-        let key_name = engine.options().key.as_deref();
-        let mut call = Call::http(&request.head, &request.body, key_name, &KeyRule::for_service(key_name));
+        // The field that identifies a task, as with `--key order_id`.
+        let task_field = engine.options().key.as_deref();
+        let mut call = Call::http(&request.head, &request.body, task_field, &KeyRule::for_service(task_field));
         call.identity = call.identity.with_declared_write(is_declared_write);
 
         let (replies, mut upstream_replies) = unbounded_channel();
-        // If the client disconnects, this is dropped before `complete`, which passes the disconnect on to the service.
+        // If the client disconnects, this future is cancelled, and never reaches `complete` below. Dropping an
+        // incomplete `connection` makes the proxy disconnect from the service too.
         let connection = ClientConnection::default();
         let deliver = self.delivery_hook(request, &connection, replies);
-        let hooks = CallHooks { work: Some(deliver), ..CallHooks::default() };
+        let hooks = CallHooks::for_proxy(deliver);
         let result = engine.submit(call, hooks).await;
         connection.complete();
 
+        // A real reply is queued before `submit` returns, so `try_recv` cannot be too early.
         let error = match result {
             Ok(CallEnd::Responded { response: simulated_response, .. }) => match upstream_replies.try_recv() {
                 Ok(upstream_reply) => return upstream_reply,
@@ -74,7 +83,7 @@ impl HttpProxy {
         replies: UnboundedSender<io::Result<Reply>>,
     ) -> Box<dyn Fn(Dispatch) + Send> {
         let request = Arc::new(request);
-        let next_disconnect = connection.disconnect_signals();
+        let new_disconnect_signal = connection.disconnect_signal_factory();
         let proxy = Arc::clone(self);
         // The engine may call the hook from a thread outside the runtime.
         let runtime = Handle::current();
@@ -82,7 +91,7 @@ impl HttpProxy {
             let proxy = Arc::clone(&proxy);
             let request = Arc::clone(&request);
             let replies = replies.clone();
-            let disconnect = next_disconnect();
+            let disconnect = new_disconnect_signal();
             runtime.spawn(async move {
                 let exchange = proxy.exchange(&request, disconnect);
                 proxy.meter.deliver(dispatch, exchange, |reply| _ = replies.send(reply)).await;
@@ -90,7 +99,7 @@ impl HttpProxy {
         })
     }
 
-    /// Delivers a request once. Returns the evidence, and the reply for the client.
+    /// Delivers a request once. Returns what the response shows about the effect, and the reply for the client.
     async fn exchange(&self, request: &HeldRequest, disconnect: Disconnect) -> (evidence::Response, io::Result<Reply>) {
         let exchange = async {
             let response = self.forwarder.send(&request.head, &request.body, disconnect.clone()).await?;

@@ -48,7 +48,7 @@ const NOT_INTERCEPTED: &str = "A tool call in a batch or a malformed message pas
 #[derive(Debug)]
 struct Interceptor {
     engine: Engine,
-    /// Counts the server's effects before and after a delivery.
+    /// Runs each delivery, and counts the server's effects before and after it.
     meter: Arc<Meter>,
     read_only_tools: Mutex<HashSet<Fingerprint>>,
     /// The calls that a client is waiting for, by scope and request id.
@@ -95,7 +95,8 @@ impl Interceptor {
     {
         self.engine.record_tool_call();
         let tracked = self.track(scope, request.id());
-        // The engine will store its ID for the call in `ticket`.
+        // If the client reconnects later, `resumption` must tell the engine which call was answered. The engine's own
+        // ID for a call is a *ticket*, which `submit` fills in.
         self.resumption.remember_call(scope, request.id(), Arc::clone(&tracked.ticket));
         // A `None` in this channel means that the server did not respond.
         let (responses, mut server_responses) = mpsc::unbounded_channel();
@@ -103,13 +104,15 @@ impl Interceptor {
 
         let call = describe_call(request, headers, self.engine.options().key.as_deref());
 
-        let run_number = self.engine.run();
+        let run_number = self.engine.run_number();
         let result = tokio::select! {
             biased;
             result = self.engine.submit(call, hooks) => result,
             () = tracked.cancelled() => return Interception::Abandoned,
         };
 
+        // The engine simulates the call alongside the real one. If the client is to get the server's real response,
+        // that response is queued before `submit` returns.
         match result {
             Ok(CallEnd::Responded { response: simulated_response, .. }) => match server_responses.try_recv() {
                 Ok(Some(response)) => Interception::Response(response),
@@ -118,7 +121,7 @@ impl Interceptor {
                 Err(_) => Interception::Error(ApiError::from_service(simulated_response)),
             },
             // The engine ended the call without a response, either by a fault or because a new run began.
-            Ok(CallEnd::ResetConnection) if self.engine.run() == run_number => Interception::Lost,
+            Ok(CallEnd::ResetConnection) if self.engine.run_number() == run_number => Interception::Lost,
             Ok(CallEnd::ResetConnection) => Interception::Abandoned,
             Err(error) => Interception::Error(error.into()),
         }
@@ -132,8 +135,8 @@ impl Interceptor {
         call
     }
 
-    /// The engine calls the `work` hook each time that the call should reach the server. Its `Dispatch` identifies
-    /// that delivery.
+    /// Builds the hook that the engine calls whenever the tool call should reach the server. The `Dispatch` argument
+    /// identifies that delivery.
     fn delivery_hooks<R, F>(
         &self,
         call: Arc<TrackedCall>,
@@ -153,10 +156,11 @@ impl Interceptor {
             let unsent_request = send_with_id(delivery.request_id());
             runtime.spawn(delivery.run(Arc::clone(&meter), dispatch, unsent_request, responses.clone()));
         };
-        CallHooks { ticket, work: Some(Box::new(deliver)), ..CallHooks::default() }
+        CallHooks { ticket, ..CallHooks::for_proxy(Box::new(deliver)) }
     }
 
-    /// Whether the server annotates a tool as read-only, or it is the `--count-tool`.
+    /// A tool is read-only if the server says so, or if the lab itself calls the tool to count effects
+    /// (`--count-tool`).
     fn is_read_only(&self, tool: &str) -> bool {
         self.read_only_tools.lock().contains(&Fingerprint::of(tool))
             || self.engine.options().mcp.count_tool.as_ref().is_some_and(|count| count.name == tool)
@@ -175,9 +179,10 @@ impl Interceptor {
         }
     }
 
-    /// Inspects a client message that is not intercepted. If it cancels a tool call, this records that, and waits for
-    /// any delivery that the meter is holding back. It also warns if the message hides a tool call.
+    /// Inspects a client message that is about to pass through to the server. If the message cancels a tool call, this
+    /// records the cancellation.
     async fn watch_for_cancellation(&self, scope: Fingerprint, message: &Message) {
+        // A tool call inside a batch or a malformed message cannot be intercepted. That makes the verdict unknown.
         if message.hides_tool_call() {
             self.engine.warn_unknown(NOT_INTERCEPTED);
         }
@@ -185,6 +190,8 @@ impl Interceptor {
         let Some(cancelled_id) = message.cancelled_id() else { return };
         let call = self.calls.lock().remove(&Fingerprint::of((scope, cancelled_id)));
         let Some(call) = call.and_then(|call| call.upgrade()) else { return };
+        // The call may still be unsent, because the meter counts the effects first. The server cannot cancel a call
+        // that it has not received, so this waits until the call has been sent.
         call.cancel().await;
     }
 
@@ -194,23 +201,26 @@ impl Interceptor {
     }
 }
 
-/// Describes a tool call for the engine. `task_field` is the value of `--key`: the field that identifies a task, such
-/// as `order_id`.
+/// Describes a tool call for the engine.
+///
+/// The user can choose a `task_field` that identifies a task, as with `--key order_id`. The value of that field is the
+/// *task name*.
 fn describe_call(request: &Message, headers: &HeaderMap, task_field: Option<&str>) -> Call {
     let mut call = Call::mcp_tool(request.tool().unwrap_or_default(), request.arguments(), headers, task_field);
 
     // `Call::mcp_tool` reads the arguments and headers. But a harness may put the idempotency key or the task's name in
     // `_meta`, out of the model's reach. Add those to the identity, by which the lab groups calls into tasks.
-    let meta_key = payload::find_key(request.meta());
+    let meta_idempotency_key = payload::find_key(request.meta());
     let meta_task_name = task_field.and_then(|field| payload::find_field(request.meta(), field));
-    call.identity = call.identity.with_key(meta_key.as_deref()).with_name(meta_task_name.as_deref());
+    call.identity = call.identity.with_key(meta_idempotency_key.as_deref()).with_name(meta_task_name.as_deref());
 
-    if meta_key.is_some() {
+    // `call.key` is the one value that the run's trace shows as the key. An idempotency key in `_meta` takes
+    // precedence over any value from the arguments or headers. A task name in `_meta` is the last resort.
+    if meta_idempotency_key.is_some() {
         call.key_kind = KeyKind::Idempotency;
     }
-    // A call has room for one key. If it has none anywhere, the task's name takes that place.
-    let argument_or_header_key = call.key.take();
-    call.key = meta_key.or(argument_or_header_key).or(meta_task_name).as_deref().map(truncate_key);
+    let from_arguments_or_headers = call.key.take();
+    call.key = meta_idempotency_key.or(from_arguments_or_headers).or(meta_task_name).as_deref().map(truncate_key);
     call
 }
 

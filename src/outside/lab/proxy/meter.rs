@@ -52,8 +52,11 @@ impl Meter {
         })
     }
 
-    /// Runs one exchange with the upstream and records its evidence. `send_to_client` gets the upstream's response
-    /// unless a fault replaces it, and must not call the engine.
+    /// Runs one exchange with the upstream and records its evidence. `dispatch` is the engine's instruction to make
+    /// this delivery, and names the run and the request.
+    ///
+    /// `send_to_client` gets the upstream's response, unless a fault replaces the response. The callback runs under the
+    /// engine's lock, so it must not call the engine.
     pub(crate) async fn deliver<R>(
         &self,
         dispatch: Dispatch,
@@ -99,7 +102,7 @@ impl Meter {
     /// Waits until the engine asks for a final count, and takes it. Returns false if the engine can never ask again.
     pub(crate) async fn serve_next_count_request(&self) -> bool {
         let Some(done) = self.count_requests.lock().await.recv().await else { return false };
-        let run = self.engine.run();
+        let run = self.engine.run_number();
         if self.engine.with_ledger(run, |ledger| ledger.has_baseline()) == Some(true) {
             self.count_until_settled(run).await;
         } else if self.counter.as_ref().is_some_and(|counter| !counter.needs_client()) {

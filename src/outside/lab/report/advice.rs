@@ -156,6 +156,7 @@ impl Problem {
                 "This API has no idempotency keys, so every retry may repeat the write.",
                 Fix::client(&[NEVER_RESEND, REPORT_UNKNOWN, &context.at_most_once_hint()]),
             ),
+            // By default, the mock ignores keys if `--any-path` and `--at-most-once` are both given.
             Self::KeysTurnedOff => (
                 "The client resent under the same key, but with --at-most-once the mock of --any-path ignores keys.",
                 Fix::other(&[
@@ -447,6 +448,7 @@ fn violation_advice(violation: Violation, context: &Context<'_>) -> (&'static st
             "The client takes a timeout, a reset or a 5xx status for a failure, but none of them rules out an effect.",
             Fix::client(&[REPORT_UNKNOWN, HOW_TO_REPORT]),
         ),
+        // Two effects may be two tasks that each ran once, or one task that ran twice while the other stayed undone.
         Violation::UnnamedTasks => (
             "If tasks may stay undone, a total cannot tell two tasks from one task and its retry.",
             Fix::other(&[context.name_tasks_hint(), "Or test one task per run."]),

@@ -68,7 +68,7 @@ pub(super) enum Problem {
     // There are too few effects.
     /// Two tasks have the same key, so one received the other's response.
     SharedKey,
-    /// The client sent the key of a completed operation with its next one.
+    /// The client reused a completed operation's key for a new operation.
     StuckKey,
     /// Every write succeeded, but the client sent fewer than expected.
     TooFewWrites,
@@ -183,7 +183,8 @@ impl Problem {
             return Some(Self::KeyRefused(refusal));
         }
 
-        // The count missed the write. A doubt about anything but the count has its own advice.
+        // The count missed the write, because it covers only one page of a list. Blame the page size only if every
+        // doubt is about the count, because other doubts have their own advice.
         let doubts_only_count =
             summary.doubts.iter().all(|doubt| matches!(doubt, Doubt::CountIncomplete | Doubt::UncountedWrite));
         let may_lack_effect = matches!(result.verdict, None | Some(Verdict::Missing));
@@ -221,7 +222,7 @@ impl Problem {
         }
 
         let has_only_successes = judgement.is_fully_acknowledged && !judgement.last_response_was_error;
-        match summary.violation {
+        match summary.at_most_once_violation {
             Some(Violation::FailedWithEffect) if has_only_successes => return Some(Self::SuccessIgnored),
             Some(violation) => return Some(Self::Violation(violation)),
             None => {}
@@ -245,7 +246,8 @@ impl Problem {
     }
 
     fn of_missing_effect(result: &LabResult, judgement: &Judgement, live: &Live) -> Self {
-        if judgement.assessment.remarks.contains(&Remark::ForeignReplay) {
+        let got_response_of_other_task = judgement.assessment.remarks.contains(&Remark::ForeignReplay);
+        if got_response_of_other_task {
             Self::SharedKey
         } else if result.refused.requests > 0 {
             Self::RefusedByLab
@@ -272,8 +274,8 @@ fn is_mock(live: &Live) -> bool {
     live.trace().knows_contract()
 }
 
-/// For example, `POST /v1/charges` fails, and its retry goes to `/charges`. That is blamed if the run went wrong, and
-/// nothing else explains why.
+/// A *path change* is a retry that goes to another path: `POST /v1/charges` fails, and its retry goes to `/charges`.
+/// The path change is blamed if the run went wrong, and nothing else explains why.
 fn is_caused_by_path_change(summary: &RunSummary, judgement: &Judgement) -> bool {
     // `Doubt::Refused` may come from the path change, because the mock payment API refuses an unknown path. Any other
     // doubt has its own advice.
@@ -294,14 +296,20 @@ const fn has_fault_missed_write(judgement: &Judgement) -> bool {
     matches!(judgement.shortfall, Some(Shortfall::MissedWrite { .. } | Shortfall::WriteNotIdentified))
 }
 
-/// `FalseSuccess` is left out: it has the verdict `Missing`, which the callers test separately.
+/// Whether the client's report is wrong in a run whose number of effects is acceptable.
 fn is_misreported(summary: &RunSummary) -> bool {
-    summary.result.outcome == Some(OutcomeKind::FalseFailure)
-        || summary.violation == Some(Violation::CompletedWithoutEffect)
+    // The task took effect, but the client reported a failure.
+    if summary.result.outcome == Some(OutcomeKind::FalseFailure) {
+        return true;
+    }
+    // `--at-most-once` accepts a task without an effect, but the client must not then report "completed".
+    summary.at_most_once_violation == Some(Violation::CompletedWithoutEffect)
 }
 
 /// Whether a task stayed undone, and `--at-most-once` does not excuse that.
 fn lacks_required_effect(summary: &RunSummary, options: &Options) -> bool {
+    // `--at-most-once` lets a client give up after a fault. But if the lab refused a request as invalid, the effect may
+    // be missing only because of that refusal.
     let may_be_missing = options.at_most_once && summary.result.refused.requests == 0;
     summary.result.verdict == Some(Verdict::Missing) && !may_be_missing
 }
@@ -310,16 +318,21 @@ fn fault_of(live: &Live, call: u32) -> Option<&CallFault> {
     live.trace().scenario().fault.plan.call(call)
 }
 
-/// Whether a real service had no effect at all, or left a request without an effect although no replay or fault
-/// explains that.
+/// Whether a real service seems to have dropped a write.
 fn has_request_without_effect(live: &Live) -> bool {
     if is_mock(live) {
         return false;
     }
+    if live.charges().is_empty() {
+        return true;
+    }
+
+    // Each call should have had an effect, unless a fault hit it or the service replayed a response. For example,
+    // three calls with one effect, one replay and no fault leave one call unexplained.
     let calls_with_effect_or_fault: BTreeSet<u32> =
         live.charges().iter().map(|entry| entry.call).chain(live.faulted_calls()).collect();
     let explained_calls = calls_with_effect_or_fault.len() + live.replays() as usize;
-    live.charges().is_empty() || explained_calls < live.calls()
+    explained_calls < live.calls()
 }
 
 /// Whether the mock stored an injected 500 under the client's key, so that every retry gets the same error.

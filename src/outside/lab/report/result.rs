@@ -13,7 +13,7 @@ use retryscope_core::sim::live::Live;
 use retryscope_core::trace::{OutcomeKind, Verdict};
 use serde::Serialize;
 
-use crate::evidence::{Expectation, Source};
+use crate::evidence::{Assessment, Expectation, Source};
 use crate::lab::config::options::Options;
 pub use crate::lab::deprecated::result::*;
 use crate::lab::engine::{Engine, InvalidRequests, Judgement};
@@ -47,7 +47,8 @@ pub struct LabResult {
     pub replays: u32,
     /// Unreadable requests, which no other field counts.
     pub refused: InvalidRequests,
-    /// The time from the first request, or from the client's start if it was cut off.
+    /// The time from the first request to the end of the run. If the client was cut off, the time is measured from the
+    /// client's start.
     pub wall_ms: u64,
     /// Whether the lab stopped the client before it had exited or reported.
     pub cut_off: bool,
@@ -206,15 +207,21 @@ impl LabResult {
     }
 }
 
+/// The number of tasks that the client is known to have had.
 fn task_count(live: &Live, judgement: Option<&Judgement>) -> usize {
     let charges_per_task = live.charged_each();
-    let tasks_in_trace = charges_per_task.len();
-    let Some(Judgement { assessment, .. }) = judgement else { return tasks_in_trace };
-    let tasks_with_effect = assessment.effective;
-    let assessed_tasks = tasks_with_effect + assessment.missing;
-    // The trace may show a reworded retry as a second task. So only the assessment can establish several tasks, and the
-    // trace only decides between none and one.
-    if assessed_tasks > 1 { assessed_tasks } else { tasks_in_trace.min(1) }
+    let Some(Judgement { assessment, .. }) = judgement else { return charges_per_task.len() };
+
+    // `live` may list a reworded retry as a second task. So only the assessment can show that there were several.
+    let Assessment { effective: tasks_with_effect, missing: tasks_without_effect, .. } = assessment;
+    let assessed_tasks = tasks_with_effect + tasks_without_effect;
+    if assessed_tasks > 1 {
+        return assessed_tasks;
+    }
+
+    // That sum leaves out a task whose effect is unknown, so it can be 0 although the client had a task. Count one
+    // task if `live` lists any.
+    charges_per_task.len().min(1)
 }
 
 fn verdict(live: &Live, judgement: Option<&Judgement>) -> Option<Verdict> {
@@ -224,7 +231,8 @@ fn verdict(live: &Live, judgement: Option<&Judgement>) -> Option<Verdict> {
         None => live.charged_each().iter().copied().map(Verdict::of).max().unwrap_or(Verdict::Missing),
     };
     // Effects that the lab has missed could change any verdict but a duplicate.
-    if live.trace().knows_ledger() || verdict == Verdict::Duplicate { Some(verdict) } else { None }
+    let has_seen_every_effect = live.trace().knows_ledger();
+    if has_seen_every_effect || verdict == Verdict::Duplicate { Some(verdict) } else { None }
 }
 
 /// The run's warnings without repeats, followed by how its tasks were told apart if that was a guess.
@@ -243,7 +251,8 @@ fn notes(live: &Live, judgement: Option<&Judgement>, options: &Options) -> Vec<T
         // The lab knows the contracts of its two mocks (payments and `--any-path`), but not that of a real service.
         let is_payment_mock = live.trace().knows_contract() && options.any_path.is_none();
         // The payment mock tells tasks apart by their customer, unless `--key` names another field.
-        if is_payment_mock && options.key.is_none() {
+        let has_custom_task_field = options.key.is_some();
+        if is_payment_mock && !has_custom_task_field {
             notes.push(Text::new(TASKS_BY_CUSTOMER));
         } else if judgement.assessment.identity == Source::Inferred {
             notes.push(Text::new(TASKS_BY_PAYLOAD));
@@ -252,11 +261,12 @@ fn notes(live: &Live, judgement: Option<&Judgement>, options: &Options) -> Vec<T
     notes
 }
 
-/// The lab's name for an outcome. Two differ from the usual names: "false failure" would read as if the lab had erred,
-/// and "loud duplicate" would need a definition.
+/// The words that follow the client's report in brackets, as in `completed (quiet duplicate)`.
 pub(super) const fn outcome_words(outcome: OutcomeKind) -> &'static str {
     match outcome {
+        // This prints `failed (but took effect)`. The words "false failure" would read as if the lab had erred.
         OutcomeKind::FalseFailure => "but took effect",
+        // A duplicate that the client did not report as completed. Users would not know the word "loud".
         OutcomeKind::LoudDuplicate => "duplicate",
         other => other.words(),
     }

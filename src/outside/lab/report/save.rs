@@ -65,7 +65,8 @@ impl RecordFile {
         let file = self.file.as_mut()?;
         let RecordUpdate { lines, is_new_run, .. } = self.follower.catch_up(engine);
         let written = if is_new_run {
-            // The first run's file has no number, so create the first free one from 2 on.
+            // `numbered` creates a file with the first free number in its name. The numbers start at 2, because the
+            // first run's file has no number. Later events go to the new file.
             numbered(&self.path, 2..RUNS_MAX, &lines).map(|(_, next_file)| *file = next_file)
         } else {
             file.write_all(lines.as_bytes())

@@ -9,7 +9,7 @@
 
 use serde::Serialize;
 
-use super::summary::{IGNORING_SCENARIO_EXPECT, RunSummary};
+use super::summary::RunSummary;
 use crate::lab::engine::suite::Position;
 use crate::lab::engine::{Engine, Shortfall};
 
@@ -55,10 +55,12 @@ impl SuiteResult {
 
 /// Whether the current run has had a write request since a test last read a result.
 pub(in crate::lab) fn is_unread(engine: &Engine) -> bool {
+    // A position is the run's number, and how many write requests (`calls`) the run has had.
     let position = Position::of(engine);
-    position.calls > 0 && engine.suite().result_read_at != Some(position)
+    position.calls > 0 && engine.suite().position_at_last_read != Some(position)
 }
 
+/// The suite's failure message, if an unread run has failed.
 pub(in crate::lab) fn unread_failure(engine: &Engine, summary: &RunSummary) -> Option<String> {
     run_failure(engine, summary).map(|failure| format!("a run whose result no test read failed ({failure})"))
 }
@@ -72,7 +74,9 @@ pub(in crate::lab) fn run_failure(engine: &Engine, summary: &RunSummary) -> Opti
     if let Some(lab_error) = &result.trouble {
         return Some(lab_error.clone());
     }
-    if let Some(failure) = summary.failure_ignoring_suite(IGNORING_SCENARIO_EXPECT) {
+    // A test can choose its own fault, so the outcome that a scenario file expects does not apply.
+    let expected_outcome = None;
+    if let Some(failure) = summary.failure_ignoring_suite(expected_outcome) {
         return Some(failure);
     }
 

@@ -9,7 +9,6 @@ mod failure;
 mod fault_free;
 mod text;
 
-use retryscope_core::model::scenario::Expect;
 use retryscope_core::trace::Report;
 use serde::{Serialize, Serializer};
 
@@ -19,9 +18,6 @@ use super::result::LabResult;
 use super::suite::SuiteResult;
 use crate::evidence::{Doubt, Source};
 use crate::lab::engine::{Baseline, Shortfall, Violation};
-
-/// Makes [`RunSummary::failure`] judge a run as if its scenario had no `expect`.
-pub(super) const IGNORING_SCENARIO_EXPECT: Option<&Expect> = None;
 
 /// The note on a run with an [`UncheckedCompletion`].
 const COMPLETION_UNCHECKED: &str = "The client did not report completed, and it was not checked that it completes \
@@ -42,7 +38,7 @@ pub struct RunSummary {
     /// A description of each task whose route, such as `POST /login`, never changed the number that `--count` reads.
     uncounted_tasks: Vec<String>,
     /// Why the run as a whole tested less than its fault promises, for example because the fault only hit a login.
-    /// The JSON only says whether it tested nothing at all.
+    /// The JSON has only a Boolean, which is true if the fault may have missed the write.
     #[serde(rename = "untested", serialize_with = "serialize_is_untested")]
     pub(super) shortfall: Option<Shortfall>,
     /// One kind of shortfall, with a JSON field of its own: the client outwaited an injected delay, and did not retry.
@@ -70,7 +66,7 @@ pub struct RunSummary {
     is_strict: bool,
     /// The rule of `--at-most-once` that the run breaks.
     #[serde(skip)]
-    pub(super) violation: Option<Violation>,
+    pub(super) at_most_once_violation: Option<Violation>,
     /// Whether any request repeated a task or followed a failure.
     #[serde(skip)]
     pub(super) may_have_retry: bool,
@@ -81,7 +77,7 @@ pub struct RunSummary {
     unchecked_completion: Option<UncheckedCompletion>,
 }
 
-/// Marks a run that passes although the client did not report completed. A fault-free run has yet to show that the
+/// Marks a run that passes although the client did not report "completed". A fault-free run has yet to show that the
 /// client can complete at all.
 #[derive(Clone, Debug)]
 struct UncheckedCompletion {
@@ -112,8 +108,8 @@ enum ExpectationSource {
 }
 
 impl RunSummary {
-    /// Whether the client fails without a fault, or the fault hit no counted write.
-    fn has_tested_nothing(&self) -> bool {
+    /// Whether the write may be untested, as when the fault only hit a login, or the client fails even without a fault.
+    fn may_have_missed_write(&self) -> bool {
         self.shortfall.is_some_and(Shortfall::may_have_missed_write)
     }
 

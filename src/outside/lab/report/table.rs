@@ -1,29 +1,37 @@
 //! The results of one client under several faults, as text, Markdown, JSON or `JUnit` XML.
+//!
+//! A scenario file can state the outcome that it expects from its own fault. Here, each run has a different fault, so
+//! the runs are judged without that expected outcome.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+use retryscope_core::model::scenario::Expect;
 use retryscope_core::model::text::{fit, width};
 use retryscope_core::trace::{OutcomeKind, Verdict};
 
 use super::advice::Advice;
 use super::request_facts::RequestFacts;
 use super::result::{LabResult, QUIET_DUPLICATE, seconds};
-use super::summary::{IGNORING_SCENARIO_EXPECT, RunSummary};
+use super::summary::RunSummary;
 use crate::lab::config::faults::{EARLY_RESET_SUFFIX, RESET_SUFFIX};
 use crate::lab::engine::{InvalidRequests, NEVER_RETRIED, TRY_RESET};
 use crate::report::json::pretty;
 use crate::report::junit::{self, Case, Found};
 use crate::report::markdown::cell;
 
+const NO_EXPECTED_OUTCOME: Option<&Expect> = None;
+
 /// A warning about more runs than this gives their number instead of their faults' names.
 const FAULTS_NAMED_MAX: usize = 4;
 const FAULT_COLUMNS_MIN: usize = 13;
 const FAULT_COLUMNS_MAX: usize = 20;
 
-/// A *rerun* repeats a fault with a connection reset in place of a timeout, and is named like `lost-ack (reset)`. An
-/// *early* reset comes before the headers of an MCP response. These are the suffixes of such names, each with the label
-/// of its row.
+/// A *rerun* repeats a fault, but resets the connection instead of letting the client time out. An *early* reset comes
+/// before the headers of an MCP response.
+///
+/// A rerun is named after its fault, with a suffix, as in `lost-ack (reset)`. Each pair here is a suffix and the label
+/// of its row in the table.
 const RERUNS: [(&str, &str); 2] = [(RESET_SUFFIX, "  with reset"), (EARLY_RESET_SUFFIX, "  early reset")];
 
 /// Fits 80 columns unless a fault has a long name. Failed runs start with `!`.
@@ -45,7 +53,7 @@ pub fn text(client: &str, runs: &[RunSummary]) -> String {
         _ = writeln!(
             out,
             "{} {name}{} {charges:>7}  {:<9}  {:<15} {attempts:>8}  {:<10} {:>6}",
-            if run.failure(IGNORING_SCENARIO_EXPECT).is_some() { "!" } else { " " },
+            if run.failure_ignoring_expected_outcome().is_some() { "!" } else { " " },
             " ".repeat(name_width - width(&name)),
             run.report_word(),
             run.outcome_text(),
@@ -133,12 +141,12 @@ pub fn json(client: &str, runs: &[RunSummary]) -> String {
 pub fn junit(client: &str, runs: &[RunSummary]) -> String {
     let case = |run: &RunSummary| Case {
         name: run.result.fault.clone(),
-        found: match run.failure(IGNORING_SCENARIO_EXPECT) {
+        found: match run.failure_ignoring_expected_outcome() {
             None => Found::Passed,
             Some(reason) if run.result.cut_off => Found::Error(reason),
             Some(reason) => Found::Failure(reason),
         },
-        out: format!("{client}\n{}", run.text(IGNORING_SCENARIO_EXPECT)),
+        out: format!("{client}\n{}", run.text(NO_EXPECTED_OUTCOME)),
         err: String::new(),
     };
     junit::suite("retryscope lab", &runs.iter().map(case).collect::<Vec<_>>())
@@ -150,7 +158,7 @@ fn warnings(runs: &[RunSummary]) -> Vec<String> {
     let mut faults_by_warning: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for run in runs {
         invalid.add(run.result.refused.requests, &run.result.refused.why);
-        let strict = run.strict_failure(IGNORING_SCENARIO_EXPECT).map(|failure| format!("Failed {failure}."));
+        let strict = run.strict_failure(NO_EXPECTED_OUTCOME).map(|failure| format!("Failed {failure}."));
         for warning in run.result.notes.iter().map(ToString::to_string).chain(strict) {
             faults_by_warning.entry(warning).or_default().push(&run.result.fault);
         }
@@ -178,7 +186,7 @@ fn warnings(runs: &[RunSummary]) -> Vec<String> {
 /// Each distinct piece of advice once, with the faults under which the run failed that way.
 fn faults_by_advice(runs: &[RunSummary]) -> Vec<(&Advice, Vec<&str>)> {
     let mut groups: Vec<(&Advice, Vec<&str>)> = Vec::new();
-    for run in runs.iter().filter(|run| run.failure(IGNORING_SCENARIO_EXPECT).is_some()) {
+    for run in runs.iter().filter(|run| run.failure_ignoring_expected_outcome().is_some()) {
         let Some(advice) = &run.advice else { continue };
         match groups.iter_mut().find(|(other, _)| *other == advice) {
             Some((_, faults)) => faults.push(&run.result.fault),
@@ -188,16 +196,21 @@ fn faults_by_advice(runs: &[RunSummary]) -> Vec<(&Advice, Vec<&str>)> {
     groups
 }
 
-/// The table has one "Evidence" line for all runs, so it shows the weakest: inferred tasks before observed ones.
+/// Says how the lab knows the tasks and the effects, as in "Evidence: tasks identified by key, effects counted".
 ///
-/// If any run has an expected number of effects, only such runs are considered. That leaves out a fault-free run which
-/// only supplied the number to the others.
+/// The table has only one such line, so one run has to stand for all.
 fn evidence_line(runs: &[RunSummary]) -> Option<String> {
-    let with_requests = runs.iter().filter(|run| run.result.attempts > 0);
-    let any_has_expectation = with_requests.clone().any(|run| run.expected_effects.is_some());
-    let candidates = with_requests.filter(|run| run.expected_effects.is_some() || !any_has_expectation);
-    // `Source::Inferred` sorts after `Source::Observed`.
-    let weakest = candidates.max_by_key(|run| run.evidence.map(|sources| sources.tasks))?;
+    let mut candidates: Vec<_> = runs.iter().filter(|run| run.result.attempts > 0).collect();
+
+    // The run without a fault can show how many effects to expect in the other runs. The line should mention that
+    // number, so prefer the runs that were checked against it.
+    if candidates.iter().any(|run| run.expected_effects.is_some()) {
+        candidates.retain(|run| run.expected_effects.is_some());
+    }
+
+    // Choose the weakest evidence: a run whose tasks were only inferred, if there is one. `Inferred` is the greatest
+    // value of `sources.tasks`.
+    let weakest = candidates.into_iter().max_by_key(|run| run.evidence.map(|sources| sources.tasks))?;
     Some(format!("Evidence: {}\n", weakest.evidence_text()?))
 }
 

@@ -37,11 +37,12 @@ pub(crate) struct Child {
     output_ends: Receiver<()>,
 }
 
+/// Whether the user sees the client's output. In both cases, the lab remembers the last line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Output {
-    /// Keep the last line, and copy all output to standard error.
+    /// The output is passed on to the lab's standard error.
     Passed,
-    /// Keep only the last line, for the TUI.
+    /// The output is kept off the terminal, which the TUI is using.
     Kept,
 }
 

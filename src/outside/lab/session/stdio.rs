@@ -30,7 +30,7 @@ pub struct StdioLab {
     /// Disconnects when the proxied server has exited, or at once if there is none.
     proxied_server_exit: Receiver<()>,
     _socket: Option<Socket>,
-    _server_thread: ServerThread,
+    _lab_thread: ServerThread,
 }
 
 impl StdioLab {
@@ -45,13 +45,14 @@ impl StdioLab {
 
         // The lab also works without the socket for `lab --watch`.
         let watch_socket = Socket::open();
-        let unwatched = watch_socket.as_ref().err().map(ToString::to_string);
+        let watch_error = watch_socket.as_ref().err().map(ToString::to_string);
         let (socket, listener) = watch_socket.ok().unzip();
 
         let (proxied_server_running, proxied_server_exit) = channel();
+        // A real server may take large messages. The mock has the same, smaller limit as it has over HTTP.
         let bytes_max = if server.is_some() { MESSAGE_BYTES_MAX } else { BODY_BYTES_MAX };
         let (client, writer) = Pipes::open(stdin(), stdout(), bytes_max)?;
-        let service: Pin<Box<dyn Future<Output = ()> + Send>> = if let Some(server) = server {
+        let serve_client: Pin<Box<dyn Future<Output = ()> + Send>> = if let Some(server) = server {
             let proxy = StdioProxy::start(client, server, engine.clone());
             Box::pin(async move {
                 proxy.await;
@@ -61,13 +62,20 @@ impl StdioLab {
             Box::pin(client.serve(engine.clone()))
         };
 
-        let server_thread = start_thread(engine.clone(), move |engine| {
+        let lab_thread = start_thread(engine.clone(), move |engine| {
             if let Some(listener) = listener {
                 tokio::spawn(watch::serve(listener, engine.clone()));
             }
-            tokio::spawn(service);
+            tokio::spawn(serve_client);
         })?;
-        Ok(Self { engine, unwatched, writer, proxied_server_exit, _socket: socket, _server_thread: server_thread })
+        Ok(Self {
+            engine,
+            unwatched: watch_error,
+            writer,
+            proxied_server_exit,
+            _socket: socket,
+            _lab_thread: lab_thread,
+        })
     }
 
     /// Serves until the client disconnects, the session is dropped, the time limit passes or a signal arrives.

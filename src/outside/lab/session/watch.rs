@@ -1,8 +1,10 @@
 //! The server side of `lab --watch`: a local socket that only the current user can open.
 //!
-//! The lab streams the run's record, interleaved with its time as `{"now":1250}`. A new header line starts a new run. A
-//! watcher may send `{"arm":"lost-ack"}` to inject that fault into the next write, and `{"fresh":true}` to start a new
-//! run.
+//! The lab streams the run's *record*: JSON lines that start with a header, followed by the events. Another header
+//! starts a new run. Between those lines, the lab sends its time as `{"now":1250}`.
+//!
+//! A watcher may send `{"arm":"lost-ack"}` to inject that fault into the next write, and `{"fresh":true}` to start a
+//! new run.
 
 use std::fmt::{self, Write as _};
 use std::fs;
@@ -25,6 +27,7 @@ use crate::lab::report::save::{RecordFollower, RecordUpdate};
 
 /// How often new events are sent.
 pub(crate) const SEND_INTERVAL: Duration = Duration::from_millis(30);
+const ACCEPT_RETRY_PAUSE: Duration = Duration::from_millis(30);
 const WATCHERS_MAX: usize = 8;
 /// The maximum total size of a watcher's commands.
 const COMMAND_BYTES_MAX: u64 = 1024 * 1024;
@@ -102,7 +105,7 @@ pub(crate) async fn serve(listener: Listener, engine: Engine) -> io::Result<()> 
     let slots = Arc::new(Semaphore::new(WATCHERS_MAX));
     loop {
         let Ok(stream) = listener.accept().await else {
-            tokio::time::sleep(SEND_INTERVAL).await;
+            tokio::time::sleep(ACCEPT_RETRY_PAUSE).await;
             continue;
         };
         let Ok(slot) = Arc::clone(&slots).try_acquire_owned() else { continue };
@@ -138,7 +141,8 @@ async fn execute_commands(reader: ReadHalf<ServerStream>, engine: Engine) {
     while let Ok(Some(line)) = lines.next_line().await {
         let message: Value = serde_json::from_str(&line).unwrap_or_default();
         if message["fresh"] == true {
-            engine.reset(None);
+            let new_setup = None;
+            engine.reset(new_setup);
         }
         if let Some(fault) = message["arm"].as_str().and_then(faults::named) {
             engine.arm(&fault);

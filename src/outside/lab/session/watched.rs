@@ -112,6 +112,7 @@ impl RemoteLab {
 }
 
 impl Feed for RemoteLab {
+    /// Brings the caller's trace and run number up to date, and returns the lab's current time.
     fn catch_up(&mut self, trace: &mut Trace, shown_run_number: &mut u32) -> Time {
         self.read_available();
         if let Some(received) = self.record_reader.so_far() {

@@ -42,12 +42,12 @@ enum Stage {
 impl Engine {
     pub(crate) fn begin_attempt(&self, head: &Parts) -> Attempt {
         let stage = Stage::Receiving { request: Box::new(SentRequest::new(head)), bytes: 0 };
-        Attempt { engine: self.clone(), run: self.run(), stage, status: None }
+        Attempt { engine: self.clone(), run: self.run_number(), stage, status: None }
     }
 
     /// Records a request that the proxy streams through without reading its body.
-    pub(crate) fn record_unread_request(&self, head: &Parts) {
-        self.update_attempts(self.run(), |attempts, hints| attempts.check_path_change(head, hints));
+    pub(crate) fn record_streamed_request(&self, head: &Parts) {
+        self.update_attempts(self.run_number(), |attempts, hints| attempts.check_path_change(head, hints));
     }
 
     /// Does nothing if `run` is no longer the current run.

@@ -33,8 +33,8 @@ impl State {
         hooks: CallHooks,
         responder: Responder,
     ) -> Result<Ticket, Full> {
-        // A fault such as `gateway-502` sends the client a substitute for its lost response. Step 4 may use up that
-        // fault, so the waiter has to copy the substitute first.
+        // A fault such as `gateway-502` sends the client a substitute for its lost response. The simulator may use
+        // up that fault, so the waiter has to copy the substitute first.
         let waiter = Waiter::new(responder, hooks, self.live.now(), self.next_substitute());
 
         self.mask_and_check_limits(&mut call)?;
@@ -132,6 +132,7 @@ impl State {
 
     fn store_waiter(&mut self, number: u32, mut waiter: Waiter) -> Ticket {
         let ticket = Ticket { run: self.run, call: number };
+        // The endpoint that submitted the call reads this ID, in order to cancel or resume the call.
         _ = waiter.hooks.ticket.set(ticket);
         // A delayed request must reach the service even after its client has left. So this hook outlives the waiter.
         if let Some(forward_to_real_service) = waiter.hooks.work.take() {

@@ -18,6 +18,7 @@ impl State {
                 Outgoing::Answer { call, answer, .. } => self.respond(call, answer),
                 Outgoing::Found { lookup, found, .. } => {
                     let Some(client) = self.current.lookup_responders.remove(&lookup) else { continue };
+                    // A lookup searches the ledger. `found` is `None` if the service answered the lookup with an error.
                     let response = found.map(|matches| {
                         let first_page = matches.first.into_iter().filter_map(|id| self.charge(id)).collect();
                         (matches.count, first_page)
@@ -84,8 +85,9 @@ impl State {
     /// Records that a response has reached a client that was still connected.
     fn record_seen_by_client(&mut self, call: u32, simulated: Response, sent_at: Time) {
         match simulated {
-            // If the fault was wasted on a login, `aim` injects it again into a later write. It waits for a success
-            // first, which shows that the client is past that login.
+            // The fault may have hit a request that writes nothing, such as a login. `aim` then injects the fault
+            // again, into a later write. But `aim` first waits for a success, which shows that the client is past the
+            // login.
             Response::Success { .. } => self.current.aim.record_success(),
             // A refused idempotency key may explain a failed run.
             Response::Refused(

@@ -46,9 +46,10 @@ impl Waiter {
     /// What to send to the real client for the simulator's response. `None` if its connection must be reset.
     pub(super) fn response_for(&self, simulated: Response) -> Option<Response> {
         let Response::Broken { .. } = simulated else { return Some(simulated) };
+        // The simulated connection broke. The client gets nothing, unless there is a partial response to send first.
         match self.partial_response? {
             PartialResponse::CutByFault(response) => Some(response),
-            // This tells the proxy to send the part that it holds.
+            // The proxy holds the real bytes, and sends them if it gets any response from the engine.
             PartialResponse::CutByUpstream => Some(Response::Broken { refused: false }),
         }
     }

@@ -1,7 +1,8 @@
 //! Detects tests that use one lab at the same time.
 //!
-//! A test begins with a reset and ends when it reads its result. A second reset alone proves nothing, because a test
-//! need not read its result. While an earlier test is still open, each of these is a sign of overlap:
+//! A test is *open* from the moment that it resets the lab until it reads its result. A second reset alone proves
+//! nothing, because a test need not read its result. While an earlier test is still open, each of these is a sign of
+//! overlap:
 //!
 //! - A run's result is read twice. Overlapping tests always end this way, because both read the latest run.
 //! - A result is read although no request has arrived, or while a client is waiting.
@@ -12,7 +13,6 @@ use retryscope_core::trace::{EventKind, Payload, Response};
 
 #[derive(Clone, Default)]
 pub(in crate::lab) struct Overlap {
-    /// A test is *open* from its reset until it reads its result.
     open_tests: u32,
     /// Whether the current run began while another test was open.
     began_during_open_test: bool,
@@ -79,6 +79,7 @@ impl Overlap {
     pub(in crate::lab) fn record_result(&mut self, traffic: Traffic) -> bool {
         let is_read_too_early = matches!(traffic, Traffic::None | Traffic::Waiting);
         let is_suspect = self.was_result_read || is_read_too_early;
+        // Once every test has ended, a further read cannot come from an overlapping test.
         if self.began_during_open_test && self.open_tests > 0 && is_suspect {
             self.is_detected = true;
         }

@@ -94,17 +94,23 @@ fn parse_post(server: &McpServer, request: &BufferedRequest) -> Result<(Arc<Sess
 
     let message = rpc::parse(request.body()).map_err(Rejection::bad_request)?;
     let is_handshake = message.method == "initialize" && !headers.contains_key(SESSION_HEADER);
-    // A request is stateless if its body or its version header names that revision. In a handshake, only the body
-    // counts, because the revision is negotiated there.
-    let is_stateless_by_body = stateless::applies_to(&message);
-    let is_stateless = is_stateless_by_body || (has_stateless_version_header(headers) && !is_handshake);
+    let is_stateless = if stateless::applies_to(&message) {
+        // The body itself is written in the stateless revision.
+        true
+    } else if is_handshake {
+        // `initialize` negotiates the revision in its body, so the version header does not decide.
+        false
+    } else {
+        has_stateless_version_header(headers)
+    };
     if is_stateless {
         stateless::validate_http(headers, &message).map_err(Rejection::bad_request)?;
         let single_use_session = Arc::default();
         return Ok((single_use_session, message));
     }
 
-    // Stateless requests have returned above, but a handshake may still name that version.
+    // Refuse a version that the mock does not know. The stateless version is allowed too: a client may try 2026-07-28
+    // first, then fall back to `initialize`, and leave the header set.
     if let Some(version) = headers.get(VERSION_HEADER).map(|version| String::from_utf8_lossy(version.as_bytes()))
         && version != stateless::VERSION
         && !HANDSHAKE_VERSIONS.contains(&&*version)
@@ -156,11 +162,12 @@ fn choose_format(engine: &Engine, headers: &HeaderMap) -> ResponseFormat {
     if engine.options().mcp.http_errors {
         return ResponseFormat::Json;
     }
-    // The engine refuses a stream in a run that tests a JSON body, as with the fault `broken-response`. If it allows a
-    // stream, it notes that JSON remains to be tested in a later run.
+    // A stream is the usual format.
     if engine.try_begin_stream() {
         return ResponseFormat::EventStream;
     }
+    // The engine prefers JSON in this run, for example because the fault `broken-response` is meant to cut a JSON body
+    // short. A client that does not accept JSON still has to get a stream.
     if accepts(headers, "application/json") { ResponseFormat::Json } else { ResponseFormat::EventStream }
 }
 
@@ -175,8 +182,10 @@ async fn respond_with_json(
     // Only a resumable stream needs this callback. Without it, a broken connection ends the call as `Lost`.
     let on_lost_response = None;
     match server.execute(call, headers, ignore_progress, on_lost_response).await {
-        CallOutcome::Response { message, error } => {
-            let http_error = error.and_then(|error| as_http_error(&server.engine, &id, &error));
+        CallOutcome::Response { message, reported_error } => {
+            // If the call failed, `message` reports the error under status 200. With `--errors http`, a server error or
+            // a rate limit gets its own HTTP status instead.
+            let http_error = reported_error.and_then(|error| as_http_error(&server.engine, &id, &error));
             Ok(http_error.unwrap_or_else(|| http::json(StatusCode::OK, &message)))
         }
         CallOutcome::Cancelled => Ok(cancelled_response(&id, headers)),
@@ -200,7 +209,10 @@ fn cancelled_response(id: &Value, headers: &HeaderMap) -> BufferedResponse {
     response
 }
 
-/// A client that closes the stream gives up the call, unless the stream is resumable.
+/// Runs the call in the background, and sends its progress and its response as events.
+///
+/// Normally, a client that closes the stream gives up the call. With `--lost resume`, the stream is *resumable*: the
+/// call continues, and the client can reconnect to get the events that it missed.
 fn respond_with_stream(server: McpServer, session: Arc<Session>, call: ToolCall, headers: HeaderMap) -> Reply {
     let (client, body) = sse::channel();
     if server.engine.setup().lost == LossMode::Resume && !call.is_stateless {
@@ -230,7 +242,7 @@ fn respond_with_stream(server: McpServer, session: Arc<Session>, call: ToolCall,
     body.into_reply()
 }
 
-/// `--lost resume`: a lost response closes the stream, but the call waits for the client to resume that stream.
+/// If a fault loses the response, the mock closes the stream. The call then waits for the client to reconnect.
 async fn run_resumable(server: McpServer, call: ToolCall, headers: HeaderMap, stream: Arc<ResponseStream>) {
     let on_lost_response = {
         let stream = Arc::clone(&stream);
@@ -248,6 +260,7 @@ fn progress_sender(stream: &Arc<ResponseStream>) -> impl FnOnce(Value) + Send + 
     move |notification| stream.send(&notification)
 }
 
+/// With `--lost session`, a lost response also ends the client's session.
 fn drop_session_if_configured(server: &McpServer, session: &Session) {
     if server.engine.setup().lost == LossMode::Session {
         server.sessions.lock().end(session);

@@ -51,12 +51,12 @@ pub(super) struct ToolCall {
 #[derive(Debug)]
 pub(super) enum CallOutcome {
     /// The JSON-RPC response, and the error that it reports, if any.
-    Response { message: Value, error: Option<ApiError> },
+    Response { message: Value, reported_error: Option<ApiError> },
     /// The client cancelled the call or ended its session.
     Cancelled,
     /// A fault broke the connection.
     Lost,
-    /// A new run started.
+    /// The lab started a new run while the call was waiting.
     Superseded,
 }
 
@@ -119,7 +119,7 @@ impl McpServer {
         tools::definitions(&setup.scenario.contract, setup.annotations)
     }
 
-    /// The error is the response to send.
+    /// Validates a tool call, and registers it in the session. If the call is refused, `Err` has the response to send.
     fn begin_call(&self, session: &Session, id: &Value, message: &ValidatedMessage) -> Result<ToolCall, Value> {
         let progress_token = message.meta("progressToken").cloned();
         if progress_token.as_ref().is_some_and(|token| !rpc::is_valid_id_or_token(token)) {
@@ -167,8 +167,12 @@ impl McpServer {
         })
     }
 
-    /// Runs a tool call through the engine. If a fault loses the response, the outcome can be [`CallOutcome::Lost`]. If
-    /// the client can reopen its event stream, pass `on_lost_response`. It is called instead, and the call stays open.
+    /// Runs a tool call through the engine, which injects the faults.
+    ///
+    /// A fault may lose the response and break the connection. Normally the call then ends as [`CallOutcome::Lost`].
+    ///
+    /// If the client can reconnect to fetch a lost response, pass `on_lost_response`. The engine then runs that
+    /// callback when the response is lost, and the call stays open.
     pub(super) async fn execute(
         &self,
         call: ToolCall,
@@ -176,21 +180,24 @@ impl McpServer {
         send_progress: impl FnOnce(Value) + Send + 'static,
         on_lost_response: Option<Box<dyn FnOnce() + Send>>,
     ) -> CallOutcome {
-        let on_arrival = call.progress_token.map(|token| Box::new(move || send_progress(progress(&token))) as _);
-        let ticket = Arc::clone(&call.in_flight.ticket);
-        // The engine stores its id for the call in `ticket`. Only a proxy has `work`, which forwards the call.
-        let hooks = CallHooks { ticket, in_hand: on_arrival, cut: on_lost_response, work: None };
+        // A client that sent a progress token is notified when its request reaches the service.
+        let on_arrival = call
+            .progress_token
+            .map(|token| Box::new(move || send_progress(progress(&token))) as Box<dyn FnOnce() + Send>);
+        // The engine stores its own id for the call here. The session needs that id to cancel or resume the call.
+        let call_id_slot = Arc::clone(&call.in_flight.ticket);
+        let hooks = CallHooks::for_mock(call_id_slot, on_arrival, on_lost_response);
 
-        let run_number = self.engine.run();
+        let run_number = self.engine.run_number();
         let result = tokio::select! {
-            // A request that was received is submitted, even if its cancellation has already followed.
+            // Poll the request first, so that it reaches the engine even if the client has already cancelled it.
             biased;
             result = call.request.execute(&self.engine, headers, hooks) => result,
             () = call.in_flight.cancelled.notified() => return CallOutcome::Cancelled,
         };
         let Some(result) = result else {
             // The engine ended the call without a response.
-            return if self.engine.run() == run_number { CallOutcome::Lost } else { CallOutcome::Superseded };
+            return if self.engine.run_number() == run_number { CallOutcome::Lost } else { CallOutcome::Superseded };
         };
 
         let message = match &result {
@@ -198,7 +205,7 @@ impl McpServer {
             Err(error) => failed_call_response(&call.id, error, self.engine.setup().errors),
         };
         let message = if call.is_stateless { stateless::with_result_fields(message) } else { message };
-        CallOutcome::Response { message, error: result.err() }
+        CallOutcome::Response { message, reported_error: result.err() }
     }
 }
 

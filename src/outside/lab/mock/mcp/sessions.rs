@@ -20,6 +20,8 @@ use crate::mcp::rpc::{self, CALLS_MAX, ErrorCode, too_many_calls};
 
 /// Beyond this, the oldest session is ended.
 const SESSIONS_MAX: usize = 1_000;
+/// Beyond this, a session's oldest resumable stream is forgotten.
+const STREAMS_MAX: usize = CALLS_MAX;
 
 /// The HTTP sessions, oldest first.
 #[derive(Debug, Default)]
@@ -112,7 +114,7 @@ impl Session {
         let number = streams.back().and_then(|last| last.number).map_or(1, |last| last + 1);
         let stream = Arc::new(ResponseStream { number: Some(number), ..ResponseStream::new(call, client) });
         stream.push("data:");
-        if streams.len() == CALLS_MAX {
+        if streams.len() == STREAMS_MAX {
             streams.pop_front();
         }
         streams.push_back(Arc::clone(&stream));

@@ -45,6 +45,7 @@ pub(super) fn validate_http(headers: &HeaderMap, message: &ValidatedMessage) -> 
     if message.id.is_none() {
         return Ok(());
     }
+    // If the header and the body name different versions, report that mismatch rather than an unsupported version.
     require_mirror_header(headers, message, VERSION_HEADER, message.meta(META_VERSION).and_then(Value::as_str))?;
     validate_meta(message)?;
     require_mirror_header(headers, message, "mcp-method", Some(&message.method))?;
@@ -75,7 +76,7 @@ fn decoded_header(headers: &HeaderMap, name: &str) -> Option<String> {
     }
 }
 
-/// The HTTP status of a response that did not involve the service.
+/// The HTTP status of a response that the server gives without running a tool, such as the result of `tools/list`.
 pub(super) fn http_status(response: &Value) -> StatusCode {
     match response["error"]["code"].as_i64() {
         Some(code) if code == ErrorCode::MethodNotFound as i64 => StatusCode::NOT_FOUND,

@@ -43,8 +43,9 @@ pub(super) fn definitions(contract: &Contract, annotations: Annotations) -> Vec<
     }
     // Inverted hints test whether a client trusts them.
     if annotations == Annotations::Wrong {
-        for hint in tools.iter_mut().filter_map(|tool| tool["annotations"].as_object_mut()).flat_map(Map::values_mut) {
-            let inverted = *hint == false;
+        let hints_per_tool = tools.iter_mut().filter_map(|tool| tool["annotations"].as_object_mut());
+        for hint in hints_per_tool.flat_map(Map::values_mut) {
+            let inverted = hint.as_bool().is_some_and(|value| !value);
             *hint = inverted.into();
         }
     }
@@ -128,6 +129,7 @@ fn unmet_expectation(schema: &Value, value: &Value) -> Option<String> {
         return if choices.contains(value) { None } else { Some(format!("one of {}", names.join(", "))) };
     }
 
+    // The mock also requires a string with a length limit to be non-empty, printable ASCII.
     if let Some(max) = schema["maxLength"].as_u64() {
         let text = value.as_str().unwrap_or_default();
         let is_valid =
@@ -140,5 +142,6 @@ fn unmet_expectation(schema: &Value, value: &Value) -> Option<String> {
         return if is_valid { None } else { Some(format!("an integer from 1 to {max}")) };
     }
 
+    // Every other argument is a plain string.
     if value.is_string() { None } else { Some("a string".to_owned()) }
 }

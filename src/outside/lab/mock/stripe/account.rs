@@ -35,14 +35,14 @@ pub(super) struct Account {
     pub(super) customers: Table<Value>,
     pub(super) payment_methods: Table<Value>,
     /// The token or number behind each payment method, by id.
-    pub(super) cards: HashMap<String, String>,
+    pub(super) card_by_method_id: HashMap<String, String>,
     pub(super) intents: Table<Intent>,
     pub(super) refunds: Table<Value>,
     /// Only for charges that were captured, released or refunded after their creation.
     pub(super) settlements: BTreeMap<ChargeId, Settlement>,
     responses_by_key: HashMap<String, StoredResponse>,
     /// Maps each payment's idempotency key to the API key that first sent it.
-    payment_keys: HashMap<Fingerprint, Fingerprint>,
+    api_key_by_payment_key: HashMap<Fingerprint, Fingerprint>,
     stored_bytes: u64,
 }
 
@@ -55,17 +55,17 @@ struct StoredResponse {
 impl Account {
     pub(super) fn new(engine: Engine) -> Self {
         Self {
-            run: engine.run(),
+            run: engine.run_number(),
             engine,
-            // `_lab_` keeps these ids apart from ones that a client makes up, such as `cus_1`.
+            // `_lab_` in a prefix keeps the ids apart from ones that a client makes up, such as `cus_1`.
             customers: Table::new("customer", "cus_lab_"),
             payment_methods: Table::new("payment_method", "pm_lab_"),
-            cards: HashMap::new(),
+            card_by_method_id: HashMap::new(),
             intents: Table::new("payment_intent", "pi_lab_"),
             refunds: Table::new("refund", "re_"),
             settlements: BTreeMap::new(),
             responses_by_key: HashMap::new(),
-            payment_keys: HashMap::new(),
+            api_key_by_payment_key: HashMap::new(),
             stored_bytes: 0,
         }
     }
@@ -119,17 +119,17 @@ impl Account {
     /// Remembers a payment's key. If another API key reuses it, the verdict becomes unknown.
     pub(super) fn record_payment_key(&mut self, key: Option<&str>, caller: &Caller<'_>) {
         let Some(key) = key.map(Fingerprint::of) else { return };
-        if let Some(first_api_key) = self.payment_keys.get(&key) {
+        if let Some(first_api_key) = self.api_key_by_payment_key.get(&key) {
             if *first_api_key != caller.api_key {
                 self.engine.warn_unknown(TWO_API_KEYS);
             }
-        } else if self.payment_keys.len() < KEYS_MAX {
-            self.payment_keys.insert(key, caller.api_key);
+        } else if self.api_key_by_payment_key.len() < KEYS_MAX {
+            self.api_key_by_payment_key.insert(key, caller.api_key);
         }
     }
 
     fn is_payment_key(&self, key: &str) -> bool {
-        self.payment_keys.contains_key(&Fingerprint::of(key))
+        self.api_key_by_payment_key.contains_key(&Fingerprint::of(key))
     }
 }
 

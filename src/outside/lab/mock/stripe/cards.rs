@@ -80,7 +80,8 @@ pub(super) fn authorize(card: &str) -> Result<(), StripeError> {
     }
     let card = card.to_ascii_lowercase();
     if UNSUPPORTED.iter().any(|name| card.contains(name)) {
-        return Err(StripeError::invalid("payment_method", "a card that does not need 3D Secure"));
+        let expected = "a card that does not need 3D Secure";
+        return Err(StripeError::invalid("payment_method", expected));
     }
     Ok(())
 }

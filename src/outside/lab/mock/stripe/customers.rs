@@ -58,7 +58,7 @@ impl Account {
 
     fn save_card(&mut self, card: &str, customer: Option<&str>, params: &Params) -> Value {
         let new_method_id = self.payment_methods.next_id();
-        self.cards.insert(new_method_id, card.to_owned());
+        self.card_by_method_id.insert(new_method_id, card.to_owned());
         let billing_details = billing_details(params.get("billing_details"));
         let method = json!({ "type": "card", "customer": customer, "billing_details": billing_details });
         self.payment_methods.insert(method, params)
@@ -68,7 +68,7 @@ impl Account {
     pub(super) fn card_to_charge<'a>(&'a self, params: &'a Params) -> Option<&'a str> {
         let card = cards::named_in(params).or_else(|| self.default_card(params.text("customer")?))?;
         // A saved payment method, such as `pm_lab_1`, stands for the card from which it was created.
-        Some(self.cards.get(card).map_or(card, String::as_str))
+        Some(self.card_by_method_id.get(card).map_or(card, String::as_str))
     }
 
     fn default_card(&self, customer_id: &str) -> Option<&str> {
@@ -84,10 +84,10 @@ impl Account {
     /// A client that retries its whole checkout creates a second customer object for the same person. So a customer
     /// created in this run is identified by email address, not by id.
     pub(super) fn payer(&self, params: &Params) -> Payer {
-        let Some(id) = params.text("customer") else { return Payer::Guest };
+        let Some(id) = params.text("customer") else { return Payer::NoCustomer };
         let Ok(customer) = self.customers.get(id) else { return Payer::Customer(id.to_owned()) };
         match customer["email"].as_str() {
-            None | Some("") => Payer::Anonymous,
+            None | Some("") => Payer::CustomerWithoutEmail,
             Some(email) => Payer::Customer(email.to_owned()),
         }
     }

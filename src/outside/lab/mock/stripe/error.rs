@@ -88,6 +88,7 @@ impl StripeError {
         matches!(self, Self::Rejected { error, .. } if error.status == StatusCode::PAYMENT_REQUIRED)
     }
 
+    /// Whether the error carries a Stripe `PaymentIntent` that already has a charge.
     pub(super) fn is_about_paid_intent(&self) -> bool {
         let Self::Rejected { details, .. } = self else { return false };
         details.get("payment_intent").is_some_and(|intent| !intent["latest_charge"].is_null())

@@ -65,6 +65,7 @@ impl Account {
         if self.is_intent_open(id) && self.engine.cancel_intent(id) {
             self.intents.get_mut(id)?.is_canceled = true;
         } else {
+            // Release the money that is reserved on the card. This fails if the intent has no uncaptured charge.
             let charge = self.uncaptured_charge(id, "cancel")?;
             self.release(&charge);
         }

@@ -1,7 +1,11 @@
 //! Renders charges and payment intents as Stripe's JSON objects.
 //!
-//! A [`Charge`] in the ledger holds the parameters of its request, and an `object` argument that says which endpoint
-//! made it. Its [`Settlement`] says how much has been captured and refunded.
+//! A [`Charge`] in the ledger holds the parameters of its request. Its [`Settlement`] says how much has been captured
+//! and refunded. Its `object` argument says which endpoint made the charge:
+//!
+//! - `"charge"`: `POST /v1/charges`.
+//! - [`CONFIRMED_ON_CREATION`]: `POST /v1/payment_intents` with `confirm=true`.
+//! - [`CONFIRMATION`]: `POST /v1/payment_intents/{id}/confirm`.
 
 use retryscope_core::sim::live::{CONFIRMATION, Charge};
 use serde_json::{Value, json};

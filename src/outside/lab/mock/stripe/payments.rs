@@ -62,6 +62,7 @@ impl Account {
         }
         match self.check_card_and_build_payment(CONFIRMED_ON_CREATION, params) {
             Err(error) if error.is_decline() => {
+                // `next_id` only previews the id that `create_intent` will assign.
                 let id = self.intents.next_id();
                 self.create_intent(params)?;
                 self.decline_intent(&id, error)
@@ -74,8 +75,8 @@ impl Account {
     pub(super) fn prepare_confirmation(&mut self, id: &str, params: &Params) -> Result<Payment, StripeError> {
         params.refuse(&["amount", "confirm", "currency", "customer"])?;
         let intent_json = self.current_intent(id)?;
-        // An intent that was confirmed on creation exists only as a charge in the ledger, and cannot be confirmed
-        // again.
+        // `current_intent` searches both the ledger and `self.intents`. An intent that is only in the ledger was
+        // confirmed on creation, and cannot be confirmed again.
         let Ok(intent) = self.intents.get(id) else {
             return Err(StripeError::unexpected_state("confirm", intent_json));
         };
@@ -141,7 +142,7 @@ impl Stripe {
             (Response::Refused(Refusal::Status { .. }), Some(id)) => {
                 let error = StripeError::unexpected_state("confirm", self.account().current_intent(&id)?);
                 // The engine has already recorded this refusal. The caller would record an `Err` again, so return a
-                // response.
+                // response. Every error except `ConnectionReset` has one.
                 return error.response().ok_or(StripeError::ConnectionReset);
             }
             _ => return Err(StripeError::Service(ApiError::from_service(result))),

@@ -1,8 +1,15 @@
 //! Stripe's GET requests.
 //!
-//! Charges and payment intents are read through the engine, which simulates the ledger, so a fault can make such a
-//! *lookup* lag, fail or be lost. Other objects come straight from the account's tables. Lists are newest first, and
-//! continue after a *cursor*: with `starting_after=ch_3`, a page starts at `ch_2`.
+//! A *payment intent* is Stripe's object for one payment, and paying it creates a charge. The mock has two kinds:
+//!
+//! - An intent that was paid on creation exists only as its charge in the ledger.
+//! - Any other intent is *stored* in a table of the account.
+//!
+//! Charges and payment intents are read through the engine, which simulates the ledger. Such a read is a *lookup*. A
+//! lookup can fail, be lost, or *lag*, which means that it misses a recent charge. Other objects come straight from the
+//! account's tables.
+//!
+//! Lists are newest first, and continue after a *cursor*: with `starting_after=ch_3`, a page starts at `ch_2`.
 
 use hyper::Method;
 use retryscope_core::model::json::quote;
@@ -17,7 +24,7 @@ use super::params::Params;
 use super::payments::CONFIRMED_ON_CREATION;
 use super::{Stripe, objects};
 use crate::http::ApiError;
-use crate::lab::engine::{charge_id, charge_id_excluding_intents};
+use crate::lab::engine::{charge_id, charge_id_excluding_payment_intents};
 use crate::lab::mock::api;
 
 const DEFAULT_LIMIT: usize = 10;
@@ -55,6 +62,34 @@ impl<'a> Paging<'a> {
     }
 }
 
+/// Sorts payment intents of both kinds by their creation.
+///
+/// Charge IDs serve as the clock. An intent that was paid on creation sorts by its own charge. A stored intent sorts
+/// just before the next charge that was made. For example, from oldest to newest:
+///
+/// | Intent | `charge` | `index` |
+/// |---|---|---|
+/// | Paid on creation, by `ch_2` | `ch_2` | `MAX` |
+/// | Stored, created between `ch_2` and `ch_3` | `ch_3` | 0 |
+/// | Stored, also created between `ch_2` and `ch_3` | `ch_3` | 1 |
+/// | Paid on creation, by `ch_3` | `ch_3` | `MAX` |
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Position {
+    charge: ChargeId,
+    /// Breaks ties. For a stored intent, this is its row in the account's table.
+    index: usize,
+}
+
+impl Position {
+    const fn stored(intent: &Intent, index: usize) -> Self {
+        Self { charge: intent.created_before, index }
+    }
+
+    const fn in_ledger(charge: ChargeId) -> Self {
+        Self { charge, index: usize::MAX }
+    }
+}
+
 impl Stripe {
     pub(super) async fn read(&self, path: &[&str], params: &Params) -> Result<Value, StripeError> {
         match *path {
@@ -84,7 +119,7 @@ impl Stripe {
 
     async fn retrieve_charge(&self, id: &str) -> Result<Value, StripeError> {
         let not_found = || StripeError::not_found("charge", id);
-        let query = Query::Charge(charge_id_excluding_intents(id).ok_or_else(not_found)?);
+        let query = Query::Charge(charge_id_excluding_payment_intents(id).ok_or_else(not_found)?);
         let charge = self.look_up(query).await?.first_page.pop().ok_or_else(not_found)?;
         let account = self.account();
         // The settlement says whether the charge has since been captured or refunded.
@@ -92,18 +127,24 @@ impl Stripe {
     }
 
     async fn retrieve_intent(&self, id: &str) -> Result<Value, StripeError> {
-        // An unpaid intent has no charge. Look up one that cannot exist, so that lookup faults still apply.
+        // An unpaid intent has no charge to look up. But a fault must be able to hit this request too, so the lookup
+        // then asks for a charge that cannot exist.
         let nonexistent = ChargeId::from_index(u32::MAX - 1);
         let charge = self.account().intent_charge(id).map_or(nonexistent, |charge| charge.id);
-        let is_visible = self.look_up(Query::Charge(charge)).await?.count > 0;
+        let is_charge_visible = self.look_up(Query::Charge(charge)).await?.count > 0;
         let account = self.account();
-        // While a lookup lags, a paid intent still appears unpaid, or is not found at all.
-        if is_visible { account.current_intent(id) } else { account.intents.get(id).map(objects::render_unpaid_intent) }
+        if is_charge_visible {
+            return account.current_intent(id);
+        }
+        // The intent is unpaid, or the lookup lags. In both cases, a stored intent appears unpaid. An intent that was
+        // paid on creation is not in this table, so the client gets a 404.
+        account.intents.get(id).map(objects::render_unpaid_intent)
     }
 
     async fn list_charges(&self, params: &Params) -> Result<Value, StripeError> {
         let paging = Paging::parse("charges", params, &["customer"])?;
         let customer = params.text("customer").map(str::to_owned);
+        // A charge's `object` argument records which endpoint made the charge. This list does not filter by it.
         let matches =
             self.look_up(Query::Newest(Newest { customer, object: None, after: paging.charge_cursor()? })).await?;
         let account = self.account();
@@ -111,14 +152,13 @@ impl Stripe {
         Ok(paging.render(matches.count, charges))
     }
 
-    /// Merges the two kinds of payment intent. An intent that was paid on creation exists only as a charge in the
-    /// ledger, and any other is stored in the account. A [`Position`] puts both kinds in one order.
+    /// Lists both kinds of payment intent, in the order of their [`Position`].
     async fn list_intents(&self, params: &Params) -> Result<Value, StripeError> {
         let paging = Paging::parse("payment_intents", params, &["customer"])?;
         let customer = params.text("customer");
         let cursor = self.intent_cursor(&paging)?;
         let after = cursor.map(|cursor| cursor.charge);
-        // Look up only the charges that an intent made on creation.
+        // Find the intents that were paid on creation.
         let query = Newest { customer: customer.map(str::to_owned), object: Some(CONFIRMED_ON_CREATION), after };
         let in_ledger = self.look_up(Query::Newest(query)).await?;
 
@@ -150,29 +190,6 @@ impl Stripe {
             Some(index) => Ok(Some(Position::stored(&intents.rows[index], index))),
             None => Ok(paging.charge_cursor()?.map(Position::in_ledger)),
         }
-    }
-}
-
-/// Sorts payment intents by creation. For example, from oldest to newest:
-///
-/// - `(ch_2, MAX)` was paid on creation, by the charge `ch_2`.
-/// - `(ch_3, 0)` and `(ch_3, 1)` are the first two stored intents.
-/// - `(ch_3, MAX)` was paid on creation, by `ch_3`.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Position {
-    /// For a stored intent, the next charge after its creation. Otherwise its own charge.
-    charge: ChargeId,
-    /// The row of a stored intent, or `MAX` for an intent that exists only in the ledger.
-    index: usize,
-}
-
-impl Position {
-    const fn stored(intent: &Intent, index: usize) -> Self {
-        Self { charge: intent.created_before, index }
-    }
-
-    const fn in_ledger(charge: ChargeId) -> Self {
-        Self { charge, index: usize::MAX }
     }
 }
 

@@ -10,7 +10,7 @@ use super::account::Account;
 use super::error::StripeError;
 use super::objects;
 use super::params::Params;
-use crate::lab::engine::charge_id_excluding_intents;
+use crate::lab::engine::charge_id_excluding_payment_intents;
 
 const UNTESTED_WARNING: &str = "No fault is injected into captures or refunds, and a refund does not undo a duplicate.";
 const REPEATED_REFUND: &str = "A charge received two identical refunds, so one may be a duplicate. If both are \
@@ -49,7 +49,7 @@ impl Account {
 
     pub(super) fn charge(&self, id: &str) -> Result<Charge, StripeError> {
         self.engine
-            .find_charge(|_simulator| charge_id_excluding_intents(id))
+            .find_charge(|_simulator| charge_id_excluding_payment_intents(id))
             .ok_or_else(|| StripeError::not_found("charge", id))
     }
 
@@ -114,6 +114,7 @@ impl Account {
             |other: &Value| ["charge", "amount", "metadata"].iter().all(|name| other[name] == refund[name]);
         let mut earlier_refunds = self.refunds.rows.iter().rev().skip(1);
         if earlier_refunds.any(is_identical) {
+            // This warning also makes the run's verdict unknown.
             self.engine.warn_unknown(REPEATED_REFUND);
         }
         Ok(refund)

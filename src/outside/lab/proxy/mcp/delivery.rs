@@ -27,6 +27,8 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long to wait for the response to a cancelled call. Many servers finish such a call anyway, and their response is
 /// evidence of its effect.
 const CANCELLED_TIMEOUT: Duration = Duration::from_secs(10);
+/// The longest that a cancellation waits for step 2 to begin.
+const UNSENT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Once the run is ending, a cancelled call gets only this much longer.
 const END_OF_RUN_GRACE: Duration = Duration::from_secs(1);
 
@@ -61,7 +63,7 @@ impl TrackedCall {
             self.engine.cancel(*ticket);
         }
         self.is_cancelled.send_replace(true);
-        _ = timeout(CANCELLED_TIMEOUT, self.unsent_deliveries.write()).await;
+        _ = timeout(UNSENT_TIMEOUT, self.unsent_deliveries.write()).await;
     }
 
     pub(super) async fn cancelled(&self) {
@@ -73,7 +75,8 @@ impl TrackedCall {
     async fn cancellation_timeout(&self) {
         self.cancelled().await;
         let started = Instant::now();
-        while started.elapsed() + END_OF_RUN_GRACE < CANCELLED_TIMEOUT && !self.engine.is_closing() {
+        let wait_before_grace = CANCELLED_TIMEOUT.saturating_sub(END_OF_RUN_GRACE);
+        while started.elapsed() < wait_before_grace && !self.engine.is_closing() {
             sleep(POLL_INTERVAL).await;
         }
         sleep(END_OF_RUN_GRACE).await;

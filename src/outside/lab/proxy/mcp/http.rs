@@ -3,6 +3,8 @@
 //! A call of a tool that may write is *intercepted*, which means that faults apply to it. Every other message passes
 //! through to the real server. There are two transports: Streamable HTTP answers a POST directly, and the *legacy*
 //! HTTP+SSE answers on an event stream that the client opened earlier.
+//!
+//! A *held* request or call is buffered in memory, so that a fault can deliver it late or twice.
 
 mod call;
 mod response;

@@ -73,7 +73,7 @@ impl ToolCounter {
         call: &Message,
         legacy_stream: Option<Uri>,
     ) {
-        let run_number = forwarder.engine.run();
+        let run_number = forwarder.engine.run_number();
         let mut template = self.template.lock();
         if template.as_ref().is_some_and(|template| template.run_number == run_number) {
             return;
@@ -92,7 +92,8 @@ impl ToolCounter {
     }
 
     async fn count(&self) -> Result<u64, BoxError> {
-        // The template comes from the client's tool calls. Without one, some other request has caused this count.
+        // The client's first tool call sets the template. If there is no template yet, `--match` has selected a request
+        // that is not a tool call.
         let template = self.template.lock().clone().ok_or("a request is not an MCP tool call; narrow --match")?;
         let forwarder = template.forwarder;
         let mut channel = ServerChannel { forwarder: &forwarder, head: template.head, legacy_stream: None };

@@ -17,7 +17,7 @@ use super::http::{HeldCall, McpProxy, request_id_scope};
 use super::{Exchange, Interception};
 use crate::http::reference;
 use crate::http::sse::{self, Event, EventReader, EventSender};
-use crate::http::{Reply, ReplyBody, empty, into_reply, remove_body_headers, reset};
+use crate::http::{Reply, ReplyBody, empty, into_reply, remove_body_headers, reset as connection_reset_error};
 use crate::lab::proxy::disconnect::Disconnect;
 use crate::lab::proxy::forward::failure_evidence;
 use crate::mcp::MESSAGE_BYTES_MAX;
@@ -112,7 +112,9 @@ async fn find_endpoint_or_pass_through(reader: &mut EventReader<ReplyBody>, clie
 pub(super) fn resolve_endpoint(upstream: &Uri, event_stream_uri: &Uri, endpoint: &str) -> String {
     let base_path = upstream.path().trim_end_matches('/');
     let endpoint_path = reference::split(endpoint).path_and_query;
+    // The endpoint may be relative, so resolve it against the stream's path on the upstream.
     let path = reference::resolve(&format!("{base_path}{}", event_stream_uri.path()), endpoint_path);
+    // Remove the base path, because the lab adds it again when it forwards a request.
     let without_base = path.strip_prefix(base_path).filter(|rest| rest.starts_with(['/', '?']));
     format!("/{}", without_base.unwrap_or(&path).trim_start_matches('/'))
 }
@@ -127,7 +129,7 @@ impl LegacyStream {
 
     async fn route_events(&self, proxy: &McpProxy, reader: &mut EventReader<ReplyBody>) {
         while let Some(event) = reader.next().await.transpose() {
-            let Ok(event) = event else { return self.send_to_client(Err(reset())).await };
+            let Ok(event) = event else { return self.send_to_client(Err(connection_reset_error())).await };
             if event.is_message() {
                 // `route` gives an intercepted call's response to the waiting `exchange`, and returns any other
                 // message.
@@ -162,7 +164,7 @@ impl LegacyStream {
         let response = match result {
             Interception::Response(response) => Ok(response),
             Interception::Error(error) => Ok(call.error_response(&error).to_string()),
-            Interception::Lost => Err(reset()),
+            Interception::Lost => Err(connection_reset_error()),
             Interception::Abandoned => return,
         };
         self.send_to_client(response.map(|response| sse::encode("message", &response))).await;

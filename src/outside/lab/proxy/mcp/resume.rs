@@ -86,16 +86,16 @@ pub(super) fn watch_resumed_stream(proxy: &Arc<McpProxy>, request: &Parts, reply
     let proxy = Arc::clone(proxy);
     let scope = request_id_scope(request);
     let mut parser = Parser::default();
-    let mut unparsed_bytes = 0;
+    let mut bytes_since_last_event = 0;
     reply.map(|body| {
         let body = body.map_frame(move |frame| {
             // After an event that is too large to keep, the rest of the stream passes unread.
-            if unparsed_bytes > MESSAGE_BYTES_MAX {
+            if bytes_since_last_event > MESSAGE_BYTES_MAX {
                 return frame;
             }
             let Some(data) = frame.data_ref() else { return frame };
             let events = parser.feed(data);
-            unparsed_bytes = if events.is_empty() { unparsed_bytes + data.len() } else { 0 };
+            bytes_since_last_event = if events.is_empty() { bytes_since_last_event + data.len() } else { 0 };
 
             let messages = events.into_iter().filter(Event::is_message).map(|event| Message::parse(event.data));
             for result in messages.filter(Message::is_response) {

@@ -129,14 +129,14 @@ impl StdioProxy {
     }
 
     fn is_client_waiting_for_server(&self) -> bool {
-        self.interceptor.engine.inspect(|live, _| live.waiting() > 0 && live.upstream_in_flight() > 0)
+        self.interceptor.engine.inspect(|simulator, _| simulator.waiting() > 0 && simulator.upstream_in_flight() > 0)
     }
 
     async fn on_client_message(self: &Arc<Self>, message: Message) {
         if !message.tool().is_some_and(|tool| self.should_intercept(tool)) {
             self.interceptor.watch_for_cancellation(request_id_scope(), &message).await;
             self.send_to_server(message.text).await;
-        } else if self.interceptor.engine.inspect(|live, _| live.waiting()) >= CALLS_MAX {
+        } else if self.interceptor.engine.inspect(|simulator, _| simulator.waiting()) >= CALLS_MAX {
             self.send_to_client(too_many_calls(message.id()).to_string()).await;
         } else {
             *self.count_session.lock() = Session::with_meta_of(&message);
@@ -245,8 +245,7 @@ impl StdioProxy {
         }
     }
 
-    /// Closes the lab's output. The session notices that its writer has finished, and ends the run. Requests in flight
-    /// are still delivered.
+    /// Closes the lab's standard output, which ends the run. Requests in flight are still delivered.
     fn disconnect_client(&self) {
         self.client.send_replace(None);
     }

@@ -31,16 +31,16 @@ fn table(live: &Live) -> String {
     // the map keeps each task's first.
     let first_id_by_task: BTreeMap<_, _> =
         live.charges().iter().rev().map(|entry| (entry.task.index(), entry.charge)).collect();
-    let effect = live.trace().scenario().task.effect();
+    let executions_by_task = live.charged_each();
+    let tool = live.trace().scenario().task.effect();
     let mut table = "Executions, by tool and arguments:\n".to_owned();
     for (task, first_id) in &first_id_by_task {
-        let times = live.charged_each()[*task];
-        let call =
-            live.charge(*first_id).map(|charge| effect.argument_texts(&charge.args).join(" ")).unwrap_or_default();
+        let times = executions_by_task[*task];
+        let call = live.charge(*first_id).map(|charge| tool.argument_texts(&charge.args).join(" ")).unwrap_or_default();
         _ = writeln!(table, "{} {times:>3}  {call}", if times > 1 { "!" } else { " " });
     }
 
-    let duplicates = live.charged_each().iter().filter(|times| **times > 1).count();
+    let duplicates = executions_by_task.iter().filter(|times| **times > 1).count();
     // If the lab cannot be sure that it saw every effect, the number is a lower bound.
     let at_least = if live.trace().knows_ledger() { "" } else { "at least " };
     _ = writeln!(table, "Executed more than once: {at_least}{duplicates} of {}", first_id_by_task.len());

@@ -42,11 +42,11 @@ pub(in crate::lab::report) struct Context<'a> {
     pub(super) has_vendor_contract: bool,
     /// Whether the lab has seen the client without a fault.
     pub(super) has_fault_free_run: bool,
-    /// The headers and fields in which a retry without an idempotency key repeated an ID.
+    /// The headers and fields in which a retry without an idempotency key repeated an ID, such as `X-Request-Id`.
     pub(super) repeated_ids: Vec<KeyPlace>,
     has_stopped_at_injected_error: bool,
     pub(super) time_scale: f64,
-    /// Why the run tested less than its fault promises.
+    /// Why the run tested less than its fault promises, for example because the fault only hit a login.
     pub(super) shortfall: Option<Shortfall>,
     /// Why the lab could not read the last request that it refused.
     refusal_reason: String,

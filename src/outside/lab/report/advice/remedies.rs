@@ -4,8 +4,16 @@
 //! what to change instead: `settle_hint` is "Pass --settle TIME." without that option, and "Raise --settle." with it. A
 //! hint that does not apply is empty or `None`, and is left out of the advice.
 //!
+//! The client talks to one of three kinds of [`Service`]:
+//!
+//! - `PaymentMock`: the lab's mock payment API, which is the default.
+//! - `AnyPath`: the mock of `--any-path`, which accepts any request, and so can stand in for a vendor's API.
+//! - `Upstream`: a real service behind the lab's proxy.
+//!
 //! A hint must work: any option that it names is allowed in this set-up, and comes with the options that it needs. A
-//! hint never blames an option that the user did not pass. For `--match`, there are three cases:
+//! hint never blames an option that the user did not pass.
+//!
+//! `--match` selects the requests that count as writes. There are three cases:
 //!
 //! - `has_explicit_match`: the user passed it.
 //! - `has_default_match`: the user left it out.
@@ -43,7 +51,8 @@ impl Context<'_> {
         }
     }
 
-    /// The mock payment API also refuses requests that another API would take.
+    /// For a write that the lab refused. The mock payment API may have refused it only because the client was written
+    /// for another API.
     pub(super) fn replace_mock_hint(&self) -> &'static str {
         if self.service == Service::PaymentMock && self.protocol == Protocol::Http {
             self.reach_service_hint()
@@ -143,9 +152,9 @@ impl Context<'_> {
         let limit = SimDuration::ms(if half_ms >= 1_000 { half_ms - half_ms % 1_000 } else { half_ms.max(1) }).human();
         let shorten = format!("make the client give up within {limit} in the test, for example with a shorter timeout");
 
-        // One `--time-scale` applies to every fault of the command, including any outage. Most clients give up before a
-        // full-length outage ends. So advise the full length only with `--at-most-once`, which lets a client give up.
-        // Otherwise advise raising the scale only as far as needed.
+        // `--time-scale 1` gives the delay its full length. But the same command may also test an outage, which would
+        // get its full length too. Most clients give up during such a long outage, and giving up fails the test unless
+        // the user passed `--at-most-once`.
         if self.options.at_most_once && self.time_scale < 1.0 {
             format!("Use --time-scale 1, so that the delay has its full length. Or {shorten}.")
         } else {
@@ -162,6 +171,9 @@ impl Context<'_> {
 }
 
 /// Keys and task names.
+///
+/// `--key` has two uses. It names the field that identifies a task, such as `order_id`. It can also tell the lab which
+/// header or field holds the idempotency key.
 impl Context<'_> {
     pub(super) const fn name_tasks_hint(&self) -> &'static str {
         if self.options.key.is_some() {
@@ -193,7 +205,11 @@ impl Context<'_> {
         self.misplaced_key_advice.as_deref().unwrap_or_default()
     }
 
-    /// For a key that is not where `--key` says. The mock payment API and a vendor's contract decide that place.
+    /// For an idempotency key that the client sent in the wrong header or field. Follows "If an SDK puts it there,
+    /// check its version and how you pass the key."
+    ///
+    /// The client may be right, and `--key` wrong. But changing `--key` cannot help with the mock payment API or with a
+    /// vendor's contract, because each has its own rule for where the key belongs.
     pub(super) const fn other_key_place_hint(&self) -> &'static str {
         if self.options.key.is_some() && !self.has_vendor_contract && !matches!(self.service, Service::PaymentMock) {
             "If the API does read it there, change --key to the name of that place."
@@ -241,7 +257,7 @@ impl Context<'_> {
         self.missing_at_most_once_options().map(|options| format!("Test that with {options}.")).unwrap_or_default()
     }
 
-    /// How a client that uses keys passes with a report of unknown.
+    /// For a client that sends idempotency keys and may have to report unknown. Names the options that let it pass.
     pub(super) fn accept_unknown_hint(&self) -> String {
         // `--at-most-once` alone would make the mock of `--any-path` ignore the keys.
         let turns_keys_off = self.service == Service::AnyPath && self.options.has_default_contract;
@@ -251,7 +267,8 @@ impl Context<'_> {
             .unwrap_or_default()
     }
 
-    /// The options to add for a test with `--at-most-once`, which needs a count. `None` if the user has passed it.
+    /// The options to add for a test with `--at-most-once`. Such a test also needs a count of the effects. `None` if
+    /// the user has already passed `--at-most-once`.
     const fn missing_at_most_once_options(&self) -> Option<&'static str> {
         if self.options.at_most_once {
             None
@@ -298,7 +315,7 @@ impl Context<'_> {
         if self.options.settle.is_some() { "Raise --settle." } else { "Pass --settle TIME." }
     }
 
-    /// Only a real service with a count takes `--settle`.
+    /// `--settle` waits for late effects. The option applies only to a real service whose effects are counted.
     pub(super) const fn background_writes_hint(&self) -> &'static str {
         match (self.service, self.is_counted, self.options.settle) {
             (Service::Upstream, true, None) => "If the service writes in the background, pass --settle.",

@@ -51,6 +51,7 @@ impl Problem {
         let have_same_key = first.key.is_some() && first.key == second.key;
         // The client sent one request, and the network delivered it twice.
         let are_copies = first.call == second.call;
+        // If no request took longer than the normal latency, both copies arrived together.
         let were_simultaneous = are_copies && live.longest_request_delay() <= live.trace().scenario().network.latency;
 
         // A real service may keep separate keys for each caller.
@@ -61,6 +62,7 @@ impl Problem {
         // Task names are compared only if both requests have one, and no idempotency key.
         if let Some(name_comparison) = name_comparison {
             return match name_comparison {
+                // A request with a new name may still be a retry, for example if it followed a failure.
                 NameComparison::Different if judgement.may_have_retry => Self::NewTaskName,
                 NameComparison::Different => Self::ExtraEffects,
                 // A real service may use the task name as its key.
@@ -92,6 +94,7 @@ impl Problem {
         if were_simultaneous {
             Self::KeyNotLocked
         } else if is_mock(live) && has_service_failed {
+            // A fault made the first request fail after its effect, and the mock did not keep the key.
             Self::KeyReleased
         } else {
             Self::KeyIgnored

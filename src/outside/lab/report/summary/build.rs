@@ -6,10 +6,7 @@
 use retryscope_core::model::Text;
 use retryscope_core::trace::Report;
 
-use super::{
-    COMPLETION_UNCHECKED, ExpectationSource, ExpectedEffects, IGNORING_SCENARIO_EXPECT, RunSummary, Sources,
-    UncheckedCompletion,
-};
+use super::{COMPLETION_UNCHECKED, ExpectationSource, ExpectedEffects, RunSummary, Sources, UncheckedCompletion};
 use crate::evidence::Expectation;
 use crate::lab::engine::{Baseline, Engine, Judgement, Shortfall};
 use crate::lab::report::advice::Context;
@@ -21,8 +18,8 @@ use crate::lab::report::suite::SuiteResult;
 impl RunSummary {
     /// Adds the evidence of the engine's current run to its result.
     pub fn new(engine: &Engine, result: LabResult) -> Self {
-        // `result` has the client's report only as text, so ask the engine for it. If `result` has none, any report
-        // arrived too late to count.
+        // `result` has the client's report only as text, so the `Report` value must come from the engine. The engine
+        // may also have a report that arrived after `result` was made. Such a late report does not count.
         let latest_report = engine.inspect(|live, _| live.report_so_far()).map(|(_, report)| report);
         let report = if result.report.is_some() { latest_report } else { None };
 
@@ -60,7 +57,7 @@ impl RunSummary {
             suite: None,
             is_strict: false,
             shortfall: None,
-            violation: None,
+            at_most_once_violation: None,
             may_have_retry: false,
             baseline: Baseline::default(),
             unchecked_completion: None,
@@ -79,14 +76,15 @@ impl RunSummary {
         self.shortfall = *shortfall;
         self.delay_too_short = matches!(shortfall, Some(Shortfall::DelayOutlasted(_)));
         self.request_facts = RequestFacts::of(judgement);
-        self.violation = judgement.violation;
+        self.at_most_once_violation = judgement.violation;
         self.may_have_retry = judgement.may_have_retry;
     }
 
     fn add_advice(&mut self, engine: &Engine, judgement: &Judgement, context: &Context<'_>) {
         // An error in the lab or the real service has its own message, and needs no advice.
         let has_lab_error = self.result.trouble.is_some();
-        if self.failure(IGNORING_SCENARIO_EXPECT).is_some() && !has_lab_error {
+        // A scenario file can state an expected outcome, such as a duplicate. Prepare the advice regardless of that.
+        if self.failure_ignoring_expected_outcome().is_some() && !has_lab_error {
             let problem = engine.inspect(|live, _| Problem::of(self, judgement, live, engine.options()));
             self.advice = problem.map(|problem| problem.advice(context));
         }
@@ -95,11 +93,14 @@ impl RunSummary {
     /// A client that reports "unknown" after a lost request can pass, as with `--at-most-once`. But so could a client
     /// that never works. So such a pass gets a note, until a run without a fault shows that the client can complete.
     fn note_unchecked_completion(&mut self, engine: &Engine, context: &Context<'_>) {
-        // A scenario file may state an expected outcome, such as a duplicate. A single run is judged by that, and a row
-        // in the table of `--faults` is not. This run may be either, so try both.
+        // A run that fails anyway needs no note. But there are two ways to judge a run, and the caller chooses later:
+        //
+        // - `--faults` makes a table with one run per fault, and ignores the scenario's expected outcome.
+        // - A single run must have the scenario's expected outcome, if there is one.
         let setup = engine.setup();
-        let may_pass =
-            self.failure(IGNORING_SCENARIO_EXPECT).is_none() || self.failure(setup.scenario.expect.as_ref()).is_none();
+        let passes_as_table_row = self.failure_ignoring_expected_outcome().is_none();
+        let may_pass = passes_as_table_row || self.failure(setup.scenario.expect.as_ref()).is_none();
+        // If a test suite drives the lab, the suite's result replaces the result of this run.
         let is_test_suite = engine.suite().is_active();
         if may_pass && !is_test_suite {
             self.result.notes.push(Text::new(COMPLETION_UNCHECKED));

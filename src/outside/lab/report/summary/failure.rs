@@ -28,9 +28,14 @@ impl RunSummary {
         self.failure_ignoring_suite(scenario_expect)
     }
 
+    /// Like [`Self::failure`], as if the scenario had no `expect`.
+    pub(in crate::lab::report) fn failure_ignoring_expected_outcome(&self) -> Option<String> {
+        self.failure(None)
+    }
+
     pub(in crate::lab::report) fn failure_ignoring_suite(&self, scenario_expect: Option<&Expect>) -> Option<String> {
-        // A defective retry always fails the run. If a duplicate is certain to fail it too, name the duplicate, which
-        // is more serious. The warnings still mention the defect.
+        // A defective retry always fails the run. But an unexpected duplicate is more serious, so a run with both
+        // problems continues to the check of its result below. The warnings still mention the defect.
         let fails_as_duplicate = self.is_duplicate() && scenario_expect.is_none();
         if let Some(defect) = self.request_facts.retry_defect()
             && !fails_as_duplicate
@@ -38,18 +43,21 @@ impl RunSummary {
             return Some(defect.reason());
         }
         // For example, the client reported "failed" although its task took effect.
-        if let Some(violation) = self.violation {
+        if let Some(violation) = self.at_most_once_violation {
             return Some(format!("--at-most-once: {}", violation.reason()));
         }
 
-        // A scenario's `expect` is always checked. The default rule is checked unless the run passes `--at-most-once`.
-        let must_check_result = scenario_expect.is_some() || self.passes_at_most_once != Some(true);
+        // `passes_at_most_once` is `None` if the user did not give that option.
+        let is_excused_by_at_most_once = self.passes_at_most_once.unwrap_or(false);
+        // `result.failure` demands the scenario's `expect`, or else exactly one effect per task. `--at-most-once` can
+        // excuse a run from the second demand, but never from the first.
+        let must_check_result = scenario_expect.is_some() || !is_excused_by_at_most_once;
         if must_check_result && let Some(failure) = self.result.failure(scenario_expect) {
             return Some(failure);
         }
 
-        // A *shortfall* is a way in which the fault failed to test the client. If the fault only hit a login, even the
-        // right verdict proves nothing. A delay that was too short did hit the write, so it is tolerated here.
+        // A *shortfall* is a way in which the fault failed to test the client. If the fault missed the write, and only
+        // hit a login, even the right verdict proves nothing.
         if let Some(shortfall) = self.shortfall
             && shortfall.may_have_missed_write()
         {
@@ -62,7 +70,8 @@ impl RunSummary {
         self.result.verdict == Some(Verdict::Duplicate)
     }
 
-    /// Unlike the default rule, `--at-most-once` tolerates no shortfall, not even a short delay.
+    /// `--at-most-once` excuses a missing effect only if the fault fully tested the client, and nothing else went
+    /// wrong.
     pub(super) fn compute_passes_at_most_once(&self) -> bool {
         let LabResult { verdict, attempts, refused, cut_off: was_client_stopped, .. } = &self.result;
         let has_allowed_verdict = match verdict {
@@ -76,7 +85,7 @@ impl RunSummary {
             && has_no_defect
             && !was_client_stopped
             && self.shortfall.is_none()
-            && self.violation.is_none()
+            && self.at_most_once_violation.is_none()
     }
 
     /// Why `--strict` fails the run, if it is set and does.

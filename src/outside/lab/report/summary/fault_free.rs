@@ -20,8 +20,10 @@ use crate::lab::engine::{Engine, Shortfall};
 use crate::lab::report::result::LabResult;
 
 impl Engine {
-    /// Expects the current run to have as many effects as the same client had without a fault, and aims the fault at
-    /// the request that wrote first. Call it before the first request. `--expect` takes precedence.
+    /// Prepares the current run from a fault-free run. Call this before the first request.
+    ///
+    /// The fault is aimed at the first request that had an effect in `fault_free`. The current run must also have as
+    /// many effects as `fault_free`, unless the user has stated a number with `--expect`.
     pub fn compare_with(&self, fault_free: &RunSummary) {
         // A test suite resets the lab, so its last count says nothing about the next test.
         if fault_free.suite.is_some() {
@@ -30,8 +32,9 @@ impl Engine {
         // The baseline says which requests write, and so aims the fault.
         self.set_baseline(fault_free.baseline.clone());
 
-        let LabResult { charges: effects, verdict, cut_off, .. } = fault_free.result;
-        let has_passed = verdict == Some(Verdict::ExactlyOnce) && !cut_off && !fault_free.has_tested_nothing();
+        let LabResult { charges: effects, verdict, cut_off: was_stopped_by_lab, .. } = fault_free.result;
+        let has_passed =
+            verdict == Some(Verdict::ExactlyOnce) && !was_stopped_by_lab && !fault_free.may_have_missed_write();
         // Only the count of a run that passed shows how many effects the client intends.
         self.expect_unless_stated(if has_passed {
             Expectation::FaultFree(effects)
@@ -50,9 +53,9 @@ impl RunSummary {
     pub(crate) fn apply_fault_free_run(&mut self, fault_free: &Self) {
         let Some(UncheckedCompletion { fallback_advice }) = self.unchecked_completion.take() else { return };
         self.result.notes.retain(|note| note.as_str() != COMPLETION_UNCHECKED);
-        let LabResult { charges: effects, verdict, cut_off, .. } = &fault_free.result;
+        let LabResult { charges: effects, verdict, cut_off: was_stopped_by_lab, .. } = &fault_free.result;
         let has_effect = *effects > 0 && *verdict != Some(Verdict::Missing);
-        if has_effect && !cut_off && fault_free.report == Some(Report::Completed) {
+        if has_effect && !was_stopped_by_lab && fault_free.report == Some(Report::Completed) {
             return;
         }
 

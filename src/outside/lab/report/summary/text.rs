@@ -13,7 +13,13 @@ use crate::lab::report::result::{NOT_KNOWN, outcome_words};
 use crate::lab::report::suite::SuiteResult;
 
 impl RunSummary {
-    /// The evidence, any failure under `--strict`, the result, and the advice for a failed run.
+    /// The whole summary. It has these parts, if they apply:
+    ///
+    /// 1. The result of the test suite that drives the lab.
+    /// 2. The evidence.
+    /// 3. Facts about the requests, such as where the idempotency key was.
+    /// 4. A failure under `--strict`.
+    /// 5. The result of the run, and the advice if the run failed.
     pub fn text(&self, scenario_expect: Option<&Expect>) -> String {
         let mut text = self.suite.as_ref().map(SuiteResult::line).unwrap_or_default();
         text.extend(self.evidence_text().map(|evidence| format!("Evidence: {evidence}.\n")));
@@ -46,11 +52,12 @@ impl RunSummary {
             None => "tasks inferred from requests".to_owned(),
         };
         let effects = if sources.effects == Source::Observed { "counted" } else { "inferred from responses" };
-        let rule = if self.passes_at_most_once.is_some() { ", judged by --at-most-once" } else { "" };
+        let has_at_most_once_option = self.passes_at_most_once.is_some();
+        let rule = if has_at_most_once_option { ", judged by --at-most-once" } else { "" };
         Some(format!("{tasks}, effects {effects}{rule}"))
     }
 
-    /// The report in a table, without its reason.
+    /// The status that the client reported, shortened for a table's cell.
     pub(in crate::lab::report) fn report_word(&self) -> &str {
         match self.report {
             Some(Report::Completed) => "completed",
@@ -66,7 +73,7 @@ impl RunSummary {
             if let Some(defect) = self.request_facts.retry_defect() {
                 return defect.kind().label();
             }
-            if self.has_tested_nothing() {
+            if self.may_have_missed_write() {
                 return "untested";
             }
         }

@@ -5,6 +5,9 @@
 //! - Usually the client gets nothing until the call has ended, and then one whole reply.
 //! - If the server streams *early events* before its result, such as a question for the user, the client's stream
 //!   starts at once. A fault can then only change how that stream ends.
+//!
+//! A [`FinalResponse`] holds the server's response in both forms: as a `whole_reply`, and as a `stream_tail` with only
+//! the events that the client does not have yet.
 
 use std::io;
 use std::sync::Arc;
@@ -39,23 +42,29 @@ pub(in crate::lab::proxy::mcp) struct HeldCall {
 
 impl HeldCall {
     pub(super) async fn intercept(self: Arc<Self>) -> io::Result<Reply> {
+        // The stream to the client. It is only used if the server sends an early event.
         let (events, body) = sse::channel();
-        // The sender is weak, so that a late delivery does not keep the client's stream open.
-        let early = EarlyEvents { headers: watch::Sender::default(), events: events.downgrade() };
-        let mut stream_headers = early.headers.subscribe();
+        // This holds `None` until the first early event, and then the headers of the server's response.
+        let (headers_sender, mut stream_headers) = watch::channel(None);
+        // A fault may deliver the call again after the client has its response. That delivery must not keep the
+        // client's stream open, so deliveries only get a weak sender.
+        let early = EarlyEvents { headers: headers_sender, events: events.downgrade() };
         let mut running = Box::pin(Arc::clone(&self).run(early.clone()));
 
-        // Wait until the call ends, or its first early event sets the headers. Both can happen at once.
+        // Wait until the call ends, or the first early event arrives.
         let result_if_ended = tokio::select! {
-            result = &mut running => Some(result),
+            result = &mut running => {
+                let had_early_event = stream_headers.borrow().is_some();
+                if !had_early_event {
+                    return self.reply_at_once(result);
+                }
+                Some(result)
+            }
             _ = stream_headers.changed() => None,
         };
-        let Some(headers) = stream_headers.borrow().clone() else {
-            // There was no early event, so the call has ended, and `result_if_ended` is always `Some`.
-            return self.whole_reply(result_if_ended.ok_or_else(reset)?);
-        };
+        let headers = stream_headers.borrow().clone().ok_or_else(reset)?;
 
-        // Start the client's stream now, and end it in the background.
+        // There was an early event. Start the client's stream now, and end it in the background.
         tokio::spawn(async move {
             if let Some(result) = result_if_ended {
                 return self.end_stream(result, &events).await;
@@ -75,14 +84,16 @@ impl HeldCall {
     async fn run(self: Arc<Self>, early: EarlyEvents) -> Interception<FinalResponse> {
         let connection = ClientConnection::default();
         // A fault may deliver the call several times, and each delivery gets its own signal.
-        let next_disconnect = connection.disconnect_signals();
+        let new_disconnect_signal = connection.disconnect_signal_factory();
         let call = Arc::clone(&self);
-        let exchange = move |id| Arc::clone(&call).exchange(id, next_disconnect(), early.clone());
+        let exchange = move |id| Arc::clone(&call).exchange(id, new_disconnect_signal(), early.clone());
         let head = &self.request.head;
         let result =
             self.proxy.interceptor.intercept(request_id_scope(head), &self.message, &head.headers, exchange).await;
+        // The client has stayed until the end, so there is no disconnect to relay.
         connection.complete();
 
+        // With `--lost session`, a lost response also ends the client's MCP session.
         let Interceptor { engine, resumption, .. } = &self.proxy.interceptor;
         if matches!(result, Interception::Lost) && engine.setup().lost == LossMode::Session {
             let had_session = resumption.end_session(head);
@@ -93,7 +104,7 @@ impl HeldCall {
         result
     }
 
-    fn whole_reply(&self, result: Interception<FinalResponse>) -> io::Result<Reply> {
+    fn reply_at_once(&self, result: Interception<FinalResponse>) -> io::Result<Reply> {
         match result {
             Interception::Response(response) => response.whole_reply,
             Interception::Error(error) => {
@@ -109,10 +120,10 @@ impl HeldCall {
         }
     }
 
-    /// The client's stream has already begun, so it gets only the response's remaining events, `stream_tail`. The other
-    /// form of that response, `whole_reply`, shows whether it failed.
+    /// Ends a stream that the client is already reading.
     async fn end_stream(&self, result: Interception<FinalResponse>, events: &EventSender) {
         let last = match result {
+            // Only `stream_tail` is sent. `whole_reply` is needed to see whether the connection to the server failed.
             Interception::Response(FinalResponse { whole_reply, stream_tail }) => match whole_reply {
                 // The server's own stream broke off, so the client gets the same part of it, and then a reset.
                 Ok(reply) if broken::is_reproduced_break(&reply) => {
@@ -133,7 +144,8 @@ impl HeldCall {
         self.proxy.interceptor.error_response(&self.message, error)
     }
 
-    /// Sends the call under the request id `id`, which is the client's own unless the lab has chosen a fresh one.
+    /// Sends the call under the JSON-RPC request id `id`. That is normally the client's own id. A second delivery has a
+    /// fresh id, because servers confuse requests that share one.
     pub(in crate::lab::proxy::mcp) async fn send(
         &self,
         id: &Value,

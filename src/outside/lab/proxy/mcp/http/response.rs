@@ -3,8 +3,8 @@
 //! Reading yields an [`Exchange`]: evidence of the call's effect, and the response for the client. The result is not
 //! sent from here, because a fault may still withhold it.
 //!
-//! The lab sends a duplicate of a call under a fresh JSON-RPC request id. So each function takes `client_id`, the id
-//! that the client used, and restores it in the result.
+//! If a fault duplicates a call, the lab sends the copy under a fresh JSON-RPC request id. So each function takes
+//! `client_id`, the id that the client used, and restores that id in the result.
 
 use std::io;
 
@@ -39,7 +39,7 @@ pub(super) struct FinalResponse {
 /// Carries the events that precede a result to the client at once, because the server may be waiting for input.
 #[derive(Clone)]
 pub(super) struct EarlyEvents {
-    /// The server's response headers, once the client's stream has to start.
+    /// The server's response headers. They are set at the first event, which starts the client's stream.
     pub(super) headers: watch::Sender<Option<HeaderMap>>,
     /// Weak, so that a late delivery does not keep the client's stream open.
     pub(super) events: WeakSender<io::Result<Bytes>>,
@@ -55,7 +55,7 @@ impl EarlyEvents {
     }
 }
 
-/// Reads a whole response at once: JSON, or an event stream that [`read_stream`] cannot read event by event.
+/// Reads a whole response at once: JSON, or an event stream that is compressed or has an error status.
 pub(super) async fn read_body(
     response: Response<Incoming>,
     client_id: &Value,
@@ -122,7 +122,7 @@ pub(super) async fn read_stream(
         let message = Message::parse(event.data.clone());
         if event.is_message() && message.is_response() {
             if message.id() == client_id {
-                // The raw event, with its last line break completed.
+                // Pass the event on unchanged. If a chunk ended between its final CR and LF, this adds the LF.
                 unsent.extend(event.into_final_bytes());
             } else {
                 unsent.extend(sse::encode("message", &message.with_id(client_id)));
