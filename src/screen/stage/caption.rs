@@ -148,7 +148,8 @@ impl Vocabulary for Scene<'_> {
 
     /// The stage's short name for a key, such as `25D8`. With `None`, a sentence that needs the key quotes it in full.
     fn key(&self, key: Key) -> Option<String> {
-        // A `Given` key comes from a real client, or is a hash of the arguments.
+        // Short names are used only once a lesson has introduced keys. A `Given` key, which comes from a real client or
+        // is a hash of the arguments, is always quoted in full.
         let keeps_whole_text = !self.mentions_keys || matches!(key, Key::Given(_));
         if keeps_whole_text { None } else { Some(key_name(self.trace, key)) }
     }
@@ -208,8 +209,7 @@ fn describe_unseen_effect(scene: &Scene<'_>) -> Option<String> {
     ))
 }
 
-/// A whole caption about a request that is still in flight although the run's only agent has reported. After the
-/// instant of the report, any other event takes precedence.
+/// A whole caption about a request that is still in flight although the run's only agent has reported.
 fn describe_request_after_report(scene: &Scene<'_>) -> Option<Vec<String>> {
     let Scene { trace, snapshot, .. } = scene;
     if trace.agents().len() != 1 {
@@ -224,6 +224,7 @@ fn describe_request_after_report(scene: &Scene<'_>) -> Option<Vec<String>> {
         return Some(vec![format!("The agent reports \"{}\", but {name} is still in flight.", of_report(report))]);
     }
     if !trace.events_at(snapshot.at).is_empty() {
+        // Another event happens now, and the caption describes that event instead.
         return None;
     }
     Some(vec![format!("{} is still in flight.", capital(&name)), describe_activity(scene)])

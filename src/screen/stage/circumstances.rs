@@ -21,6 +21,7 @@ pub(crate) fn run_name(input: &ViewInput<'_>) -> String {
     let without_circumstances = input.spec().base_scenario();
     let has_no_fault = without_circumstances.fault.plan == FaultPlan::default();
     if input.grid.has_circumstances() && has_no_fault {
+        // A simulated client is named after its strategy.
         names::of_client(input.trace())
     } else {
         titles::run_name(input.appearance, input.trace())
@@ -51,7 +52,8 @@ pub(crate) fn clause(input: &ViewInput<'_>, columns: usize) -> Option<String> {
     Some(best_fit(input.appearance, &forms, columns))
 }
 
-/// `In each run, the agent restarts.`, if `start` is `In each run,`. `None` if there are no circumstances.
+/// A sentence that begins with `start` and names the circumstances, such as `In each run, the agent restarts.` `None`
+/// if there are no circumstances.
 pub(crate) fn line(input: &ViewInput<'_>, start: &str, columns: usize) -> Option<Line<'static>> {
     let spaces_and_full_stop = 3;
     let clause = clause(input, columns.saturating_sub(width(start) + spaces_and_full_stop))?;

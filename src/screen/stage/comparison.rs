@@ -84,6 +84,7 @@ fn headline_and_sentence(
 pub(crate) fn sentences(input: &ViewInput<'_>, runs: &Runs) -> Vec<String> {
     let identical = identical_until_sentence(input, runs);
     let selected = &runs.rows[runs.row];
+    // A run lacks a trace if it had too many events to simulate. The message of that error is shown instead.
     let Some(trace) = &selected.trace else { return vec![format!("{}: {TooManyEvents}.", capital(&selected.name))] };
     let event = caption::of(&scene(input, trace)).headline;
     let number = runs.row + 1;
@@ -92,6 +93,7 @@ pub(crate) fn sentences(input: &ViewInput<'_>, runs: &Runs) -> Vec<String> {
 
 /// The sentence that says how long the runs are identical. A divergence after the clock is not mentioned.
 pub(crate) fn identical_until_sentence(input: &ViewInput<'_>, runs: &Runs) -> String {
+    // `parts` is the point at which the runs first part ways.
     let first_divergence = runs.parts.as_ref().map(|(_run, divergence)| divergence.at);
     let until = if let Some(diverged_at) = first_divergence
         && diverged_at <= input.clock.at

@@ -27,7 +27,7 @@ pub(super) fn job(trace: &Trace) -> String {
 /// `The first response will be lost.` More complex faults are listed as the scenario's file states them.
 pub(super) fn fault(trace: &Trace) -> String {
     let plan = &trace.scenario().fault.plan;
-    // `len` does not count the pauses.
+    // Besides faults, a plan can have `pauses`: fixed lengths for random backoff delays. `len` does not count those.
     let has_single_fault = plan.len() == 1 && plan.pauses.is_empty();
     if has_single_fault && let Some(sentence) = plan.call(1).and_then(fault_of_first_call) {
         return sentence;

@@ -14,7 +14,7 @@ use retryscope_core::trace::{Belief, EventKind, MessageId, Payload, Snapshot, Tr
 use super::scene::Scene;
 use crate::runs::clock::event_count_until;
 
-/// How many of the latest events, or actions of the harness, are read. This bounds the cost of a frame.
+/// Only this many of the latest events, and of the harness's latest steps, are read. This bounds the cost of a frame.
 const RECENT: usize = 48;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,4 +1,4 @@
-//! A run on a screen other than the run screen: its stage and, if there is room, its status.
+//! Draws a small picture of a run inside another screen. The picture has the stage and, if there is room, the status.
 
 use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
@@ -41,7 +41,10 @@ pub(crate) fn draw_text_and_run(
     }
 }
 
-/// The rows that a finished run needs, with its status. A run that is too long to measure gets `ROWS_MAX`.
+/// The rows that a finished run needs, with its status. `whole` shows every event. `up_to_outcome` is smaller if the
+/// run has a duplicate, because it leaves out the events after the last effect.
+///
+/// A run that is too long to measure gets `ROWS_MAX` for both heights.
 pub(crate) fn heights(scene: &Scene<'_>) -> Heights {
     let stage = Stage::heights(scene, ROWS_MAX).unwrap_or(Heights { up_to_outcome: ROWS_MAX, whole: ROWS_MAX });
     let with_status = |rows: u16| (rows + STATUS_ROWS).clamp(STATUS_FROM_HEIGHT, ROWS_MAX);

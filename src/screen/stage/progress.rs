@@ -41,8 +41,10 @@ impl Mark {
     fn of_event(trace: &Trace, event: EventKind) -> Option<Self> {
         match event {
             EventKind::TimedOut { .. } => Some(Self::Timeout),
-            EventKind::Committed { charge, .. } if trace.ledger()[charge.index()].nth > 1 => Some(Self::Duplicate),
-            EventKind::Committed { .. } => Some(Self::Effect),
+            EventKind::Committed { charge, .. } => {
+                let is_duplicate = trace.ledger()[charge.index()].nth > 1;
+                Some(if is_duplicate { Self::Duplicate } else { Self::Effect })
+            }
             _ => None,
         }
     }
@@ -64,12 +66,16 @@ impl Mark {
     }
 }
 
-/// Draws a run's bar up to `end` in the last row of an area. With a row above it, the first marks get their names.
-pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, scene: &Scene<'_>, end: Time) {
-    let Some(scale) = Scale::new(area, end) else { return };
+/// Draws a run's bar in the last row of `area`. If the area has a second row, the first mark of each kind is named
+/// there.
+///
+/// `bar_end` is the time at the bar's right edge. It can be later than the end of the run, because runs that are
+/// compared all use the bar of the longest run.
+pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, scene: &Scene<'_>, bar_end: Time) {
+    let Some(scale) = Scale::new(area, bar_end) else { return };
     let hidden_panes = &scene.staging.hide;
-    let happened_until = scene.settled_until();
-    let mut marks = scale.marks(scene.trace, happened_until);
+    // Only the events that have already happened get a mark.
+    let mut marks = scale.marks(scene.trace, scene.settled_until());
     marks.retain(|(_, mark)| !hidden_panes.contains(&mark.pane()));
 
     let playhead = if scene.is_finished() { None } else { Some(scene.animated_at) };
@@ -79,10 +85,12 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sce
         draw_names(frame, &scale, scene, &marks);
     }
 
-    // A click that snapped to a hidden event would show its time.
+    // A click normally snaps to an event in the clicked column. If a lesson page hides a pane, snapping would give away
+    // the times of the hidden events, so it is turned off.
     let snap_to = if hidden_panes.is_empty() { Some(scene.trace) } else { None };
-    let picture_end = scene.until;
-    input.add_click_targets(click_targets(&scale, snap_to).map(|(cell, at)| (cell, Click::Seek(at.min(picture_end)))));
+    // A click beyond the end of the run moves the clock to the end of the run.
+    let run_end = scene.until;
+    input.add_click_targets(click_targets(&scale, snap_to).map(|(cell, at)| (cell, Click::Seek(at.min(run_end)))));
 }
 
 /// Draws one bar for several runs that play on one clock.
@@ -136,7 +144,7 @@ fn draw_bar(
         put(frame, (x + column, y), symbol, 1, appearance.line_style(role));
     }
     if let Some(playhead_column) = playhead_column {
-        put(frame, (x + playhead_column, y), appearance.glyph(Glyph::OnItsWay), 1, appearance.style(StyleRole::Title));
+        put(frame, (x + playhead_column, y), appearance.glyph(Glyph::PLAYHEAD), 1, appearance.style(StyleRole::Title));
     }
 }
 
@@ -203,8 +211,7 @@ impl Scale {
         Time::from_ms(next_column_start_ms - 1).min(self.end)
     }
 
-    /// The time that a click in a column seeks to. The click snaps to the last event of `snap_to` in that column. If
-    /// there is none, it seeks to the last whole second or the last event before the column's end, whichever is later.
+    /// The time to which a click in `column` moves the clock. `snap_to` is the run to whose events the click snaps.
     fn seek_time(&self, column: u16, snap_to: Option<&Trace>) -> Time {
         if column == 0 {
             return Time::ZERO;
@@ -214,9 +221,15 @@ impl Scale {
             return self.end;
         }
 
-        let event_at =
-            snap_to.and_then(|trace| trace.event_before(column_end + SimDuration::ms(1))).unwrap_or_default();
-        if self.column(event_at) == column { event_at } else { event_at.max(tick_at_or_before(column_end)) }
+        let latest_event_at =
+            snap_to.and_then(|trace| trace.event_before(column_end + SimDuration::ms(1))).unwrap_or(Time::ZERO);
+        if self.column(latest_event_at) == column {
+            return latest_event_at;
+        }
+
+        // The column has no event to snap to, so its time is rounded down to a whole second. The rounding must not take
+        // the clock back past an event in an earlier column.
+        tick_at_or_before(column_end).max(latest_event_at)
     }
 
     /// The marks of a run up to `now`, from left to right, each with its column.

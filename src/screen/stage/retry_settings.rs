@@ -83,7 +83,8 @@ pub(crate) fn line<'a>(
     let difference_wordings = wordings_longest_first(noun, first, &strategies);
     let is_timeout_shared = strategies.iter().all(|(_, other)| other.timeout == first.timeout);
     // The usual timeout, which the 16 runs have, needs no mention.
-    let shares_unusual_timeout = is_timeout_shared && first.timeout != Policy::recipe().strategy.timeout;
+    let usual_timeout = || Policy::recipe().strategy.timeout;
+    let shares_unusual_timeout = is_timeout_shared && first.timeout != usual_timeout();
     let wordings = if shares_unusual_timeout {
         // The timeout of a recorded client is not known.
         let subject = if has_recorded_run { "Every simulated timeout" } else { "Every timeout" };
@@ -99,7 +100,8 @@ pub(crate) fn line<'a>(
     Some(Line::styled(format!(" {text}"), appearance.style(StyleRole::WARNING)))
 }
 
-/// Puts `timeout` before each of the `wordings`. They then follow without it, as fallbacks for a narrow screen.
+/// Puts the `timeout` sentence before each of the `wordings`. The original wordings are appended to the list, as
+/// shorter choices for a narrow screen.
 fn with_timeout_sentence(timeout: String, wordings: Vec<String>) -> Vec<String> {
     if wordings.is_empty() {
         return vec![timeout];

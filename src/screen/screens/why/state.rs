@@ -3,7 +3,8 @@
 //! For example, a duplicate may have three causes: a request was slow, a lookup missed it, and the retry had no key.
 //! Each cause is a [`Link`] of that chain.
 //!
-//! A charge's `nth` counts the charges of its operation from 1, so `nth > 1` is a duplicate.
+//! A charge's `nth` counts the charges of its operation from 1, so `nth > 1` is a duplicate. A charge's `id.index()` is
+//! its position in the ledger.
 
 use retryscope_core::advise::prevent::Prevention;
 use retryscope_core::internal::judgement::Judgement;
@@ -22,22 +23,24 @@ use crate::runs::task::Task;
 /// This type is released, so its fields keep their names, and [`Self::step`] keeps an unused parameter.
 #[derive(Debug)]
 pub struct Why {
-    /// The time of the explanation. It stays fixed when the clock moves.
+    /// The screen explains the run up to this time. The caller of [`Self::new`] chooses the time, and moving the clock
+    /// afterwards does not change it.
     pub opened_at: Time,
-    /// The ledger at that time.
+    /// The ledger at `opened_at`.
     pub charges: Vec<Charge>,
-    /// The index of the duplicate that is explained or, if there is none, of the last charge.
+    /// The index in `charges` of the duplicate that is explained. If there is no duplicate, this is the index of the
+    /// last charge.
     pub charge: usize,
     /// The causes, in time order.
     pub links: Vec<Link>,
     /// The index of the selected cause, or `links.len()` if none is selected.
     pub link: usize,
-    /// The name of the failure so far, if any.
+    /// A label for what has gone wrong by `opened_at`, such as "duplicate". `None` if nothing has gone wrong.
     pub wrong: Option<&'static str>,
     #[deprecated(note = "always `None`, because the fix needs no search; see `said`")]
     pub advice: Option<Task<Option<Prevention>>>,
-    /// The fix in three lines: the needed changes, the rest of the recipe, and a closing remark. `None` if nothing is
-    /// wrong, or if no fix is known.
+    /// The text of the fix: three lines joined with `\n`, which `fix_parts` splits again. `None` if the run needs no
+    /// fix, or if no fix is known.
     pub said: Option<String>,
 }
 
@@ -63,7 +66,7 @@ impl Why {
             charge: 0,
             links: Vec::new(),
             link: 0,
-            wrong: failure_name(trace, &snapshot),
+            wrong: failure_label(trace, &snapshot),
             advice: None,
             said: None,
         };
@@ -71,7 +74,6 @@ impl Why {
         why
     }
 
-    /// The clock's time when the screen opened or, if there was no duplicate by then, the end of the run.
     pub(super) const fn explained_until(&self) -> Time {
         self.opened_at
     }
@@ -88,6 +90,10 @@ impl Why {
 
     pub(super) const fn select_cause(&mut self, index: usize) {
         self.link = index;
+    }
+
+    const fn clear_selection(&mut self) {
+        self.link = self.links.len();
     }
 
     pub(super) const fn is_cause_selected(&self, index: usize) -> bool {
@@ -144,7 +150,8 @@ impl Why {
 
     fn find_fix(&self, trace: &Trace) -> Option<fix::Fix> {
         let snapshot = Snapshot::at(trace, self.explained_until());
-        // A truthful "failed" is not wrong. It still has a fix if the service refused a missing or unwanted key.
+        // Suppose that the service refuses a request because it lacks a key, and the agent reports "failed". The report
+        // is true, so `wrong` is `None`. But a change to the key would avoid the refusal, so a fix is offered.
         let needs_fix = self.wrong.is_some() || (snapshot.ended && fails_because_of_key(trace));
         if !needs_fix {
             return None;
@@ -153,8 +160,8 @@ impl Why {
     }
 
     /// Finds the causes and the fix for the charge at this index, and leaves no cause selected.
-    fn explain_charge(&mut self, trace: &Trace, charge: usize) {
-        self.charge = charge;
+    fn explain_charge(&mut self, trace: &Trace, charge_index: usize) {
+        self.charge = charge_index;
         let causes = self.explanation(trace, &Snapshot::at(trace, self.explained_until())).causes;
         let links = causes.into_iter().zip(1..).map(|(cause, number)| Link {
             at: cause.at,
@@ -168,13 +175,14 @@ impl Why {
             sentence: cause.sentence,
         });
         self.links = links.collect();
-        self.link = self.links.len();
+        self.clear_selection();
         self.said = self.find_fix(trace).map(|fix| fix.text);
     }
 }
 
-/// The name of a duplicate so far, or of a false report at the end.
-fn failure_name(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<&'static str> {
+/// A label for what has gone wrong by the time of `snapshot`. The label is "duplicate" if an operation has been charged
+/// twice. If the run has instead ended with a false report, the label is the name of its outcome.
+fn failure_label(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<&'static str> {
     let outcome = trace.worst();
     if snapshot.is_duplicate() {
         Some("duplicate")

@@ -97,6 +97,7 @@ fn build_text(
         text.add(Priority::Required, headline::lines(appearance, &explanation.headline, columns));
         text.add_space();
         // A caveat is a problem that the number of charges does not show, such as a request that is still in flight.
+        // If the run has a caveat, `explanation.detail` describes it.
         if scene.caveat().is_some() {
             text.add(Priority::Required, indented(appearance, &explanation.detail, columns));
         }

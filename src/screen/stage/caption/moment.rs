@@ -2,7 +2,7 @@
 //!
 //! 1. A person decides the outcome.
 //! 2. The run is at a turning point: `The agent tries again, with the same key.`
-//! 3. No event has this time: `The agent waits for a response to request 1.`
+//! 3. The clock is between events: `The agent waits for a response to request 1.`
 //! 4. Any other events get their usual description, from `headline_in`.
 //!
 //! `trace` holds all the events of the run, and `snapshot` is its state at the clock's time.
@@ -37,7 +37,8 @@ pub(super) fn describe_moment(scene: &Scene<'_>) -> String {
 
     // The client's last action is more informative than the end of the recording.
     let is_only_the_end = happening.iter().all(|event| matches!(event.what, EventKind::Ended { .. }));
-    match trace.event_before(snapshot.at) {
+    let previous_event_time = trace.event_before(snapshot.at);
+    match previous_event_time {
         Some(previous_at) if is_only_the_end => headline_in(trace, previous_at, scene),
         _ => headline_in(trace, snapshot.at, scene),
     }

@@ -2,6 +2,9 @@
 //!
 //! Each operation should have one effect. So `2 charges` is a duplicate in a run with one operation, but a run that
 //! charges two invoices correctly has `2 charges for 2 operations`. The trace calls an operation a *task*.
+//!
+//! The scenario normally lists every operation. A real client can also run *unlisted* operations: it may charge three
+//! invoices although the scenario lists one. `Trace::has_more_tasks` says whether that has happened.
 
 use retryscope_core::trace::Verdict;
 
@@ -19,7 +22,7 @@ impl Scene<'_> {
     /// The number of operations to which the ledger's count belongs.
     pub(crate) fn operation_count(&self) -> usize {
         if self.trace.has_more_tasks() {
-            // A real client ran operations that the scenario does not list, so count the first effect of each.
+            // The ledger also covers the unlisted operations. Each operation in it has exactly one first effect.
             self.snapshot.ledger.iter().filter(|charge| charge.nth == 1).count()
         } else {
             let mut ids: Vec<_> = self.agents_so_far().map(|agent| self.trace.task_id_of(agent)).collect();
@@ -29,8 +32,10 @@ impl Scene<'_> {
         }
     }
 
-    /// Texts to show in place of the total, longest first, such as `1 charge too many, 1 missing`. `None` unless one
-    /// operation has a duplicate and another that has begun has no effect.
+    /// Texts to show in place of a misleading total, longest first. `None` if the total does not mislead.
+    ///
+    /// If one invoice is charged twice and another not at all, `2 charges for 2 operations` looks correct. The text is
+    /// then `1 charge too many, 1 missing`.
     pub(crate) fn uneven_counts(&self) -> Option<Vec<String>> {
         let each_has_effect = self.agents_so_far().all(|agent| self.snapshot.charged_for(agent) > 0);
         if each_has_effect {
@@ -39,17 +44,22 @@ impl Scene<'_> {
         wording::uneven_counts(self.trace.scenario().task.effect(), &self.snapshot.charged_each(), self.snapshot.ended)
     }
 
-    /// The verdict on a task with this many charges, if it is already known to be a failure.
+    /// The verdict on one of the scenario's operations, or `None` if nothing is known to be wrong yet.
+    ///
+    /// `charges` is the number of charges that `Snapshot::charged_each` attributes to the operation. That number can be
+    /// too high, because it can include the charges of unlisted operations.
     pub(crate) fn failing_verdict(&self, charges: u32) -> Option<Verdict> {
-        // If a real client ran more operations than the scenario lists, two charges may be one for each of two
-        // operations. At the end, the trace's verdict settles that. Until then, `is_duplicate` below checks the count.
-        let has_unlisted_operations = self.trace.has_more_tasks();
-        let verdict =
-            if has_unlisted_operations && self.snapshot.ended { self.trace.verdict() } else { Verdict::of(charges) };
+        let verdict = if self.trace.has_more_tasks() && self.snapshot.ended {
+            // `charges` is unreliable here. The run is over, so its final verdict can be used instead.
+            self.trace.verdict()
+        } else {
+            Verdict::of(charges)
+        };
         let is_wrong = match verdict {
             Verdict::ExactlyOnce => false,
             // Having no effect is wrong at the end, unless the agent honestly reports "failed" or "unknown".
             Verdict::Missing => self.snapshot.ended && !self.trace.worst().is_honest(),
+            // In case `charges` was too high, check that some single operation really has two charges.
             Verdict::Duplicate => self.snapshot.is_duplicate(),
         };
         is_wrong.then_some(verdict)

@@ -8,6 +8,8 @@
 //!
 //! This file chooses what each row shows. Other modules word it as a [`Label`], a text that shortens itself to fit.
 //! An `index` is that of a row of the diagram.
+//!
+//! The Why screen numbers the causes of the outcome. An entry that shows a cause gets that *cause number*.
 
 mod events;
 mod sending;
@@ -45,7 +47,7 @@ impl Stage<'_> {
     /// The label of a row's entry, if the clock has reached the entry and it is worth showing.
     fn agent_label(&self, index: usize, row: &Row) -> Option<Label> {
         let cell = row.agent.filter(|cell| cell.at <= self.scene.revealed_until())?;
-        // The causes of the outcome are numbered on the stage. An entry with such a number is always shown.
+        // An entry with a cause number is always shown.
         let is_numbered = self.cause_number_in(index, Pane::Agent).is_some();
         if self.only_repeats_arrow(cell) && !is_numbered { None } else { self.entry_label(row, cell) }
     }
@@ -54,8 +56,8 @@ impl Stage<'_> {
     fn only_repeats_arrow(&self, cell: Cell<AgentEntry>) -> bool {
         let AgentEntry::Received(id) = cell.entry else { return false };
         let trace = self.scene.trace;
-        // A `Finding` is a lookup's result. `more` means that it found several effects. The entry then adds `and more`,
-        // which the arrow does not say.
+        // A `Notice` is a one-way notification, and a `Finding` is a lookup's result. If a lookup found several
+        // effects, `more` is set. The entry then adds `and more`, which the arrow does not say.
         let arrow_says_all =
             matches!(trace.message(id).payload, Payload::Finding { more: false, .. } | Payload::Notice { .. });
         // With several agents, the entry also says who receives the message.
@@ -95,20 +97,20 @@ impl Stage<'_> {
 
         Some(match entry {
             // `create_charge`
-            AgentEntry::Call { call, previous } if self.scene.is_real_client() => {
+            AgentEntry::CallHeading { call, previous } if self.scene.is_real_client() => {
                 self.client_call_label(prefix, agent, call.args, previous)
             }
             // `acme $49.00`
             AgentEntry::Arguments { args, previous } => self.client_arguments_label(agent, args, previous),
 
             // `model retries in other words`
-            AgentEntry::Call { call, .. } => self.call_heading_label(prefix, agent, call),
+            AgentEntry::CallHeading { call, .. } => self.call_heading_label(prefix, agent, call),
             // `description: "Invoice for March"`
-            AgentEntry::Wording(call) => self.wording_label(agent, call),
-            // `memo: "May")`, below `pay(acme,`
+            AgentEntry::Wording(call) | AgentEntry::SentArguments(call) => self.wording_label(agent, call),
+            // The second row of a long call
             AgentEntry::RestOfCall => self.rest_of_call_label(agent)?,
             // `model asks again`
-            AgentEntry::Asks { is_repeat } => self.asking_label(prefix, agent, is_repeat),
+            AgentEntry::UnquotedCall { is_repeat } => self.asking_label(prefix, agent, is_repeat),
 
             // `harness BLOCKS the repeat`
             AgentEntry::Step(step) => self.step_label(prefix, &step),

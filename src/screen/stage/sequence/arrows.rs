@@ -11,9 +11,8 @@
 //!
 //! The lanes are on the left. Labels stay to the right of them, and a line that crosses one passes behind it.
 //!
-//! A [`Lane`] is the whole vertical path, and a [`VisibleLane`] is the part of it that the clock has revealed. An
-//! `index` is that of a row of the diagram. The scene's `revealed_until` advances in ticks of the clock, while its
-//! `animated_until` also moves between two ticks.
+//! A lane grows downwards as the run plays, and has a `▼` at its lower end until it turns. A [`Lane`] is the whole
+//! vertical path, and a [`VisibleLane`] is the part that has grown so far.
 
 mod horizontal;
 
@@ -31,7 +30,7 @@ use crate::widgets::lines::{capped_u16, precise_duration, put, write};
 
 /// The columns that the lanes leave for labels. If there are too many lanes for that, they overlap on the right.
 const LABEL_COLUMNS: u16 = 12;
-/// The further columns for `agent 2:`.
+/// The extra columns that a label needs if it starts with a name such as `agent 2:`.
 const AGENT_NAME_COLUMNS: u16 = 9;
 /// The distance between neighbouring lanes, and from the last lane to the labels.
 const LANE_PITCH: u16 = 2;
@@ -46,9 +45,9 @@ pub(super) struct VisibleLane<'a> {
 }
 
 impl VisibleLane<'_> {
-    pub(super) fn passes(&self, row: usize) -> bool {
+    pub(super) fn passes(&self, row_index: usize) -> bool {
         // A lane has no `departure_row` if its message left before the first row.
-        self.lane.departure_row.is_none_or(|top| top <= row) && row <= self.last_row
+        self.lane.departure_row.is_none_or(|top| top <= row_index) && row_index <= self.last_row
     }
 }
 
@@ -59,26 +58,27 @@ pub(super) fn starts_crossing_at(trace: &Trace, message: &Message) -> Time {
     arrival.back(trace.scenario().network.latency).max(message.sent_at)
 }
 
-/// The part of a line to the right of the lanes that pass it.
-fn beside_lanes(line: Rect, passing: &[&VisibleLane<'_>]) -> Rect {
-    let x = passing.iter().map(|visible| visible.x + LANE_PITCH).max().unwrap_or(line.x + 1).min(line.right());
-    Rect { x, width: line.right() - x, ..line }
+/// The part of a row to the right of the lanes that pass it.
+fn beside_lanes(row_area: Rect, passing: &[&VisibleLane<'_>]) -> Rect {
+    let x = passing.iter().map(|visible| visible.x + LANE_PITCH).max().unwrap_or(row_area.x + 1).min(row_area.right());
+    Rect { x, width: row_area.right() - x, ..row_area }
 }
 
 impl Stage<'_> {
     pub(super) fn draw_arrows(&self, frame: &mut Frame<'_>) {
         let visible_lanes = self.visible_lanes(|lane| self.lane_x(lane));
-        for index in self.in_view() {
-            let line = self.line_of(self.columns.in_flight_rows(), index);
-            let passing: Vec<&VisibleLane<'_>> = visible_lanes.iter().filter(|visible| visible.passes(index)).collect();
-            let label_area = beside_lanes(line, &passing);
+        for row_index in self.in_view() {
+            let row_area = self.line_of(self.columns.in_flight_rows(), row_index);
+            let passing: Vec<&VisibleLane<'_>> =
+                visible_lanes.iter().filter(|visible| visible.passes(row_index)).collect();
+            let label_area = beside_lanes(row_area, &passing);
 
-            let row = self.diagram.rows.get(index);
+            let row = self.diagram.rows.get(row_index);
             let has_arrow = match row {
-                Some(row) => self.draw_horizontal(frame, line, label_area, index, row),
+                Some(row) => self.draw_horizontal(frame, row_area, label_area, row_index, row),
                 None => false,
             };
-            if !has_arrow && let Some(label) = self.remark(index, &passing) {
+            if !has_arrow && let Some(label) = self.remark(row_index, &passing) {
                 write(frame, label_area, &label.whole_or_nothing().fit(label_area.width).line());
             }
 
@@ -89,38 +89,45 @@ impl Stage<'_> {
             };
             let turn_x = turning_lane.map(|lane| self.lane_x(lane));
             for visible in passing.iter().filter(|visible| Some(visible.x) != turn_x) {
-                self.draw_lane_cell(frame, line, index, visible);
+                self.draw_lane_cell(frame, row_area, row_index, visible);
             }
             if let Some(lane) = turning_lane {
-                self.draw_junction(frame, line.y, index, lane, &passing);
+                self.draw_junction(frame, row_area.y, row_index, lane, &passing);
             }
         }
     }
 
     /// The part of a row of the In flight column that is free for words, if the row has neither an arrow nor a remark.
-    pub(super) fn free_in_flight_line(&self, index: usize) -> Option<Rect> {
-        let has_arrow = self.diagram.rows.get(index)?.arrow.is_some();
-        if has_arrow || !self.in_view().contains(&index) {
+    pub(super) fn free_in_flight_line(&self, row_index: usize) -> Option<Rect> {
+        let has_arrow = self.diagram.rows.get(row_index)?.arrow.is_some();
+        if has_arrow || !self.in_view().contains(&row_index) {
             return None;
         }
 
         let visible_lanes = self.visible_lanes(|lane| self.lane_x(lane));
-        let passing: Vec<&VisibleLane<'_>> = visible_lanes.iter().filter(|visible| visible.passes(index)).collect();
-        if self.remark(index, &passing).is_some() {
+        let passing: Vec<&VisibleLane<'_>> = visible_lanes.iter().filter(|visible| visible.passes(row_index)).collect();
+        if self.remark(row_index, &passing).is_some() {
             return None;
         }
-        Some(beside_lanes(self.line_of(self.columns.in_flight_rows(), index), &passing))
+        Some(beside_lanes(self.line_of(self.columns.in_flight_rows(), row_index), &passing))
     }
 
     /// Replaces the corner of `lane` with a tee (`┣`) if an overlapping lane continues below it. A corner (`┗`) would
     /// cut that other lane in two.
-    fn draw_junction(&self, frame: &mut Frame<'_>, y: u16, index: usize, lane: &Lane, passing: &[&VisibleLane<'_>]) {
+    fn draw_junction(
+        &self,
+        frame: &mut Frame<'_>,
+        y: u16,
+        row_index: usize,
+        lane: &Lane,
+        passing: &[&VisibleLane<'_>],
+    ) {
         let x = self.lane_x(lane);
         let overlaps_and_continues =
-            |visible: &&VisibleLane<'_>| visible.x == x && visible.lane != lane && visible.last_row > index;
+            |visible: &&VisibleLane<'_>| visible.x == x && visible.lane != lane && visible.last_row > row_index;
         if passing.iter().any(overlaps_and_continues) {
             let appearance = self.scene.appearance;
-            let is_departure = lane.departure_row == Some(index);
+            let is_departure = lane.departure_row == Some(row_index);
             let goes_to_service = self.scene.trace.message(lane.message).is_outbound();
             let (sender_side, receiver_side) = if goes_to_service { (LEFT, RIGHT) } else { (RIGHT, LEFT) };
             let side = if is_departure { sender_side } else { receiver_side };
@@ -160,34 +167,39 @@ impl Stage<'_> {
             }
 
             let has_turned = lane.landing_row.is_some_and(|landing_row| self.has_turned(message, landing_row));
-            let end = match lane.landing_row {
+            let last_row = match lane.landing_row {
                 Some(landing_row) if has_turned => landing_row,
-                // The lane grows with the clock. Its `▼` is at least one row below its departure.
+                // The message is still in its lane, so the lane ends in the row that playback has reached. A new lane
+                // needs at least one row below its departure, for the `▼`.
                 _ => self.last_reached_row().max(lane.row_below_departure()),
             };
             let x = x_of(lane);
 
-            // If there are too many lanes, several share a column. Skip this one if the previous lane covers all of it
-            // that is in view.
-            let row_below_lane = (end + 1).min(in_view.end);
+            // If there are too many lanes, several share a screen column. This lane is then left out if the previous
+            // lane would hide it, by starting at the top of the view and going on below this lane's visible end.
+            let row_below_lane = (last_row + 1).min(in_view.end);
             let is_covered = visible_lanes.last().is_some_and(|previous| {
-                previous.x == x && previous.passes(in_view.start) && previous.last_row >= row_below_lane
+                let reaches_top_of_view = previous.passes(in_view.start);
+                let goes_on_below = previous.last_row >= row_below_lane;
+                previous.x == x && reaches_top_of_view && goes_on_below
             });
             if !is_covered {
-                visible_lanes.push(VisibleLane { lane, x, last_row: end, has_turned });
+                visible_lanes.push(VisibleLane { lane, x, last_row, has_turned });
             }
         }
         visible_lanes
     }
 
-    /// Whether a message has left its lane towards the receiver, in `landing_row`. It may start to cross before the
-    /// clock reaches that row, but only if no other event comes first.
+    /// Whether a message has left its lane and turned towards the receiver, in `landing_row`.
     fn has_turned(&self, message: &Message, landing_row: usize) -> bool {
+        // Everything above `first_unfinished_row` has already happened.
         let has_landed = landing_row < self.first_unfinished_row;
         if has_landed {
             return true;
         }
 
+        // The animation starts the last stretch shortly before the arrival. It must not overtake another event, so the
+        // landing has to be the next event.
         let rows_between = self.diagram.rows.get(self.first_unfinished_row..landing_row).unwrap_or_default();
         let is_next_event = rows_between.iter().all(|row| !row.is_event());
         let animation_time = self.scene.animated_until();
@@ -203,24 +215,24 @@ impl Stage<'_> {
     }
 
     /// Draws one cell of a lane, in front of any line that crosses it.
-    fn draw_lane_cell(&self, frame: &mut Frame<'_>, line: Rect, index: usize, visible: &VisibleLane<'_>) {
+    fn draw_lane_cell(&self, frame: &mut Frame<'_>, row_area: Rect, row_index: usize, visible: &VisibleLane<'_>) {
         let appearance = self.scene.appearance;
         let (role, stroke) = self.lane_style(visible.lane);
         let style = appearance.line_style(role);
-        if visible.lane.departure_row == Some(index) {
-            // Other departures were drawn with their arrow, so this is the network's copy of a request. It has no arrow
-            // of its own, and branches off from that of the original.
-            put(frame, (visible.x, line.y), appearance.branch(stroke), 1, style);
+        if visible.lane.departure_row == Some(row_index) {
+            // A lane's first cell is normally drawn as part of its departure arrow. Only the network's copy of a
+            // request gets here: the copy has no departure arrow, and branches off the arrow of the original request.
+            put(frame, (visible.x, row_area.y), appearance.branch(stroke), 1, style);
             return;
         }
-        let is_head = index == visible.last_row && !visible.has_turned;
+        let is_head = row_index == visible.last_row && !visible.has_turned;
         let symbol = if is_head { appearance.arrowhead(DOWN) } else { appearance.line_symbol(stroke, UP | DOWN) };
-        put(frame, (visible.x, line.y), symbol, 1, style);
+        put(frame, (visible.x, row_area.y), symbol, 1, style);
     }
 
     /// The remark beside a lane in this row, such as `90 s in flight`.
-    fn remark(&self, index: usize, passing: &[&VisibleLane<'_>]) -> Option<Label> {
-        let visible = self.lane_with_remark(index, passing)?;
+    fn remark(&self, row_index: usize, passing: &[&VisibleLane<'_>]) -> Option<Label> {
+        let visible = self.lane_with_remark(row_index, passing)?;
         let message = self.scene.trace.message(visible.lane.message);
         let now = self.scene.revealed_until();
         let duration = message.arrives_at().map_or(now, |arrival| arrival.min(now)).since(message.sent_at);
@@ -243,8 +255,12 @@ impl Stage<'_> {
         Some(self.empty_label().with(StyleRole::Late, texts_longest_first))
     }
 
-    /// The lane whose remark is in this row. Each delayed message takes the first free row beside its lane.
-    fn lane_with_remark<'t>(&self, index: usize, passing: &[&'t VisibleLane<'t>]) -> Option<&'t VisibleLane<'t>> {
+    /// The lane whose remark is in this row.
+    ///
+    /// The delayed lanes choose their rows in turn. Each takes the first row below its departure that has neither an
+    /// arrow nor an earlier remark. The choices are not stored, so this function repeats them until a lane takes
+    /// `row_index`.
+    fn lane_with_remark<'t>(&self, row_index: usize, passing: &[&'t VisibleLane<'t>]) -> Option<&'t VisibleLane<'t>> {
         let mut taken_rows = Vec::new();
         let mut departure_times = Vec::new();
         for visible in passing.iter().filter(|visible| visible.lane.is_delayed) {
@@ -256,11 +272,11 @@ impl Stage<'_> {
             departure_times.push(sent_at);
 
             let below_departure = visible.lane.row_below_departure().max(self.first_row_in_view);
-            let free_row = (below_departure..=index).find(|row| {
-                let has_arrow = self.diagram.rows.get(*row).is_some_and(|row| row.arrow.is_some());
-                !has_arrow && !taken_rows.contains(row)
+            let free_row = (below_departure..=row_index).find(|candidate| {
+                let has_arrow = self.diagram.rows.get(*candidate).is_some_and(|row| row.arrow.is_some());
+                !has_arrow && !taken_rows.contains(candidate)
             });
-            if free_row == Some(index) {
+            if free_row == Some(row_index) {
                 return Some(visible);
             }
             taken_rows.extend(free_row);

@@ -21,7 +21,7 @@ use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::{capped_u16, put};
 
-/// A narrower stage has no margins around its times.
+/// The width of the stage from which the times have margins around them.
 pub(super) const ROOMY_FROM: u16 = 70;
 /// The three spaces and the sign in ` 00:17 » `. The `»` appears while playback hurries through a wait.
 const MARGIN_COLUMNS: u16 = 4;
@@ -55,7 +55,7 @@ fn needs_fractions(diagram: &Diagram, scene: &Scene<'_>) -> bool {
         return true;
     }
 
-    let is_part_of_long_run = diagram.totals_before_start.is_some() || diagram.ends_midway;
+    let is_part_of_long_run = diagram.starts_midway() || diagram.ends_midway;
     if is_part_of_long_run {
         return (0..EVENTS_SAMPLED).filter_map(|index| scene.trace.event(index)).any(|event| has_fraction(event.at));
     }
@@ -135,7 +135,7 @@ impl Stage<'_> {
         let text =
             if self.gutter_margin() > 0 { format!(" {time} {hurry_sign}") } else { format!("{time}{hurry_sign}") };
         put(frame, (line.x, line.y), &text, line.width.into(), appearance.line_style(StyleRole::Cursor));
-        put(frame, (x, line.y), appearance.glyph(Glyph::OnItsWay), 1, appearance.style(StyleRole::Title));
+        put(frame, (x, line.y), appearance.glyph(Glyph::PLAYHEAD), 1, appearance.style(StyleRole::Title));
     }
 
     pub(super) fn draw_time(&self, frame: &mut Frame<'_>, index: usize, at: Time, style: Style) {

@@ -8,6 +8,7 @@
 //! | [`Stage::client_arguments_label`] | `acme $49.00` | `"Invoice for March"` |
 //!
 //! Each text is a [`Label`] with several *forms*, of which the longest that fits is drawn.
+//! A label's optional parts are dropped from a narrow column, lowest [`Rank`] first.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -116,8 +117,8 @@ pub(super) fn value_text(name: &str, value: &Value, call: &Args) -> String {
     {
         return Currency::of(call).format(amount);
     }
-    let formatted = Effect::whole(name, value);
-    if value.is_string() { format!("\"{formatted}\"") } else { formatted }
+    let untruncated_text = Effect::whole(name, value);
+    if value.is_string() { format!("\"{untruncated_text}\"") } else { untruncated_text }
 }
 
 /// The forms of a text, longest first. The shortened forms keep its first difference from `other` visible: beside "will

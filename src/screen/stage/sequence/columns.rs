@@ -45,15 +45,23 @@ pub(crate) struct Columns {
     pub(crate) ledger: Rect,
     /// Only a run in which a person decides has this column.
     pub(super) person: Option<Rect>,
-    /// Whether they come from [`Self::for_phone`].
+    /// Whether the columns come from [`Self::for_phone`].
     pub(super) is_for_phone: bool,
 }
 
 impl Columns {
-    /// The usual layout. In flight takes nearly a third of the width, and Agent and Ledger share the rest.
+    /// The usual layout. In flight takes nearly a third of the width, and Agent and Ledger share the rest. With a
+    /// gutter of 9 cells, the widths are:
+    ///
+    /// | Stage | Agent | In flight | Ledger | Why |
+    /// |--:|--:|--:|--:|---|
+    /// | 80 | 24 | 19 | 28 | Ledger needs more than half, to show a duplicate. |
+    /// | 100 | 33 | 31 | 27 | Agent needs more than half, to show the model's words. |
+    /// | 120 | 38 | 34 | 39 | Half is enough for each. |
     pub(crate) fn new(area: Rect, gutter_width: u16) -> Self {
         const AGENT_WIDTH_MIN: u16 = 24;
-        /// Ledger yields to the model's words. A duplicate that does not fit then moves its time to a second line.
+        /// To leave room for Agent, Ledger may be 2 cells narrower than a duplicate needs. The duplicate's time then
+        /// moves to a second line.
         const WIDE_STAGE_LEDGER_WIDTH_MIN: u16 = DUPLICATE_WIDTH - 2;
 
         let [_, rest] = split_at_column(area, gutter_width);
@@ -82,7 +90,7 @@ impl Columns {
     pub(super) fn for_long_entries(area: Rect, gutter_width: u16, draws_record_box: bool) -> Self {
         /// The least width that In flight and Ledger keep together.
         const BESIDE_WORDING_MIN: u16 = 38;
-        /// They give up more if the Agent column shows the record of a pinned key.
+        /// The same minimum if the Agent column shows the record of a pinned key in a box.
         const BESIDE_RECORD_MIN: u16 = 27;
 
         let usual = Self::new(area, gutter_width);
@@ -99,8 +107,8 @@ impl Columns {
         Self { agent, in_flight, ledger, ..usual }
     }
 
-    /// The columns for a phone, if the Agent column has to tell the model, the harness and a person apart. Other runs
-    /// use the same layouts on a phone as elsewhere.
+    /// The layout for a phone if the entries start with who acts, as in `harness resends`. In flight and Ledger shrink
+    /// to make room for those longer entries.
     pub(super) fn for_phone(area: Rect, gutter_width: u16, quotes_model: bool) -> Self {
         /// From the width of `harness 8C4B` to that of `harness resends 8C4B`.
         const PHONE_AGENT_WIDTH: std::ops::RangeInclusive<u16> = 15..=23;
@@ -126,7 +134,8 @@ impl Columns {
         const BESIDE_PERSON_MIN: u16 = 45;
 
         let person_width = (area.width * 7 / 32).clamp(*PERSON_WIDTH.start(), *PERSON_WIDTH.end());
-        // The gap holds the arrow with which the person reads the ledger. It grows by 2 cells for every 100.
+        // The gap holds an arrow that shows the person reading the ledger. The gap is 1 cell wide, plus 2 cells for
+        // every 100 cells of the stage's width.
         let gap = 1 + area.width / 100 * 2;
         let others_width = area.width.saturating_sub(person_width + gap);
         if others_width < BESIDE_PERSON_MIN {
@@ -160,14 +169,18 @@ impl Columns {
         bars
     }
 
-    /// The area for the Ledger's text, in rows that have a bar for each of this many `effects`.
-    pub(super) fn ledger_text(&self, effects: usize) -> Rect {
-        /// From this width, the text leaves room for all bars. Below it, the text starts after the bars so far.
+    /// The area for the Ledger's text, to the right of the effects' bars.
+    pub(super) fn ledger_text(&self, bars_in_row: usize) -> Rect {
+        /// A Ledger this wide starts all its text after the whole strip of bars. A narrower Ledger saves space by
+        /// indenting each row only as far as the bars in that row.
         const FIXED_BARS_FROM: u16 = 26;
 
-        let bars = self.effect_bars().width;
-        let indent =
-            if self.ledger.width >= FIXED_BARS_FROM { bars } else { capped_u16(effects).clamp(1, bars.max(1)) };
+        let strip_width = self.effect_bars().width;
+        let indent = if self.ledger.width >= FIXED_BARS_FROM {
+            strip_width
+        } else {
+            capped_u16(bars_in_row).clamp(1, strip_width.max(1))
+        };
         let [_, text] = split_at_column(self.ledger.inner(Margin::new(1, 1)), indent);
         text.inner(Margin::new(self.ledger_padding(), 0))
     }

@@ -90,7 +90,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     // From the top, a run has its title, `Agent   Ledger`, the diagram, the bottom border and the count. A stage keeps
     // one row free above and below its diagram, so it gets everything between the title and the count.
     let stage_area = Rect { y: area.y + 1, height: area.height - 2, ..area };
-    let is_scrolled = top > 0 || axis.totals_before_start.is_some();
+    let is_scrolled = top > 0 || axis.starts_midway();
     let axis_stage = Stage::from_diagram(axis, top, Columns::new(stage_area, gutter_columns), longest);
 
     let [_, mut remaining] = split_at_column(area, gutter_columns);

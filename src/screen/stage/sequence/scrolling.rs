@@ -43,5 +43,5 @@ fn scroll_limit(diagram: &Diagram, scene: &Scene<'_>) -> usize {
         Some(page_end) if scene.snapshot.at <= page_end => page_end,
         _ => scene.until,
     };
-    diagram.rows_until(end)
+    diagram.height_needed_at(end)
 }

@@ -40,12 +40,6 @@ const NUMBER_COLUMNS: usize = 3;
 const GLYPH_COLUMNS: usize = 2;
 /// The rows in which the usual pair of runs fits.
 const PICTURE_ROWS: u16 = 19;
-/// The width below which the reason for an answer may need three rows.
-const NARROW: usize = 74;
-/// The width from which every reason fits in two rows, even after several questions have been combined.
-const WIDE: usize = 116;
-/// The height from which a third row for the reason takes nothing from the runs.
-const TALL: u16 = PICTURE_ROWS + 7;
 
 /// The widths of the list's two columns.
 #[derive(Clone, Copy)]
@@ -122,9 +116,17 @@ fn fitting_headline(input: &ViewInput<'_>, questions: &QuestionList, columns: us
 
 /// As many whole sentences of the reason as fit, indented by a space. If not even the first sentence fits, it is cut.
 fn reason_lines(appearance: Appearance, reason: &str, area: Rect) -> impl Iterator<Item = Line<'static>> {
+    /// Below this width, a reason may need three rows.
+    const NARROW: usize = 74;
+    /// From this width, even the longest reason fits in two rows.
+    const WIDE: usize = 116;
+    /// The rows to allow for all the text above the runs, if the reason has three rows.
+    const TEXT_ROWS: u16 = 7;
+
+    let has_spare_row = area.height >= PICTURE_ROWS + TEXT_ROWS;
     let rows = match columns_in(area) {
         0..NARROW => 3,
-        NARROW..WIDE if area.height >= TALL => 3,
+        NARROW..WIDE if has_spare_row => 3,
         _ => 2,
     };
     let columns = columns_in(area).saturating_sub(1);

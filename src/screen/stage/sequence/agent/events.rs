@@ -71,6 +71,7 @@ impl Stage<'_> {
             // A resend after an error, such as a 500, gets no row, so the cause here is a timeout.
             EventKind::Resending { .. } => (Glyph::TimedOut, StyleRole::Unknown, &["the SDK times out", "SDK timeout"]),
             EventKind::NothingToRead { .. } => (Glyph::Trouble, StyleRole::Lost, &["cannot look it up", "no lookup"]),
+            // The agent finds a cached success for the call, and sends nothing.
             EventKind::Remembered => (Glyph::More, StyleRole::Title, &["skips it as a repeat", "skips it", "skip"]),
             EventKind::HarnessCrashed { .. } => (Glyph::Crashed, StyleRole::Bad, &["crashes"]),
             EventKind::HarnessResumed { key_kept: false, .. } if self.scene.mentions_keys => {
@@ -89,11 +90,16 @@ impl Stage<'_> {
                 ["unknown: asks a person", "reports: unknown", "unknown"].map(str::to_owned).into()
             }
             Report::FailedBecause(_) => vec![report.to_string(), "failed".to_owned()],
-            // If rows start with an operation ID, that can take most of a narrow column, so add a shorter form.
-            Report::Completed if self.operation_name(AgentId::default()).is_some() => {
-                vec![report.to_string(), "done".to_owned()]
+            Report::Completed => {
+                // An operation ID can take most of a narrow column, so the report then needs a shorter form too.
+                let rows_start_with_operation_id = self.operation_name(AgentId::default()).is_some();
+                if rows_start_with_operation_id {
+                    vec![report.to_string(), "done".to_owned()]
+                } else {
+                    vec![report.to_string()]
+                }
             }
-            Report::Completed | Report::Failed => vec![report.to_string()],
+            Report::Failed => vec![report.to_string()],
         };
         label.with(role, self.with_glyph(glyph, forms.iter().map(String::as_str)))
     }

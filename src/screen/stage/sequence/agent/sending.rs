@@ -13,17 +13,26 @@ use crate::stage::sequence::label::{Label, Rank};
 use crate::theme::{Glyph, StyleRole};
 
 impl Stage<'_> {
-    /// The row of an attempt. The rows above it may quote the model's call, and show a pinned key's record in a box.
-    /// The diagram has chosen `text` to follow on from those rows:
+    /// Words the row of an attempt. The layout has already chosen the kind of `text`:
     ///
-    /// | `text` | Above it | The row reads |
+    /// | `text` | The row reads | Used if |
     /// |---|---|---|
-    /// | `Numbered` | Usually no call | `attempt 2` |
-    /// | `SendsCall` | The model's call | `harness sends it` |
-    /// | `ResendsCall` | The model's retry | `harness resends` |
-    /// | `MentionsRecord` | Perhaps a call, but no box | `harness saves and sends`, or `harness finds it, resends` |
-    /// | `SendsBoxedRecord`, new | The saved record, in a box | `harness then sends it` |
-    /// | `SendsBoxedRecord`, not new | The model's retry | `harness resends the saved call` |
+    /// | `Numbered` | `attempt 2` | There is nothing more to say. This is the usual case. |
+    /// | `SendsCall` | `harness sends it` | The rows above quote the model's call. |
+    /// | `ResendsCall` | `harness resends` | The rows above quote a retry, and the earlier arguments are sent again. |
+    ///
+    /// The other two kinds are for a pinned key. The first attempt saves the key's record, so the record `is_new`. A
+    /// retry finds the record already saved. `MentionsRecord` says so in words: `harness saves and sends`, and later
+    /// `harness finds it, resends`. `SendsBoxedRecord` is for a run that draws the record as a box:
+    ///
+    /// ```text
+    /// ┏━ harness saves ━━ key 25D8 ┓
+    /// ┃ acme  $49  "March invoice" ┃
+    /// ┗━ under invoice-7 ━━━━━━━━━━┛
+    /// harness then sends it            <- the first attempt
+    /// ...
+    /// harness resends the saved call   <- a retry
+    /// ```
     pub(super) fn attempt_label(
         &self,
         label: Label,
@@ -39,7 +48,8 @@ impl Stage<'_> {
                 self.with_operation_id(self.with_key_unless_on_arrow(label, key, row), agent)
             }
             AttemptText::MentionsRecord { is_new } => {
-                // Without a key, this has words of its own, such as `sends without a key`, so `no key` is not added.
+                // If the service does not support keys, the harness still saves a record, but sends no key.
+                // `mentions_record_label` has its own words for that case, so `no key` is not appended.
                 let label = self.mentions_record_label(label, key, is_new);
                 let label = if key.is_some() { self.with_key_unless_on_arrow(label, key, row) } else { label };
                 self.with_operation_id(label, agent)
@@ -71,8 +81,8 @@ impl Stage<'_> {
         label.with_optional(Rank::High, StyleRole::Text, how_key_is_made.unwrap_or_default().iter().copied())
     }
 
-    /// Adds the key of the row's request on a coloured background (a *chip*), or `no key`, unless the request's arrow
-    /// shows that already.
+    /// Appends the request's key on a coloured background (a *chip*), or else `no key`. Nothing is appended if the
+    /// request's arrow already shows the key.
     fn with_key_unless_on_arrow(&self, label: Label, key: Option<Key>, row: &Row) -> Label {
         if self.has_key_on_arrow(row) {
             return label;

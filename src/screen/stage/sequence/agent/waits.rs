@@ -1,6 +1,23 @@
-//! Labels the time between two entries of the Agent column, as in `waits 30 s` or `backs off 4 s`.
+//! Labels what the agent does while time passes, as in `waits 30 s` or `backs off 4 s`.
 //!
-//! An `index` is that of a row of the diagram. A [`Label`] has alternative texts, and shows the longest that fits.
+//! The diagram has rows for events, and *wait rows* for the time between events. An *entry* is an event that appears in
+//! the Agent column, such as an attempt or a timeout. What the agent does between two entries is its *activity*.
+//!
+//! An event in another column can divide an activity. The agent cannot see that event, so the activity still gets only
+//! one label, in its last part:
+//!
+//! ```text
+//! row              Agent column   Ledger column
+//! event at 00:00   attempt 1
+//! wait row
+//! event at 00:10                  a charge
+//! wait row         waits 30 s
+//! event at 00:30   timed out
+//! ```
+//!
+//! A run with several agents has none of these labels, because its rows always give the activity as `Idle`.
+//!
+//! A [`Label`] has alternative texts, and shows the longest that fits.
 
 use retryscope_core::model::Time;
 
@@ -10,31 +27,33 @@ use crate::stage::sequence::label::Label;
 use crate::theme::StyleRole;
 use crate::widgets::lines::{precise_duration, short_duration};
 
+/// What comes first below a wait row.
+enum NextBelow {
+    /// The agent has its next entry, or starts to back off, at this time.
+    EndOfActivity(Time),
+    /// A later part of the same activity, which gets the label instead.
+    LaterPart,
+}
+
 impl Stage<'_> {
-    /// `waits 30 s`: what the agent did between two of its entries. `None` until that period is over.
-    ///
-    /// A charge splits a wait into two in the diagram. The agent cannot see the charge, so both parts share one label.
-    ///
-    /// ```text
-    /// row                  activity before it    label
-    /// 00:00  attempt 1
-    ///        wait of 10 s  Waiting since 00:00   none: another wait comes before the agent's next entry
-    /// 00:10  a charge      Waiting since 00:00
-    ///        wait of 20 s  Waiting since 00:00   `waits 30 s`, once the clock reaches 00:30
-    /// 00:30  timed out     Waiting since 00:00
-    /// ```
+    /// The label for the wait row at `index`, if that row gets a label.
     pub(super) fn wait_label(&self, index: usize) -> Option<Label> {
-        let (verb, since) = match self.diagram.rows[index].activities_before.of_sole_agent {
+        let (verb, since) = match self.diagram.rows[index].sole_agent_activity() {
             Activity::Idle => return None,
             Activity::Waiting { since } => ("waits", since),
             Activity::BackingOff { since } => ("backs off", since),
             Activity::Down { since } => ("is down for", since),
         };
-        let until = self.end_of_activity(index).filter(|until| *until <= self.scene.revealed_until())?;
+        let NextBelow::EndOfActivity(until) = self.next_below(index)? else { return None };
+        // The duration appears only once the activity is over.
+        if until > self.scene.revealed_until() {
+            return None;
+        }
         let previous_entry = self.diagram.rows[..index].iter().rev().find_map(|row| row.agent)?;
 
-        // If an entry such as a progress notification divides a wait, the second part reads `waits 20 s more`.
-        // A first part of up to `wait_threshold` is too short to be drawn, and does not count.
+        // The agent keeps waiting after some entries, such as a progress notification. The labels then read
+        // `waits 10 s` above the entry, and `waits 20 s more` below it. If the entry comes within `wait_threshold` of
+        // the start, there is no wait row above it, so one label gives the whole time.
         let is_continued = previous_entry.at > since + wait_threshold(self.scene.trace);
         let (from, more) = if is_continued { (previous_entry.at, " more") } else { (since, "") };
         let duration = until.since(from);
@@ -48,22 +67,21 @@ impl Stage<'_> {
         Some(self.empty_label().with(StyleRole::Text, forms).whole_or_nothing())
     }
 
-    /// The time of the agent's next entry or backoff after a row. `None` if there is none, or if another wait comes
-    /// first, because that wait then gets the label.
-    fn end_of_activity(&self, index: usize) -> Option<Time> {
-        let activity = self.diagram.rows[index].activities_before.of_sole_agent;
+    /// Searches downwards from the wait row at `index`. `None` if the search reaches the end of the diagram.
+    fn next_below(&self, index: usize) -> Option<NextBelow> {
+        let activity = self.diagram.rows[index].sole_agent_activity();
         for row in &self.diagram.rows[index + 1..] {
             // A backoff can start without an entry.
-            if let Activity::BackingOff { since } = row.activities_before.of_sole_agent
-                && row.activities_before.of_sole_agent != activity
+            if let Activity::BackingOff { since } = row.sole_agent_activity()
+                && row.sole_agent_activity() != activity
             {
-                return Some(since);
+                return Some(NextBelow::EndOfActivity(since));
             }
             if let Some(entry) = row.agent {
-                return Some(entry.at);
+                return Some(NextBelow::EndOfActivity(entry.at));
             }
             if row.can_show_wait_duration() {
-                return None;
+                return Some(NextBelow::LaterPart);
             }
         }
         None

@@ -13,9 +13,6 @@
 //! ```
 //!
 //! An *outbound* message goes right, from the agent to the service. A *copy* is a request that the network duplicates.
-//!
-//! Rows appear up to the scene's `revealed_until()`, which is usually the clock, such as 12 s. Arrows move smoothly, so
-//! they grow up to `animated_until()`, such as 12.4 s. The whole picture ends at `until`.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -87,23 +84,27 @@ impl Stage<'_> {
             Arrow::Landing(lane) => self.landing_segment(span, message, lane),
         };
 
-        // A request's departure ends at its lane, so its label is beside the line: `┝━━┓ req 1`.
-        let is_label_beside_line = segment.from.max(segment.to) < label_area.x;
-        let mut reserved_columns =
-            if is_label_beside_line { 0 } else { self.columns_around_label(message, &segment, label_area) };
-        let row_shows_agent = row.agent.is_some_and(|cell| cell.agent == message.agent);
-        let mut label = self.message_label(message, arrow, segment.role, row_shows_agent).whole_or_nothing();
+        // With several agents, a label can leave out the agent's name if the Agent column has it in the same row.
+        let row_names_agent = row.agent.is_some_and(|cell| cell.agent == message.agent);
+        // A part of the label that does not fit is left out, instead of being cut.
+        let label = self.message_label(message, arrow, segment.role, row_names_agent).whole_or_nothing();
 
-        // The Why screen numbers the causes of the outcome. For example, a lost response may get a `1`. `Pane::Wire` is
-        // the In flight column.
-        if !is_lost(message) {
-            label = self.with_cause_numbers(label, index, Pane::Wire);
+        // The Why screen numbers the causes of the outcome. A message normally has its number in its label, but a lost
+        // message has it beyond the end of its line. `Pane::Wire` is the In flight column.
+        let (label, number_columns) = if !is_lost(message) {
+            (self.with_cause_numbers(label, index, Pane::Wire), 0)
         } else if let Some(number) = self.cause_number_in(index, Pane::Wire) {
             self.draw_cause_number_of_loss(frame, span, message, number);
-            reserved_columns += CAUSE_NUMBER_COLUMNS;
-        }
+            (label, CAUSE_NUMBER_COLUMNS)
+        } else {
+            (label, 0)
+        };
 
-        let label = label.fit(label_area.width.saturating_sub(reserved_columns));
+        // A request's departure ends at its lane, so its label is beside the line: `┝━━┓ req 1`.
+        let is_label_beside_line = segment.from.max(segment.to) < label_area.x;
+        let line_columns =
+            if is_label_beside_line { 0 } else { self.columns_around_label(message, &segment, label_area) };
+        let label = label.fit(label_area.width.saturating_sub(line_columns + number_columns));
         if is_label_beside_line {
             self.draw_segment(frame, span.y, &segment, segment.to);
             write(frame, label_area, &label.line());
@@ -116,7 +117,7 @@ impl Stage<'_> {
         true
     }
 
-    /// A lost message has its number in the gap between the end of its line and the receiver, and not in its label.
+    /// Draws the number in the gap between the end of a lost message's line and the receiver.
     fn draw_cause_number_of_loss(&self, frame: &mut Frame<'_>, span: Rect, message: &Message, number: usize) {
         let x = if message.is_outbound() { span.right() - CAUSE_NUMBER_COLUMNS } else { span.x };
         let style = self.scene.appearance.filled(StyleRole::Late);
@@ -129,11 +130,11 @@ impl Stage<'_> {
             // The message *turns* when it leaves its lane towards the receiver.
             Arrow::Landing(_) => self.has_turned(message, index),
             Arrow::SingleRow(_) => {
-                // A response has the row of its arrival, so it moves before the clock reaches that row. A request has
-                // the row of its departure, and appears there before it has moved.
+                // A response is drawn in the row of its arrival, and starts to move before that row is revealed.
                 let has_moved = starts_crossing_at(self.scene.trace, message) < self.scene.animated_until();
-                let has_clock_reached_row = row.at <= self.scene.revealed_until();
-                has_moved || has_clock_reached_row
+                // A request is drawn in the row of its departure, and appears with that row, before it has moved.
+                let is_row_revealed = row.at <= self.scene.revealed_until();
+                has_moved || is_row_revealed
             }
         };
         // A request is withheld if its key would give away the answer to a lesson's question.
@@ -151,27 +152,25 @@ impl Stage<'_> {
             columns += VISIBLE_LINE;
         }
         if message.is_outbound() {
-            // The tail is usually left of the area, but a copy's tail can be inside it:
-            //
-            //     [  ≡─── copy ───▶]
-            //      ^^^ up_to_tail ^ head
+            // The arrowhead takes the last column of `label_area`. The tail is usually outside the area, but a copy can
+            // start inside it. The label then cannot use the columns up to and including the tail.
             let head = 1;
             let up_to_tail = (segment.from + 1).saturating_sub(label_area.x);
             columns += head + up_to_tail;
         }
         if is_connection_refusal(message) {
-            // The tail is in the area's last cell, and not on the Ledger's border.
+            // The error's line does not touch the Ledger's border, so its tail takes the last column of `label_area`.
             columns += 1;
         }
         columns
     }
 
-    /// The line of a quick or a lost message. It is dashed if the message is *unseen*: only one end was recorded.
+    /// The line of a quick or a lost message. If a recording has only one end of the message, the line is dashed.
     fn single_row_segment(&self, span: Rect, label_area: Rect, message: &Message) -> Segment {
         let appearance = self.scene.appearance;
         let trace = self.scene.trace;
-        let is_unseen = trace.is_unseen(message.id);
-        let stroke = if is_unseen { Stroke::Dashed } else { Stroke::Light };
+        let has_one_recorded_end = trace.is_unseen(message.id);
+        let stroke = if has_one_recorded_end { Stroke::Dashed } else { Stroke::Light };
         let role = self.message_role(message);
         let tail_on_border = appearance.tee(stroke, direction(message));
         let receiver_x = receiver_x(span, message);
@@ -189,7 +188,7 @@ impl Stage<'_> {
                 from: self.sender_x(message),
                 to: lost_x,
                 tail: tail_on_border,
-                head: appearance.glyph(if is_unseen { Glyph::Unsure } else { Glyph::Lost }),
+                head: appearance.glyph(if has_one_recorded_end { Glyph::Unsure } else { Glyph::Lost }),
                 is_lost: true,
                 progress: self.progress(message.sent_at, lost_at),
                 role,
@@ -198,11 +197,11 @@ impl Stage<'_> {
         };
 
         // The line touches the sender's border only if the message is known to come from there.
-        let (from, tail) = if is_unseen {
+        let (from, tail) = if has_one_recorded_end {
             let beside_sender = if message.is_outbound() { span.x } else { span.right() - 1 };
             (beside_sender, appearance.glyph(Glyph::Unsure))
         } else if is_connection_refusal(message) {
-            // The error does not come from the service.
+            // A refused connection never reached the service, so the error starts just short of the Ledger.
             (span.right() - 1, appearance.line_symbol(stroke, LEFT | RIGHT))
         } else if is_network_copy(message) {
             // A copy starts in the network: to the right of the lanes, and at least an eighth of the way across.
@@ -288,7 +287,8 @@ impl Stage<'_> {
         if message.is_outbound() { self.columns.in_flight.x - 1 } else { self.columns.in_flight.right() }
     }
 
-    /// An arrowhead, or a mark that stops short of an agent that no longer listens.
+    /// The symbol at the end of a complete line. It is an arrowhead, unless the agent has stopped waiting and so never
+    /// reads the message.
     fn head_symbol(&self, message: &Message) -> &'static str {
         let appearance = self.scene.appearance;
         if self.is_unread(message) { appearance.glyph(Glyph::Never) } else { appearance.arrowhead(direction(message)) }

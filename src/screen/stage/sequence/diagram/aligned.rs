@@ -31,9 +31,6 @@ use crate::runs::clock::event_count_until;
 const EVENTS_PER_ROW: usize = 2;
 /// A run with up to this many screenfuls of events is laid out in full.
 const WHOLE_RUN_SCREENFULS_MAX: usize = 2;
-/// A longer run is laid out to an eighth of a screenful after the clock. Nothing after the clock is drawn, so those
-/// events only have to place the next few rows. The exact share is a heuristic.
-const LOOKAHEAD_DIVISOR: usize = 8;
 
 pub(in crate::stage::sequence) struct Aligned {
     /// The times and the waits, without any entries.
@@ -44,7 +41,7 @@ pub(in crate::stage::sequence) struct Aligned {
 /// The most rows that any run needs at each instant.
 type RowsPerInstant = BTreeMap<Time, usize>;
 
-/// Which rows are kept. The least important are left out before the runs have to scroll.
+/// Which rows are kept. If the runs do not fit, leaving out unimportant rows is better than scrolling.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Detail {
     Usual,
@@ -63,7 +60,7 @@ impl Aligned {
         let period = common_period(&unaligned);
         // A run's threshold is normally its network latency, so that a punctual message is not drawn as a wait.
         let wait_threshold = traces.iter().map(|trace| wait_threshold(trace)).max().unwrap_or_default();
-        let covers_whole_runs = unaligned.iter().all(|diagram| !starts_midway(diagram) && !diagram.ends_midway);
+        let covers_whole_runs = unaligned.iter().all(|diagram| !diagram.starts_midway() && !diagram.ends_midway);
 
         if covers_whole_runs {
             // Take the most detail that fits in compact spacing, and then spread its rows over the height.
@@ -91,7 +88,8 @@ impl Aligned {
         let axis = Diagram {
             rows: axis_rows,
             spacing,
-            // The axis starts or ends midway if any run does.
+            // The axis starts midway if any run does, and `Some` marks that. The numbers in the axis's totals are never
+            // shown, so the totals of any run will do.
             totals_before_start: unaligned.iter().find_map(|diagram| diagram.totals_before_start),
             ends_midway: unaligned.iter().any(|diagram| diagram.ends_midway),
             ..Diagram::default()
@@ -104,9 +102,8 @@ impl Aligned {
 
 /// Lays out a short run in full, and a long run only around `now`.
 ///
-/// For example, 20 rows make a screenful of 40 events, so a run of up to 80 events is short. If 130 events of a long
-/// run have happened, the layout starts a screenful earlier, at 130 - 40 = 90. That is rounded down to 80, a multiple
-/// of 40, so that the picture does not shift at every tick. The layout ends just after the clock, at 130 + 6.
+/// For example, 20 rows make a screenful of 40 events, so a run of up to 80 events is short. The layout of a longer run
+/// starts about a screenful or two before the clock, and ends a few events after the clock.
 fn lay_out_alone(trace: &Trace, options: RowOptions, height: usize, now: Time) -> Diagram {
     let input = LayoutInput { trace, until: trace.end(), options, hidden_panes: &[], is_side_by_side: true };
     let event_count = trace.event_count();
@@ -115,21 +112,19 @@ fn lay_out_alone(trace: &Trace, options: RowOptions, height: usize, now: Time) -
         return Builder::build(input, 0..event_count);
     }
 
-    // The extra event keeps the next one in the layout, even if a small height makes the quotient 0.
-    let lookahead_events = screenful / LOOKAHEAD_DIVISOR + 1;
+    // Nothing after the clock is drawn, so later events are needed only to place the next few rows. An eighth of a
+    // screenful is a heuristic. The `+ 1` includes the next event even on a very short stage.
+    let lookahead_events = screenful / 8 + 1;
     let around_now = events_around(trace, event_count, screenful, now);
     let lookahead_end = event_count_until(trace, now) + lookahead_events;
     Builder::build(input, around_now.start..around_now.end.min(lookahead_end))
 }
 
-const fn starts_midway(diagram: &Diagram) -> bool {
-    diagram.totals_before_start.is_some()
-}
-
-/// The period in which no diagram omits anything. A run that is simply over sooner than the others does not limit it.
+/// The period that all the diagrams cover. Only a diagram that was cut short limits the period. A run that really ends
+/// sooner than the others does not.
 fn common_period(diagrams: &[Diagram]) -> RangeInclusive<Time> {
     let first_rows =
-        diagrams.iter().filter(|diagram| starts_midway(diagram)).filter_map(|diagram| diagram.rows.first());
+        diagrams.iter().filter(|diagram| diagram.starts_midway()).filter_map(|diagram| diagram.rows.first());
     let last_rows = diagrams.iter().filter(|diagram| diagram.ends_midway).filter_map(|diagram| diagram.rows.last());
     let end_of_time = Time::from_ms(u64::MAX);
     let start = first_rows.map(|row| row.at).max().unwrap_or(Time::ZERO);
@@ -154,8 +149,8 @@ fn shown_rows(
 
 fn is_kept(trace: &Trace, diagram: &Diagram, row: &Row, detail: Detail) -> bool {
     match (row.agent_entry(), row.arrow) {
-        // `Call` is the model's tool call, in the row that reads "model rewords".
-        (Some(AgentEntry::Call { .. }), _) => detail != Detail::WithoutUnreadOrRewording,
+        // This is the row that reads "model rewords".
+        (Some(AgentEntry::CallHeading { .. }), _) => detail != Detail::WithoutUnreadOrRewording,
         // A lookup's result (a `Finding`) that arrives quickly needs no row, because the service's entry has already
         // shown that result.
         (Some(AgentEntry::Received(id)), Some(Arrow::SingleRow(_))) => {
@@ -198,10 +193,10 @@ fn axis_rows(instants: &RowsPerInstant, spacing: Spacing, wait_threshold: SimDur
     rows
 }
 
-/// What the agents of a run do after its events at this time.
+/// What the agents of a run are doing once all events up to `at` have happened.
 ///
-/// With an attempt at 00:00 and its timeout at 00:30, it is the timeout's row that says "waiting".
-fn activities_after(diagram: &Diagram, at: Time) -> AgentActivities {
+/// Each row stores what the agents did just before that row. So the answer is stored in the first row after `at`.
+fn activities_at(diagram: &Diagram, at: Time) -> AgentActivities {
     let next = diagram.rows.get(diagram.rows.partition_point(|row| row.at <= at));
     next.map_or(diagram.activities_at_end, |row| row.activities_before)
 }
@@ -224,9 +219,10 @@ fn move_onto_axis(mut diagram: Diagram, shown: &[usize], axis: &Diagram, period:
         axis_index += 1;
     }
 
-    // The rows of the axis do not say whether this run's agents are waiting, so fill that in.
+    // The rows that were copied from the axis do not say whether this run's agents are waiting. Every row without an
+    // entry in the Agent column gets that information from the run's own diagram.
     for row in rows.iter_mut().filter(|row| row.agent.is_none()) {
-        row.activities_before = activities_after(&diagram, row.at);
+        row.activities_before = activities_at(&diagram, row.at);
     }
 
     // A *lane* is the vertical line of a slow message. An end whose row is not shown becomes `None`, which means that

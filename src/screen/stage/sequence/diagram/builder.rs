@@ -60,6 +60,8 @@ impl<'a> Builder<'a> {
     /// two events that have the same time.
     pub(super) fn build(input: LayoutInput<'a>, range: Range<usize>) -> Diagram {
         let trace = input.trace;
+
+        // The diagram normally covers the time from 00:00 to `input.until`. A partial range shortens that period.
         let time_of = |index| trace.event(index).map(|event| event.at);
         let start = if range.start == 0 { Time::ZERO } else { time_of(range.start).unwrap_or(input.until) };
         // If events between the range and `input.until` are left out, the diagram ends with the range's last event.
@@ -145,7 +147,8 @@ impl<'a> Builder<'a> {
             EventKind::Arrived(id) => self.add_arrival(at, id),
             EventKind::ArrivedToNobody(id) => {
                 self.unread_messages.insert(id);
-                self.rows.land(self.trace.message(id), at, None);
+                let agent_entry = None;
+                self.rows.land(self.trace.message(id), at, agent_entry);
             }
             EventKind::AttemptStarted { .. } => self.attempts_without_row.push(*event),
             // `Remembered` means that the agent finds a saved success and sends nothing. With a pinned key, the
@@ -176,9 +179,12 @@ impl<'a> Builder<'a> {
             EventKind::Reported(report) => self.add_report(cell, report),
             // The end gets a row only if some messages had yet to arrive.
             EventKind::Ended { never_landed: 0 } => {}
-            // These go in the Ledger column. `Stood` is an effect from before the run, `Held` is a request that waits
-            // for another with its key, and `Unheard` is a message that arrives during an outage. `Began` starts the
-            // processing of a request, and `Read` serves a lookup.
+            // These events go in the Ledger column. The less obvious names are:
+            // - `Stood`: an effect existed before the run.
+            // - `Began`: the service starts to process a request.
+            // - `Held`: a request waits for another request with the same key.
+            // - `Unheard`: a message arrives during an outage.
+            // - `Read`: the service answers a lookup.
             any_event!(Stood | Committed | Replayed | Refused | Began | Held | Failed | ServiceCrashed | Unheard)
             | any_event!(Read | ReadFailed | Ended) => self.add_service_event(event),
         }
@@ -232,7 +238,8 @@ impl<'a> Builder<'a> {
     fn add_arrival(&mut self, at: Time, id: MessageId) {
         let message = self.trace.message(id);
         if message.is_outbound() {
-            self.rows.land(message, at, None);
+            let agent_entry = None;
+            self.rows.land(message, at, agent_entry);
             return;
         }
 

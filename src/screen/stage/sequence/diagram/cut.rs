@@ -3,14 +3,30 @@
 //! For example, the model rewords its call and the harness sends it, both at 00:31. A page can stop between the two.
 //! The events after the stop are *pending*, and `event_limit` counts those before it.
 //!
-//! The clock reveals rows by their time, so everything after the cut is dated a millisecond later. No row moves, and
-//! the cut starts at the first pending entry. The model's words above it match no event, so they stay visible.
+//! The stage shows everything whose time the clock has reached. So the cut hides the first pending entry, and
+//! everything below it, by adding a millisecond to their times:
+//!
+//! ```text
+//! 00:31.000   model retries in other words   visible while the clock is at 00:31
+//! 00:31.001   harness sends it               hidden
+//! ```
 
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::EventKind;
 
 use super::{AgentEntry, Cell, Diagram, LedgerEntry, Row};
 use crate::stage::scene::Scene;
+
+/// Which parts of a row come after the stop.
+#[expect(clippy::struct_excessive_bools, reason = "each flag answers a separate question about the row")]
+struct PendingParts {
+    agent_entry: bool,
+    ledger_entry: bool,
+    /// Whether an entry or the row's message is pending.
+    any: bool,
+    /// Whether the row has nothing to show before the stop.
+    whole_row: bool,
+}
 
 impl Diagram {
     pub(in crate::stage::sequence) fn cut_at_stop(&mut self, scene: &Scene<'_>) {
@@ -19,35 +35,38 @@ impl Diagram {
 
         let mut is_past_cut = false;
         for index in 0..self.rows.len() {
-            let row = self.rows[index];
-            let is_agent_pending = row.agent.is_some_and(|cell| is_pending_in_agent(scene, cell, event_limit));
-            let is_ledger_pending = row.ledger.is_some_and(|cell| is_pending_in_ledger(scene, cell));
-            let is_message_pending = row.at == now && self.has_unsent_message(scene, &row);
-            let has_pending_part = is_agent_pending || is_ledger_pending || is_message_pending;
-
-            // The cut can divide a row: its request has arrived, but the resulting charge is pending. Such a row keeps
-            // its time, and only its pending entry is postponed.
-            let has_visible_message = row.arrow.is_some() && !is_message_pending;
-            let has_visible_agent_entry = row.agent.is_some() && !is_agent_pending;
-            let is_whole_row_pending = has_pending_part && !has_visible_message && !has_visible_agent_entry;
-
+            let pending = self.pending_parts(scene, &self.rows[index], event_limit);
             let row = &mut self.rows[index];
-            if is_past_cut || is_whole_row_pending {
+            if is_past_cut || pending.whole_row {
                 postpone_if_now(&mut row.at, now);
                 postpone_if_now(&mut row.until, now);
             }
             if let Some(cell) = &mut row.agent
-                && (is_past_cut || is_agent_pending)
+                && (is_past_cut || pending.agent_entry)
             {
                 postpone_if_now(&mut cell.at, now);
             }
             if let Some(cell) = &mut row.ledger
-                && (is_past_cut || is_ledger_pending)
+                && (is_past_cut || pending.ledger_entry)
             {
                 postpone_if_now(&mut cell.at, now);
             }
-            is_past_cut |= has_pending_part;
+            is_past_cut |= pending.any;
         }
+    }
+
+    fn pending_parts(&self, scene: &Scene<'_>, row: &Row, event_limit: usize) -> PendingParts {
+        let agent_entry = row.agent.is_some_and(|cell| is_pending_in_agent(scene, cell, event_limit));
+        let ledger_entry = row.ledger.is_some_and(|cell| is_pending_in_ledger(scene, cell));
+        let is_message_pending = row.at == scene.snapshot.at && self.has_unsent_message(scene, row);
+        let any = agent_entry || ledger_entry || is_message_pending;
+
+        // The stop can divide a row: its request has arrived, but the resulting charge is pending. Such a row stays
+        // visible. The ledger's entry happens last in a row, so only the other two parts can keep the row visible.
+        let has_visible_message = row.arrow.is_some() && !is_message_pending;
+        let has_visible_agent_entry = row.agent.is_some() && !agent_entry;
+        let whole_row = any && !has_visible_message && !has_visible_agent_entry;
+        PendingParts { agent_entry, ledger_entry, any, whole_row }
     }
 
     fn has_unsent_message(&self, scene: &Scene<'_>, row: &Row) -> bool {

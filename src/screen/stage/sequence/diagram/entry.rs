@@ -17,9 +17,8 @@ pub(in crate::stage::sequence) struct Cell<E> {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::stage::sequence) enum AgentEntry {
-    /// The tool call behind an attempt: `model retries in other words`. `previous` are the arguments of the attempt
-    /// before it.
-    Call {
+    /// The heading of a tool call: `model retries in other words`. `previous` holds the arguments of the previous call.
+    CallHeading {
         call: ModelCall,
         previous: Option<ArgsId>,
     },
@@ -30,10 +29,17 @@ pub(in crate::stage::sequence) enum AgentEntry {
     },
     /// The words below the call of a simulated model: `description: "March invoice"`.
     Wording(ModelCall),
-    /// The second row of a call whose text a lesson page supplies: `memo: "May")` below `pay(acme,`.
+    /// In runs that are drawn side by side, the arguments that a retry sends: `sends new words` or `resends old words`.
+    SentArguments(ModelCall),
+    /// A lesson page can supply the text of a call. If that text takes two rows, this is the second row:
+    ///
+    /// ```text
+    /// pay(acme,        Wording
+    ///   memo: "May")   RestOfCall
+    /// ```
     RestOfCall,
     /// The model's call, without its words: `model wants a charge`, or `model asks again`.
-    Asks {
+    UnquotedCall {
         is_repeat: bool,
     },
     /// A step after which the harness sends nothing, at least for now: `harness BLOCKS the repeat`.

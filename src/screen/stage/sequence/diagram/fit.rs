@@ -3,6 +3,8 @@
 //! First each event gets a row. Then the rows are *spread*: waits and blank rows are inserted, as a [`Spacing`] says.
 //! For example, if a run has 6 event rows and the stage has 20 rows, the spacing may add up to 14. If even
 //! [`Spacing::COMPACT`] adds too many, the stage scrolls.
+//!
+//! Events get rows up to `input.until`, which is usually the end of the run.
 
 use std::ops::Range;
 
@@ -16,14 +18,15 @@ use crate::runs::clock::event_count_until;
 /// No row holds more events than this, so `EVENTS_PER_ROW * height` events always fill the stage.
 const EVENTS_PER_ROW: usize = 6;
 
-/// What the spacing of the rows is chosen for.
+/// Which part of the run must fit on the stage.
 #[derive(Clone, Copy)]
 pub(in crate::stage::sequence) enum Fit<'a> {
-    /// The run up to the end of a lesson page. Later events, up to `input.until`, get rows too, but need not fit.
-    Until(Time),
-    /// The whole run and these others, so that all have one scale.
+    /// The part that a lesson page plays. Later events get rows too, but those rows need not fit.
+    PageEndingAt(Time),
+    /// The whole run. These other runs must fit with the same spacing, so that the pictures can be compared.
     SharedWith(&'a [&'a Trace]),
-    /// A run that is still growing. Its spacing depends only on the height, so that its rows stay in place.
+    /// The length is not known yet, as in a game or a live run. The spacing is chosen in advance, so that the rows stay
+    /// in place as events are added.
     Growing,
 }
 
@@ -42,13 +45,14 @@ impl Diagram {
         let spacing = match fit {
             Fit::Growing => {
                 let steady = Spacing::for_growing_run(input.trace, height);
-                // A real client's live run would jump if it turned compact once it no longer fits, so it scrolls.
+                // When a simulated run outgrows the stage, it switches to compact spacing, which moves its rows. A real
+                // client's live run keeps its spacing and scrolls instead, so that the picture does not jump.
                 let is_real_client = input.trace.observed().is_some();
                 let keeps_scale = is_real_client || unspread.height_with(input, steady) <= height;
                 if keeps_scale { steady } else { Spacing::COMPACT }
             }
-            Fit::Until(end) => Spacing::filling(height, unspread.longest_wait(input, end), |spacing| {
-                unspread.spread(input, spacing).rows_until(end)
+            Fit::PageEndingAt(end) => Spacing::filling(height, unspread.longest_wait(input, end), |spacing| {
+                unspread.spread(input, spacing).height_needed_at(end)
             }),
             Fit::SharedWith(others) => unspread.shared_spacing(input, others, height),
         };
@@ -89,7 +93,7 @@ impl Diagram {
     fn with_event_rows_only(input: LayoutInput<'_>, height: usize) -> Option<Self> {
         let events = event_count_until(input.trace, input.until);
         let events_per_stage = EVENTS_PER_ROW * height.max(1);
-        // A partial layout covers a stage's worth of events on each side of the clock, so it pays off only beyond that.
+        // With more events than fill two stages, `fitted` lays out only the events around the clock.
         if events > 2 * events_per_stage {
             return None;
         }
@@ -113,7 +117,10 @@ pub(super) fn events_around(trace: &Trace, event_count: usize, each_side: usize,
 
     // The range has to start with the first of the events that share a time.
     let start_time = trace.event(rounded_start).map_or(Time::ZERO, |event| event.at);
-    let start =
-        if start_time == Time::ZERO { 0 } else { event_count_until(trace, start_time.back(SimDuration::ms(1))) };
-    start..event_count.min(current + each_side)
+    first_event_index_at(trace, start_time)..event_count.min(current + each_side)
+}
+
+/// The index of the first event at a time. That index equals the number of earlier events.
+fn first_event_index_at(trace: &Trace, at: Time) -> usize {
+    if at == Time::ZERO { 0 } else { event_count_until(trace, at.back(SimDuration::ms(1))) }
 }

@@ -26,7 +26,8 @@ impl Diagram {
             }
             if hidden_panes.contains(&Pane::Wire) {
                 row.arrow = None;
-                // The row's times may be those of its message, so take them from the entries that remain.
+                // A row spans the time from `at` to `until`, which may be the times of the hidden message. Take the
+                // times from the remaining entries instead. The agent's entry happens first, and the ledger's last.
                 row.at = row.agent.map(|cell| cell.at).or(row.ledger.map(|cell| cell.at)).unwrap_or(row.at);
                 row.until = row.ledger.map_or(row.at, |cell| cell.at);
             }
@@ -38,8 +39,8 @@ impl Diagram {
             self.lanes.clear();
         }
 
-        // Drop the rows that are now empty. Lanes refer to their first and last rows by index, so they have to follow.
-        // Those two rows are never dropped, because each has an arrow.
+        // Drop the rows that are now empty, and update the row indices in the lanes. A lane never loses its first or
+        // last row: lanes remain only if the arrows are shown, and both of those rows have an arrow.
         let mut new_indices = Vec::new();
         let mut kept = 0;
         self.rows.retain(|row| {

@@ -27,7 +27,7 @@ const SCALES_MS: [u64; 33] = [
 ];
 /// From this scale on, the axis shows the time of every row of a wait.
 const ALL_LABELLED_FROM_MS: u64 = 10 * SECOND;
-/// The axis skips these intervals for the next sparser one, such as 5 s. The choice is a matter of looks.
+/// Intervals between two labels that would make the axis look crowded. A longer interval, such as 5 s, is used instead.
 const CROWDED_LABEL_INTERVALS_MS: [u64; 3] = [200, 2 * SECOND, 3 * SECOND];
 /// A scale finer than a second is used only if no wait is longer than this.
 const FRACTIONAL_WAIT_MAX: SimDuration = SimDuration::secs(3);
@@ -158,9 +158,10 @@ impl Spacing {
         rows.clamp(1, self.wait_rows_max.unwrap_or(usize::MAX))
     }
 
-    /// The number of multiples of the scale that are sure to lie inside a wait of this length, without its two ends.
-    /// A 30 s wait from 00:02 contains three multiples of 10 s, but from 00:00 only two.
-    /// Taking the lower count gives equal waits equal heights. It is 0 if there is no scale.
+    /// The number of rows that a wait of this length has at the current scale, or 0 if there is no scale.
+    ///
+    /// Equal waits must get equal heights, wherever they start. A 30 s wait from 00:02 has three multiples of 10 s
+    /// inside it, but the same wait from 00:00 has only two. Both waits get the lower count.
     fn row_count_to_scale(self, duration: SimDuration) -> u64 {
         self.scale_ms.map_or(0, |scale_ms| duration.as_ms().div_ceil(scale_ms).saturating_sub(1))
     }

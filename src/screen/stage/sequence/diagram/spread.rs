@@ -1,4 +1,4 @@
-//! Inserts the waits, the blank rows and the second lines between the rows of the events.
+//! Inserts waits and blank rows between the rows of the events.
 //!
 //! ```text
 //! before               after
@@ -6,12 +6,18 @@
 //! 00:30 timed out      00:10               a row of a wait
 //! 00:31 attempt 2      00:20 waits 30 s    a row of a wait
 //!                      00:30 timed out
-//!                                          a *filler*: a blank row, or room for an entry's second line
+//!                                          a *filler*: a blank row
 //!                      00:31 attempt 2
 //! ```
 //!
+//! Some entries have a *second line*, such as `with key 25D8` below a charge. The second line is drawn in the next row
+//! of the same column. If that place is taken, a filler is inserted to hold the line.
+//!
+//! Every row records the agents' *activities*: what they are doing, such as waiting for a response. The stage draws a
+//! bar down the rows in which an agent waits. Inserted rows need the activities too, or the bar would have holes.
+//!
 //! An *exchange* is an attempt, a lookup or a call of the model, with the events that follow from it. A *card* is an
-//! idempotency key in large type, which covers `CARD_MARGIN` rows above and below its arrow.
+//! idempotency key in large type, which covers `CARD_MARGIN` rows above and below the arrow of its request.
 
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::Payload;
@@ -36,7 +42,7 @@ impl Diagram {
     /// Spreads a diagram that has only the rows of its events.
     pub(super) fn spread(&self, input: LayoutInput<'_>, spacing: Spacing) -> Self {
         let start = match self.rows.first() {
-            Some(first) if self.totals_before_start.is_some() => first.at,
+            Some(first) if self.starts_midway() => first.at,
             _ => Time::ZERO,
         };
         let mut spreader = Spreader {
@@ -133,14 +139,12 @@ impl Spreader {
         self.rows.push(Row { activities_before: activities, ..Row::empty(self.latest, RowKind::Filler) });
     }
 
-    /// Adds a row. It goes one further down if the second line of an entry above needs its place.
-    ///
-    /// A second line is drawn in the next row of the same column. Some ledger entries have one, as does an attempt
-    /// that shows the arguments which it resends.
+    /// Adds a row. If the row would collide with the second line of the entry above, a filler goes in between.
     fn push_below_second_line(&mut self, row: &Row) {
         let has_agent_text = row.agent.is_some() || row.can_show_wait_duration();
         let is_taken = self.rows.last().is_some_and(|last| {
             let collides_in_ledger = last.has_second_ledger_line && row.ledger.is_some();
+            // An attempt that resends saved arguments shows them on a second line.
             let collides_in_agent = last.resent_arguments().is_some() && has_agent_text;
             collides_in_ledger || collides_in_agent
         });
@@ -150,11 +154,20 @@ impl Spreader {
         self.rows.push(*row);
     }
 
-    /// Moves the latest exchange down until no earlier arrow crosses its card, and a large `=` or `≠` fits between that
-    /// card and the one before.
+    /// Makes room for the card of the request in the last row, by moving the request's exchange down.
     ///
-    /// A card has 5 rows, and the sign has 4. For example, a request in row 2 has its card in rows 0 to 4. If its
-    /// response is in row 5, the sign takes rows 6 to 9. The next card starts in row 10, with its request in row 12.
+    /// No earlier arrow may cross the card. A large `=` or `≠` must also fit between this card and the previous card:
+    ///
+    /// ```text
+    ///    ┌──────┐
+    /// ───│ 25D8 │──▶   the previous request
+    ///    └──────┘
+    /// ◀─────────────   its response, which is the previous arrow
+    ///       ≠          `SIGN_ROWS` rows
+    ///    ┌──────┐      `earliest_card_top`
+    /// ───│ 77E0 │──▶   `earliest_request_row`
+    ///    └──────┘
+    /// ```
     fn make_room_for_card(&mut self) {
         let request_row = self.rows.len() - 1;
         let below_previous_arrow =

@@ -85,7 +85,7 @@ impl Stage<'_> {
 
         // The last card may end below the last event.
         let below_last_card = last.index + CARD_MARGIN + 1;
-        self.diagram.rows_until(end).max(below_last_card) <= self.in_view().len()
+        self.diagram.height_needed_at(end).max(below_last_card) <= self.in_view().len()
     }
 
     /// A card is centred on the arrow in row `index`, and covers `CARD_MARGIN` rows above and below it.

@@ -54,7 +54,7 @@ impl Stage<'_> {
         }
 
         Some(match (row.agent_entry(), message) {
-            (Some(AgentEntry::Call { call, .. }), _) => {
+            (Some(AgentEntry::CallHeading { call, .. }), _) => {
                 let (glyph, forms) = if !self.is_reworded(agent, call) {
                     (Glyph::More, ["model retries", "retries"])
                 } else if self.changes_only_free_text(agent, call) {
@@ -65,7 +65,7 @@ impl Stage<'_> {
                 self.side_with(label, glyph, StyleRole::Title, &forms)
             }
             // `sends new words`
-            (Some(AgentEntry::Wording(sent)), _) => self.sent_arguments_side(label, agent, sent),
+            (Some(AgentEntry::SentArguments(sent)), _) => self.sent_arguments_side(label, agent, sent),
             // An action of the harness, such as blocking a repeat
             (Some(AgentEntry::Step(step)), _) => {
                 self.side_with(label, Glyph::More, StyleRole::Other, step_words(step.what))

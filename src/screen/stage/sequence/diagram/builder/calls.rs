@@ -1,17 +1,28 @@
-//! Follows each of the model's tool calls until the harness has acted on it, and then adds its rows.
+//! Adds the rows for each of the model's tool calls, once the harness has acted on the call.
 //!
-//! The model writes a *call*, the harness makes an *attempt* to send it, and a *request* is the resulting message.
+//! The model writes a *call*. Usually the harness then makes an attempt to send it:
 //!
-//! With a pinned key, the harness may send a call, resend the saved one, or send nothing. The rows depend on which, so
-//! the call is *pending* until then. The trace lists the harness's actions as *steps*, beside its events:
+//! ```text
+//! model retries in other words     the call
+//! description: "Bill for March"
+//! harness sends it                 the attempt
+//! ```
 //!
-//! | Step or event | Result |
-//! |---|---|
-//! | `Called` | The call becomes pending. |
-//! | `AttemptStarted` | [`sent`] adds the call's rows, and the attempt's row follows. |
-//! | `Blocks`, `Waits` and the like | The call's rows are added, and a row such as `harness BLOCKS the repeat` follows. |
+//! With a pinned key, the harness may instead send nothing:
 //!
-//! A call's rows and the harness's row form one *exchange*: a group of rows with extra space above it.
+//! ```text
+//! model asks again                 the call
+//! harness BLOCKS the repeat        what the harness does instead
+//! ```
+//!
+//! Each of these groups of rows is an *exchange*, and has extra space above it.
+//!
+//! How a call is drawn depends on what the harness does next. So a new call gets no rows at first, and is *pending*.
+//! [`Builder::add_attempt`] draws a pending call that is sent, and [`Builder::add_step_without_request`] draws a
+//! pending call that is not sent.
+//!
+//! A *step* is an action of the harness, such as receiving a call or blocking it. A trace keeps its steps in a list of
+//! their own, apart from its events.
 
 mod sent;
 
@@ -43,11 +54,12 @@ pub(super) struct CallState {
 /// How much the diagram has to say about the call on which the harness acts.
 #[derive(Clone, Copy)]
 enum CallDisplay {
-    /// Its words explain the run, as those of a reworded retry do, so they are shown.
+    /// The call's words explain the run, as in a reworded retry, so they are shown. `previous` holds the arguments of
+    /// the call before this call.
     Quoted { call: ModelCall, previous: Option<ArgsId> },
-    /// Its words do not matter.
+    /// The call's words do not matter.
     Unquoted,
-    /// It is no longer pending. For example, it got its rows when the harness made it wait.
+    /// The call was drawn earlier, for example when it began to wait for an attempt in flight.
     AlreadyShown,
 }
 
@@ -60,7 +72,7 @@ impl Builder<'_> {
             && step.at <= until
         {
             self.next_step += 1;
-            // Rows are in time order, so first add any earlier attempt, key expiry or outage that still lacks one.
+            // Rows must be in time order. Any earlier attempt, key expiry or outage has to get its row first.
             self.add_attempts_started_before(step.at);
             self.add_service_changes(step.at);
             self.add_step(step);
@@ -86,15 +98,15 @@ impl Builder<'_> {
                     self.rows.set_activity(step.agent, Activity::Waiting { since: step.at });
                 }
             }
-            // If the stage draws a person's decision, those rows take the place of the blocked call's.
-            StepKind::Blocks if self.input.options.has_person => state.pending_args = None,
+            // A blocked call gets no rows in a run in which a person decides. The decision is drawn instead.
+            StepKind::Blocks if self.input.options.has_deciding_person => state.pending_args = None,
             StepKind::PersonDecides { found, .. } => self.add_person_decision(step, found),
             StepKind::Refuses(_) | StepKind::ReturnsStoredResult(_) | StepKind::Blocks => {
                 self.add_step_without_request(step);
             }
             StepKind::Stores(response, RecordState::Completed) => {
-                // If this attempt got no success, another agent's attempt has completed the record. No response
-                // shows that, so the step needs a row.
+                // A record is normally completed by a successful response, which already has a row. Without such a
+                // response, another agent has completed the record, and the step needs a row to show that.
                 let is_completed_by_other_agent = !matches!(response, Some(Response::Success { .. }));
                 if is_completed_by_other_agent {
                     self.add_step_without_request(step);
@@ -123,18 +135,20 @@ impl Builder<'_> {
         let attempt = self.call_states[agent.index()].attempt + 1;
 
         let call_entries: &[AgentEntry] = match self.take_pending_call(agent, attempt) {
-            // `model rewords`, in one of several narrow runs
-            CallDisplay::Quoted { call, previous } if is_side_by_side => &[AgentEntry::Call { call, previous }],
+            // `model rewords`, in runs that are drawn side by side
+            CallDisplay::Quoted { call, previous } if is_side_by_side => &[AgentEntry::CallHeading { call, previous }],
             // `model rewords it as "Bill for March"`, in a run that draws its saved record
             CallDisplay::Quoted { call, .. } if self.input.options.draws_record_box => {
                 &[AgentEntry::Record(RecordRow::Call(call))]
             }
             // `model retries in other words`, and below it `description: "Bill for March"`
-            CallDisplay::Quoted { call, previous } => &[AgentEntry::Call { call, previous }, AgentEntry::Wording(call)],
+            CallDisplay::Quoted { call, previous } => {
+                &[AgentEntry::CallHeading { call, previous }, AgentEntry::Wording(call)]
+            }
             // A crowded picture leaves the call out.
             CallDisplay::Unquoted if is_side_by_side || self.trace.agents().len() > 1 => &[],
             // `model asks again`
-            CallDisplay::Unquoted => &[AgentEntry::Asks { is_repeat: true }],
+            CallDisplay::Unquoted => &[AgentEntry::UnquotedCall { is_repeat: true }],
             CallDisplay::AlreadyShown => &[],
         };
         let entries = call_entries.iter().copied().chain([AgentEntry::Step(*step)]);
@@ -152,14 +166,17 @@ impl Builder<'_> {
 
         let rows_before = self.rows.count();
         let attempt_text = if let Some(args) = sent_args {
-            // Without a pinned key, there may be no `Called` step. The model wrote what was sent, so that becomes the
-            // pending call.
+            // A harness without a pinned key may record no `Called` step. Such a harness sends exactly what the model
+            // wrote, so the call can be recovered from the request.
             if self.trace.spec().key_of(agent).pin().is_none() {
                 state.pending_args.get_or_insert(args);
             }
             let is_record_new = std::mem::take(&mut state.has_saved_record);
             let call = self.take_pending_call(agent, number);
-            self.add_rows_above_attempt(call, Request { at, agent, key, args, is_record_new })
+            let request = Request { at, agent, key, args, is_record_new };
+            let layout = self.choose_call_layout(call, request);
+            self.add_rows_above_attempt(layout, request);
+            sent::attempt_text(self.trace, layout, request)
         } else {
             AttemptText::Numbered
         };
@@ -178,7 +195,8 @@ impl Builder<'_> {
         self.rows.set_activity(agent, Activity::Waiting { since: at });
     }
 
-    /// Makes the agent's pending call its latest one, and decides whether to quote it.
+    /// Takes the agent's pending call, and decides whether to quote it. The call's arguments are remembered, so that
+    /// the next call can be compared with them.
     fn take_pending_call(&mut self, agent: AgentId, attempt: u32) -> CallDisplay {
         let state = &mut self.call_states[agent.index()];
         let Some(args) = state.pending_args.take() else { return CallDisplay::AlreadyShown };

@@ -39,7 +39,7 @@ pub(super) struct Rows<'a> {
     activities: AgentActivities,
     /// The message that is crossing in the last row. If a row is added before it arrives, it gets a lane.
     crossing_last_row: Option<MessageId>,
-    /// Quick messages that the agent did not send. They get their row when they arrive.
+    /// Quick messages to the agent, and quick copies of requests. They get their row when they arrive.
     awaiting_row: BTreeSet<MessageId>,
     /// The index of the lane of each message that is in one.
     open_lanes: BTreeMap<MessageId, usize>,
@@ -119,8 +119,8 @@ impl<'a> Rows<'a> {
 
     /// Adds an entry to the row in which `cause` has just arrived, or else to a new row.
     pub(super) fn push_ledger(&mut self, cell: Cell<LedgerEntry>, cause: Option<MessageId>) {
-        let is_prompt = cell.at.since(self.latest_time) <= self.quick_travel_max;
-        let has_just_arrived = cause.is_some() && cause == self.last_arrival() && is_prompt;
+        let follows_closely = cell.at.since(self.latest_time) <= self.quick_travel_max;
+        let has_just_arrived = cause.is_some() && cause == self.last_arrival() && follows_closely;
         match self.diagram.rows.last_mut() {
             Some(row) if has_just_arrived && row.ledger.is_none() => {
                 row.ledger = Some(cell);
@@ -195,12 +195,13 @@ impl<'a> Rows<'a> {
         // The limit counts twice: once for the original's trip, and once for the time between the two arrivals.
         let arrives_soon = travel <= self.quick_travel_max + self.quick_travel_max;
 
-        // A copy can branch off the original's arrow if that arrow is in the last row. Side by side, every such copy
-        // does. In a single run, only a late copy of a quick request does.
+        // A copy's lane can branch off the original's arrow if that arrow is in the last row.
         let branches_off_original = if self.is_side_by_side {
+            // Side by side, even a quick request takes a lane, so the speed of the copy does not matter.
             let row_at_departure = self.diagram.rows.last().filter(|row| row.at == copy.sent_at);
             row_at_departure.and_then(|row| self.diagram.message_in(row)) == Some(original)
         } else {
+            // In a single run, a copy that arrives soon needs no lane.
             !arrives_soon && self.crossing_last_row == Some(original)
         };
 

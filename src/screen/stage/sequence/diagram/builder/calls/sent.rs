@@ -3,22 +3,8 @@
 //! The stage usually draws an attempt as one row, `attempt 2`. But suppose that the model writes "March invoice", and
 //! rewords its retry as "Bill for March". Those words explain the run, so each call is *quoted*.
 //!
-//! The caller has decided whether a call deserves a quote ([`CallDisplay`]). This file picks a [`CallLayout`], adds
-//! its rows, and picks the matching [`AttemptText`] for the attempt's own row, marked `>`. Three layouts can quote:
-//!
-//! ```text
-//!   UsualQuote                        BoxedRecord                        SideBySideQuote
-//!
-//!   model writes a call with          model writes "March invoice"
-//!   description: "March invoice"      ┏━ harness saves ━━ key 25D8 ┓
-//!                                     ┃ acme  $49  "March invoice" ┃
-//!                                     ┗━ under invoice-7 ━━━━━━━━━━┛
-//! > harness sends it                  harness then sends it              key a02f
-//!
-//!   model retries in other words      model "Bill for March" ignored     model rewords
-//!   description: "Bill for March"                                        sends new words
-//! > harness sends it                  harness resends the saved call     key 77e0
-//! ```
+//! The caller has decided whether a call deserves a quote ([`CallDisplay`]). This file picks a [`CallLayout`], adds the
+//! layout's rows, and picks the matching [`AttemptText`] for the attempt's own row.
 //!
 //! A call and its attempt form one *exchange*: a group of rows with extra space above it.
 
@@ -48,36 +34,61 @@ impl Request {
     }
 }
 
-/// The rows above an attempt. `previous` are the arguments of the call before this one.
+/// The rows above an attempt. `previous` holds the arguments of the model's previous call.
 #[derive(Clone, Copy)]
-enum CallLayout {
+pub(super) enum CallLayout {
     /// The attempt's row stands alone.
     None,
     /// The model asks for an effect, without a quote: `model wants a charge`.
     Asks,
-    /// What the model does, with its words below.
+    /// What the model does, with its words below:
+    ///
+    /// ```text
+    /// model retries in other words
+    /// description: "Bill for March"
+    /// harness sends it                 <- the attempt's row
+    /// ```
     UsualQuote { call: ModelCall, previous: Option<ArgsId> },
-    /// The attempt sends a record that is drawn as a box, either here or at an earlier attempt.
+    /// For a run that draws the record of a pinned key as a box. The first call saves the record:
+    ///
+    /// ```text
+    /// model writes "March invoice"
+    /// ┏━ harness saves ━━ key 25D8 ┓
+    /// ┃ acme  $49  "March invoice" ┃
+    /// ┗━ under invoice-7 ━━━━━━━━━━┛
+    /// harness then sends it            <- the attempt's row
+    /// ```
+    ///
+    /// A retry does not repeat the box:
+    ///
+    /// ```text
+    /// model "Bill for March" ignored
+    /// harness resends the saved call   <- the attempt's row
+    /// ```
     BoxedRecord { quote: Option<ModelCall> },
-    /// Two short rows, for one of several narrow runs.
+    /// Two short rows, for runs that are drawn side by side:
+    ///
+    /// ```text
+    /// model rewords
+    /// sends new words
+    /// key 77e0                         <- the attempt's row
+    /// ```
     SideBySideQuote { call: ModelCall, previous: Option<ArgsId> },
 }
 
 impl Builder<'_> {
-    /// Returns the text for the attempt's own row, which the caller adds.
-    pub(super) fn add_rows_above_attempt(&mut self, display: CallDisplay, request: Request) -> AttemptText {
-        let layout = self.choose_layout(display, request);
+    /// Adds the rows of `layout`. The caller then adds the attempt's own row.
+    pub(super) fn add_rows_above_attempt(&mut self, layout: CallLayout, request: Request) {
         match layout {
             CallLayout::None => {}
-            CallLayout::Asks => self.rows.start_exchange(request.cell(AgentEntry::Asks { is_repeat: false })),
+            CallLayout::Asks => self.rows.start_exchange(request.cell(AgentEntry::UnquotedCall { is_repeat: false })),
             CallLayout::UsualQuote { call, previous } => self.add_usual_quote(call, previous, request),
             CallLayout::BoxedRecord { quote } => self.add_quote_and_box(quote, request),
             CallLayout::SideBySideQuote { call, previous } => self.add_side_by_side_quote(call, previous, request),
         }
-        attempt_text(self.trace, layout, request)
     }
 
-    fn choose_layout(&self, display: CallDisplay, request: Request) -> CallLayout {
+    pub(super) fn choose_call_layout(&self, display: CallDisplay, request: Request) -> CallLayout {
         if self.input.is_side_by_side {
             return self.choose_side_by_side_layout(display, request.agent);
         }
@@ -111,8 +122,10 @@ impl Builder<'_> {
         }
     }
 
-    /// A harness that sends only once blocks the model's second call. The stage then says "asks again", which makes
-    /// sense only if the call that created the record had a row too:
+    /// Whether an unquoted first call gets the row `model wants a charge`.
+    ///
+    /// If the service does not support keys, the harness sends only once, and blocks the model's second call. The stage
+    /// shows the second call as `model asks again`. The word "again" makes sense only if the first call has a row too:
     ///
     /// ```text
     /// model wants a charge        <- this row
@@ -122,13 +135,13 @@ impl Builder<'_> {
     /// ```
     fn needs_asks_row(&self, request: Request) -> bool {
         let sends_once = self.trace.spec().key_of(request.agent).pin().is_some_and(Pin::sends_once);
-        // A run with several agents or a person leaves out `model asks again`.
-        let shows_second_call = self.trace.agents().len() == 1 && !self.input.options.has_person;
+        // `model asks again` is not drawn if there are several agents, or if a person decides unknown outcomes.
+        let shows_second_call = self.trace.agents().len() == 1 && !self.input.options.has_deciding_person;
         request.is_record_new && sends_once && shows_second_call
     }
 
     fn add_usual_quote(&mut self, call: ModelCall, previous: Option<ArgsId>, request: Request) {
-        self.rows.start_exchange(request.cell(AgentEntry::Call { call, previous }));
+        self.rows.start_exchange(request.cell(AgentEntry::CallHeading { call, previous }));
 
         let is_real_client = self.trace.observed().is_some();
         if is_real_client {
@@ -147,12 +160,10 @@ impl Builder<'_> {
         }
     }
 
-    /// A narrow run draws a `Wording` entry as a summary of what was sent: `sends new words` or `resends old words`. So
-    /// that entry gets the request's arguments instead of the call's.
     fn add_side_by_side_quote(&mut self, call: ModelCall, previous: Option<ArgsId>, request: Request) {
-        self.rows.start_exchange(request.cell(AgentEntry::Call { call, previous }));
+        self.rows.start_exchange(request.cell(AgentEntry::CallHeading { call, previous }));
         let as_sent = ModelCall { args: request.args, ..call };
-        self.rows.continue_exchange(request.cell(AgentEntry::Wording(as_sent)));
+        self.rows.continue_exchange(request.cell(AgentEntry::SentArguments(as_sent)));
     }
 
     /// The box appears only when the harness saves the record. So a resend without a quote adds no rows here, and has
@@ -166,7 +177,7 @@ impl Builder<'_> {
     }
 }
 
-fn attempt_text(trace: &Trace, layout: CallLayout, request: Request) -> AttemptText {
+pub(super) fn attempt_text(trace: &Trace, layout: CallLayout, request: Request) -> AttemptText {
     let is_new = request.is_record_new;
     match layout {
         CallLayout::BoxedRecord { .. } => AttemptText::SendsBoxedRecord { args: request.args, is_new },
@@ -178,7 +189,8 @@ fn attempt_text(trace: &Trace, layout: CallLayout, request: Request) -> AttemptT
     }
 }
 
-/// Whether an agent's record can affect the run. A network fault alone, such as a lost response, is not enough.
+/// Whether the saved record helps to explain the run, as it does after a restart or a rewording. If the only trouble is
+/// a network fault, such as a lost response, the key alone explains the run.
 fn record_matters(trace: &Trace, agent: AgentId) -> bool {
     let Some(pin) = trace.spec().key_of(agent).pin() else { return false };
     let strategy = trace.strategy_of(agent);
