@@ -104,7 +104,7 @@ impl Arguments {
     }
 
     fn from_value(value: &Value) -> Self {
-        let normalized = spelling::normalized_json(value);
+        let normalized = spelling::normalized_if_changed(value);
         Self {
             fingerprints: Some(payload::fingerprints(normalized.as_ref().unwrap_or(value))),
             shown_json: StoredJson::new(value),
@@ -150,7 +150,7 @@ impl Arguments {
     /// Changes what is compared, but not what is shown. For a shell command, `identity` omits options such as
     /// `--timeout`.
     pub(crate) fn identified_by(self, tool_or_route: &str, identity: &Value) -> Self {
-        let normalized = spelling::normalized_json(identity);
+        let normalized = spelling::normalized_if_changed(identity);
         let identity = normalized.as_ref().unwrap_or(identity);
         Self {
             fingerprints: Some(payload::fingerprints(identity)),

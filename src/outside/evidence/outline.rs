@@ -43,7 +43,7 @@ impl Outline {
     pub(super) fn of(route: &str, payload: &Value, now_unix_s: Option<u64>) -> Self {
         let (path, query) = route.split_once('?').unwrap_or((route, ""));
         let mut hashers = Hashers { now_unix_s, ..Hashers::default() };
-        path.hash(&mut hashers.other_values);
+        path.hash(&mut hashers.non_uuids);
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
             hashers.add_field(&name, &value.into());
         }
@@ -51,8 +51,8 @@ impl Outline {
 
         let method = path.split(' ').next();
         let last_segment = path.rsplit('/').next();
-        let without_uuids = Fingerprint::of(hashers.other_values.finish());
-        let without_run_ids = Fingerprint::of((without_uuids, hashers.other_uuids.finish()));
+        let without_uuids = Fingerprint::of(hashers.non_uuids.finish());
+        let without_run_ids = Fingerprint::of((without_uuids, hashers.entity_uuids.finish()));
         Self {
             content: Fingerprint::of((without_run_ids, hashers.run_ids.finish())),
             without_run_ids,
@@ -74,9 +74,9 @@ pub(super) fn shape(value: &Value) -> Option<Fingerprint> {
 #[derive(Default)]
 struct Hashers {
     /// The UUIDs that name an order, a customer or the like.
-    other_uuids: DefaultHasher,
+    entity_uuids: DefaultHasher,
     run_ids: DefaultHasher,
-    other_values: DefaultHasher,
+    non_uuids: DefaultHasher,
     longest_array_len: usize,
     now_unix_s: Option<u64>,
 }
@@ -87,7 +87,7 @@ impl Hashers {
         // means a different payer.
         let is_ignored = matches!(fields::role(name), Role::Key | Role::Volatile) && !fields::is_card_token(name);
         if !is_ignored {
-            name.hash(&mut self.other_values);
+            name.hash(&mut self.non_uuids);
             self.add(name, value);
         }
     }
@@ -111,11 +111,11 @@ impl Hashers {
             return;
         }
         if !is_uuid_or_ulid(scalar) {
-            scalar.hash(&mut self.other_values);
+            scalar.hash(&mut self.non_uuids);
         } else if names_job_execution(name) {
             scalar.hash(&mut self.run_ids);
         } else {
-            scalar.hash(&mut self.other_uuids);
+            scalar.hash(&mut self.entity_uuids);
         }
     }
 }

@@ -203,7 +203,8 @@ pub fn find_field(payload: &Value, name: &str) -> Option<String> {
             return Some(field);
         }
         // `find_outermost` already looks inside lists for the first step.
-        later_steps.iter().copied().try_fold(field_or_item(value, first_step)?, field_through_lists)
+        let first_field = field_or_item(value, first_step)?;
+        later_steps.iter().copied().try_fold(first_field, field_through_lists)
     });
     field.map(unquoted_text)
 }

@@ -34,13 +34,14 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// The policy of the lab and the probe: any error but a rejection may have had an effect. A `Reading` classifies a
-    /// response: `kind` is its class, and `rule` the reason.
+    /// Converts the reader's classification of a response. `reading.kind` is the broad class, and `reading.rule` is
+    /// what the reader recognised. An error counts as a possible effect unless it is a clear rejection.
     pub(crate) const fn of(reading: Reading) -> Self {
         match (reading.kind, reading.rule) {
             (_, Rule::InputRequired) => Self::Interim,
             (_, Rule::Unreadable) => Self::Unreadable,
-            // If the key is in use, any effect belongs to the other request with that key, and is counted there.
+            // `KeyInUse` means that another request with the same idempotency key is running. Any effect is counted for
+            // that other request.
             (Kind::Rejection, _) | (_, Rule::KeyInUse) => Self::Rejected,
             (Kind::Success, _) => Self::Success,
             (Kind::Pending, _) => Self::Accepted,
@@ -59,6 +60,13 @@ impl Outcome {
 }
 
 /// A response, reduced to its outcome and fingerprints of the object that it describes.
+///
+/// | To ask whether two responses | Use |
+/// |---|---|
+/// | Have the same id or `Location` | `same_object` |
+/// | Have the same body | `same_body` |
+/// | Have the same body, apart from numbers | `same_wording` |
+/// | Describe two objects, even if they have no ids | `is_distinct_from` |
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Response {
     pub outcome: Outcome,
@@ -72,8 +80,7 @@ pub struct Response {
     /// Whether each success without an idempotency key is a new effect, even if the results are identical. The lab's
     /// ledger uses this, and [`estimate`] does not.
     pub(super) each_success_is_effect: bool,
-    /// Whether it seems to say that the key is in use, as status 409 does. Its outcome is then `Rejected`, which is
-    /// only right if another request may really hold that key.
+    /// Whether the response seems to say that another request is using its idempotency key, as status 409 does.
     pub(super) claims_key_in_use: bool,
     /// Whether the connection ended within the body.
     pub(crate) is_broken: bool,
@@ -255,24 +262,30 @@ pub fn object_id(body: &Value) -> Option<String> {
     outermost_id_except(body, &[])
 }
 
-/// Identifies the returned object. `{"authorId": 1, "channelId": 2, "messageId": 3}` probably describes a message, but
-/// the new object may also be the author or the channel. So the id of a person or a container counts together with the
-/// next id.
+/// A hash that tells one returned object from another.
+///
+/// A body can have several ids, and does not say which of them belongs to the new object. For example, `{"authorId": 1,
+/// "channelId": 2, "messageId": 3}` probably describes a new message, but it could describe a new author or channel. So
+/// three candidates are hashed together, and a change in any of them means another object:
+///
+/// 1. the first id (`authorId`);
+/// 2. the first id that is not a person's (`channelId`);
+/// 3. the first id that is neither a person's nor a container's (`messageId`).
 fn id_fingerprint(body: &Value) -> Option<Fingerprint> {
     const PEOPLE: &str = "actor agent assignee author buyer by client creator member merchant owner payee payer \
         recipient seller sender";
     const CONTAINERS: &str = "app board calendar cart category channel chat company conversation folder group guild \
         list org organization parent project repo repository room shop store team thread workspace";
-    // These may change although the object is the same.
+    // An id such as `workerId` may change while the object stays the same, so candidates 2 and 3 skip it too.
     const ATTEMPTS: &str = "attempt call execution invocation response run session worker";
 
     let first = object_id(body)?;
-    let after_people = outermost_id_except(body, &[ATTEMPTS, PEOPLE]);
-    let after_containers = outermost_id_except(body, &[ATTEMPTS, PEOPLE, CONTAINERS]);
+    let first_except_people = outermost_id_except(body, &[ATTEMPTS, PEOPLE]);
+    let first_except_people_and_containers = outermost_id_except(body, &[ATTEMPTS, PEOPLE, CONTAINERS]);
     Some(Fingerprint::of((
         &first,
-        after_people.as_ref().unwrap_or(&first),
-        after_containers.as_ref().unwrap_or(&first),
+        first_except_people.as_ref().unwrap_or(&first),
+        first_except_people_and_containers.as_ref().unwrap_or(&first),
     )))
 }
 
@@ -300,7 +313,7 @@ pub(super) fn is_object_id_field(name: &str) -> bool {
         return false;
     }
 
-    // An id need not be a word of its own, as in `orderuid`, so the few English words in "uid" are listed.
+    // The ending "uid" is meant for names such as `orderuid`. Exclude the English words that also end in "uid".
     let name = name.to_lowercase();
     let is_ordinary_word = ["fluid", "quid", "druid"].iter().any(|word| name.ends_with(word));
     !is_ordinary_word && !other_subjects.iter().any(|prefix| name.starts_with(prefix))
@@ -362,12 +375,15 @@ mod tests {
 
     #[test]
     fn the_id_of_a_related_object_hides_no_effect() {
+        // Each body is returned twice, with 1 and then 2 in place of `@`. `id_fingerprint` looks past the id of an
+        // author, so a new `commentId` proves a second effect even though `authorId` is the same.
         for (body, effects) in [
             (r#"{"authorId": 7, "commentId": @}"#, 2),
             (r#"{"authorId": 7, "comment": {"id": @}}"#, 2),
             (r#"{"author_id": 7, "channel_id": 7, "message_id": @}"#, 2),
             (r#"{"ownerId": 7, "projectId": @}"#, 2),
             (r#"{"authorId": @, "publisherId": 7}"#, 2),
+            // A new id for the response or the worker does not show a new object.
             (r#"{"authorId": 7, "responseId": @}"#, 1),
             (r#"{"orderId": 7, "workerId": @}"#, 1),
         ] {

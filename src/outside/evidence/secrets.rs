@@ -1,8 +1,8 @@
 //! Masks the credentials in what the lab, the probe, an import and `guard list` show and save.
 //!
-//! A secret is whatever grants access by itself. This is best effort: it is recognised by the name before it, by its
-//! place in a URL or a command, or by its prefix. The probe writes its own requests, so it also declares the
-//! credentials in them.
+//! A secret is whatever grants access by itself. A secret is recognised by the name before it, by its place in a URL or
+//! a command, or by its prefix, so some secrets may be missed. The probe also knows the credentials from its own
+//! options, and passes them in as *declared* secrets.
 //!
 //! A [`Masker`] reads its input twice. The first [`Pass`] collects the secrets, and the second replaces them, also
 //! where nothing marks them. An unmarked occurrence is an *echo*. In `{"hint": "it is hunter22", "password":
@@ -36,8 +36,8 @@ pub(crate) struct Masker {
     declared: Option<DeclaredSecrets>,
     /// The secrets of the earlier inputs of [`Masker::mask_and_remember`].
     remembered: KnownSecrets,
-    /// How many secrets had been remembered at the first input with each idempotency key. A retry uses only those, so
-    /// that it is masked like its first attempt.
+    /// For each idempotency key, the length of `remembered` when the key was first seen. [`Masker::mask_and_remember`]
+    /// explains why.
     remembered_count_by_key: HashMap<Fingerprint, usize>,
 }
 
@@ -59,8 +59,13 @@ pub(crate) fn is_redacted(text: &str) -> bool {
 impl Masker {
     /// A masker for a short excerpt, in which masking too much costs little.
     ///
-    /// It also masks the declared secrets wherever they are, every field with a word such as `auth` anywhere in its
-    /// name, and values that look like placeholders. Each excerpt is masked by itself, so the masks have no numbers.
+    /// Besides the usual secrets, it masks:
+    ///
+    /// - the declared secrets, wherever they occur;
+    /// - every field with a word such as `auth` anywhere in its name;
+    /// - the whole value of a secret field, even if it looks as harmless as `$TOKEN`.
+    ///
+    /// Each excerpt is masked by itself, so the masks have no numbers.
     pub(crate) fn strict(declared: DeclaredSecrets) -> Self {
         Self { declared: Some(declared), ..Self::default() }
     }

@@ -23,7 +23,7 @@ pub(crate) fn normalize_in_place(text: &mut String) {
 }
 
 /// The value with every name and string normalized. `None` if that changes nothing.
-pub(crate) fn normalized_json(value: &Value) -> Option<Value> {
+pub(crate) fn normalized_if_changed(value: &Value) -> Option<Value> {
     (!is_normalized_json(value)).then(|| normalize_json(value))
 }
 

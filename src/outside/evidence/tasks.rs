@@ -1,14 +1,21 @@
 //! Groups calls into tasks, with a constant number of hash lookups per call.
 //!
 //! A call is one attempt at a task. Its *route* is its method and path, such as `PUT /orders/7`, and its *endpoint* is
-//! the route without ids: `PUT /orders/ID`. It joins an earlier task of the same caller by the first rule that applies:
+//! the route without ids: `PUT /orders/ID`. Its payload is compared in three forms:
+//!
+//! | Form | Leaves out | Example |
+//! |---|---|---|
+//! | *Exact* | | `{"amount": 20, "note": "March", "timestamp": 17}` |
+//! | *Stable* | Volatile fields, which change with each attempt | `{"amount": 20, "note": "March"}` |
+//! | *Essential* | Free text as well | `{"amount": 20}` |
+//!
+//! A call joins an earlier task of the same caller by the first rule that applies:
 //!
 //! 1. Both have the same *name*: the value of the field that the user chose with `--key`, or the customer in the mock
 //!    payment API. Their routes may differ only in ids.
-//! 2. The idempotency key is the same, and so is the *stable* payload, which omits volatile fields such as `timestamp`.
-//! 3. The *exact* payload is the same, whatever the key.
-//! 4. The client has had no success yet. The key is the same, and so is the *essential* payload, which also omits free
-//!    text such as a `note`.
+//! 2. The idempotency key is the same, and so is the stable payload.
+//! 3. The exact payload is the same, whatever the key.
+//! 4. The client has had no success yet. The key is the same, and so is the essential payload.
 //!
 //! Rules 2 to 4 apply only to calls without a name, on the same route.
 //!
@@ -102,8 +109,8 @@ pub(super) struct Call {
 pub(super) struct Tasks {
     pub all: Vec<Task>,
     pub calls: Vec<Call>,
-    /// Whether the grouping rests on inference. It is certain only if each call has a name from the user, or else its
-    /// task's key and payload.
+    /// Whether any call was grouped by inference. A call's task is certain only if the call has a name from `--key`, or
+    /// has the same key and payload as the task's first call.
     pub is_inferred: bool,
     /// Whether the user has said that there are several tasks. They may then be identical, or for one customer, so only
     /// a key, a name from `--key` or a failure joins calls.

@@ -133,8 +133,10 @@ impl Body for OutgoingBody {
                 return Poll::Ready(self.failure.take().map(|(error, _)| Err(error)));
             }
             match ready!(Pin::new(&mut self.body).poll_frame(context)) {
+                // The next iteration waits for the flush, and then returns the error.
                 Some(Err(error)) => self.fail_after_next_flush(error),
-                // Send the first half of this frame, and then close the connection.
+                // Send the first half of this frame, and then close the connection. If there is no data to send, as at
+                // the end of the body, the next iteration goes straight to waiting for the flush.
                 frame if self.breaker.is_tripped() => {
                     self.fail_after_next_flush(early_close());
                     if let Some(data) = frame.and_then(|frame| frame.ok()?.into_data().ok()) {

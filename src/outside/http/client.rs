@@ -89,8 +89,7 @@ pub struct Client {
     tls: Option<Arc<ClientConfig>>,
 }
 
-/// A private copy of `http::BoxError`. Rustdoc expands a private alias, so the documented signature of `send_on` shows
-/// the full type, as it did when it was released.
+/// A private copy of `http::BoxError`, so that the documented signature of `send_on` stays as it was released.
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 impl Client {

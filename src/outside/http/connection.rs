@@ -1,5 +1,5 @@
 //! A client's connection, with two things that hyper's server lacks: interim responses, and telling a half-close from a
-//! disconnect. It can also wait for a [`Flush`], for the injected fault that breaks off a body halfway.
+//! disconnect.
 //!
 //! An *interim* response has a 1xx status. In a *half-close*, a client shuts down its sending side after the request,
 //! and still waits for the response.
@@ -27,7 +27,7 @@ use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 
-/// A half-close follows its request at once. A later end of file is a client that has timed out.
+/// A half-close follows its request at once. A later end of file means that the client has timed out.
 const HALF_CLOSE_WINDOW: Duration = Duration::from_millis(100);
 /// How long a half-closed client may wait. Nothing shows when it gives up.
 const HALF_CLOSE_TIMEOUT: Duration = Duration::from_secs(120);
@@ -59,8 +59,10 @@ struct Socket {
     unsent: Vec<u8>,
 }
 
-/// The number of a flush to wait for. hyper discards its buffer if a response body fails, so a body that breaks off
-/// holds back its error until the next flush.
+/// The number of a flush to wait for.
+///
+/// The lab can break off a response body halfway. The first half must reach the client, but hyper discards its buffer
+/// as soon as a body returns an error. So the body waits for the next flush before it returns its error.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Flush(u64);
 
@@ -119,6 +121,7 @@ impl Connection {
 
     /// Runs `http`, which is hyper's side of the connection. If the client disconnects first, returns `None`.
     pub(crate) async fn drive<F: Future + Unpin>(&self, mut http: F) -> Option<F::Output> {
+        // Serve until the end of file.
         tokio::select! {
             biased;
             output = &mut http => return Some(output),
@@ -133,6 +136,8 @@ impl Connection {
         if !client_may_be_waiting {
             return None;
         }
+
+        // The client may have half-closed. Keep serving until a reset shows that it has gone.
         tokio::select! {
             biased;
             output = http => Some(output),
@@ -214,10 +219,11 @@ impl Socket {
     fn probe_for_half_close(&mut self) -> bool {
         let closely_follows_request = self.pending_since.is_some_and(|since| since.elapsed() < HALF_CLOSE_WINDOW);
         let should_probe = closely_follows_request && self.is_flushed;
-        self.has_sent_first_byte = should_probe;
         if !should_probe {
+            self.has_sent_first_byte = false;
             return false;
         }
+        self.has_sent_first_byte = true;
         self.send_ahead(RESPONSE_FIRST_BYTE)
     }
 

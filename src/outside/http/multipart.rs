@@ -16,8 +16,7 @@ use hyper::header::{CONTENT_TYPE, HeaderMap};
 use mailparse::{MailHeaderMap as _, parse_content_disposition, parse_content_type, parse_headers};
 use memchr::memmem;
 
-/// The parameters of a header longer than this are not read, because the parser's time grows with the square of their
-/// number.
+/// If a header is longer than this, its parameters are not parsed. Parsing is quadratic in the number of parameters.
 const HEADER_BYTES_MAX: usize = 4 * 1024;
 
 pub(crate) struct Multipart<'a> {

@@ -13,6 +13,7 @@ pub(crate) fn resolve(base_path: &str, reference: &str) -> String {
     };
 
     let mut segments = Vec::new();
+    // Skip the empty segment before the leading slash.
     for segment in merged.split('/').skip(1) {
         match segment {
             "." => {}

@@ -45,7 +45,8 @@ impl Event {
         matches!(self.name.as_str(), "" | "message")
     }
 
-    /// The event's bytes, for use as the last event of a stream. Completes a final CRLF whose LF had not arrived yet.
+    /// The event's bytes, for use as the last event of a stream. If the LF of the final CRLF has not arrived yet, it is
+    /// added, because some clients wait for it.
     pub(crate) fn into_final_bytes(mut self) -> Bytes {
         // The end of the last line, and half of the blank line after it.
         if self.raw.ends_with(b"\r\n\r") {

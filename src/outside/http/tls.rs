@@ -31,6 +31,7 @@ pub(super) enum CaFileError {
 impl fmt::Display for CaFileError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            // For example, "ca.pem: there is no such file" or "ca.pem: permission denied: cannot read it".
             Self::Unreadable { file, source } => write!(f, "{file}: {}", reason(source, "file", "read it")),
             Self::NoCertificate { file } => {
                 write!(f, "{file}: found no valid certificate; expected PEM, starting with -----BEGIN CERTIFICATE-----")

@@ -1,6 +1,6 @@
 //! The client side of MCP, for the probe, the lab's count and the guard.
 //!
-//! A [`Session`] builds requests and does no I/O, so a proxy can slip them into its own client's connection.
+//! A [`Session`] builds requests and does no I/O, so a proxy can send them over the connection that it relays.
 //! [`initialize`] and [`list_tools`] run whole exchanges over any [`Channel`].
 //!
 //! MCP names its revisions by date. Up to 2025-11-25, a session starts with a *handshake*, the `initialize` request.
@@ -149,7 +149,7 @@ pub(crate) fn next_cursor(response: &Message) -> Option<&str> {
     response.json["result"]["nextCursor"].as_str()
 }
 
-/// Opens a session, asking for revision `version`. A server that refuses the handshake gets a stateless one.
+/// Opens a session, asking for revision `version`. If the server refuses the handshake, the session is stateless.
 pub(crate) async fn initialize<C: Channel>(channel: &mut C, version: &str) -> Result<Session, C::Error> {
     let client = json!({ "name": "retryscope", "version": env!("CARGO_PKG_VERSION") });
     let params = json!({ "protocolVersion": version, "capabilities": {}, "clientInfo": client });

@@ -1,4 +1,4 @@
-//! Reads another program's messages leniently, keeping their text so that a proxy can forward them unchanged.
+//! Reads another program's MCP messages leniently, keeping their text so that a proxy can forward them unchanged.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::evidence::payload;
 
 const BYTE_ORDER_MARK: char = '\u{feff}';
 const TOOL_CALL: &str = "tools/call";
-/// The method names and prefixes that clients send, in any revision.
+/// The method names and prefixes that clients send, in any revision of MCP.
 const METHODS: [&str; 3] = ["initialize", "ping", "server/discover"];
 const METHOD_PREFIXES: [&str; 7] =
     ["completion/", "logging/", "notifications/", "prompts/", "resources/", "subscriptions/", "tools/"];
@@ -146,7 +146,8 @@ fn parse_leniently(text: &str) -> Value {
         return json;
     }
 
-    // Each field is parsed on its own, so that deep nesting in the result does not hide the id.
+    // `serde_json` rejects deeply nested JSON. As a last resort, parse each field on its own, so that the id can be
+    // read even if the result is too deep.
     let Some(fields) = raw_fields(text) else { return Value::Null };
     fields.into_iter().map(|(name, raw)| (name, parse_json(raw.get()).unwrap_or(Value::Null))).collect()
 }

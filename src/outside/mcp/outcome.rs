@@ -32,7 +32,8 @@ pub(crate) fn classify_http_response(
     headers: &HeaderMap,
     message: Option<&Message>,
 ) -> evidence::Response {
-    // The body `{}` says nothing, so this judges by the status and the headers alone.
+    // Judge by the status and the headers alone, by passing the neutral body `{}`. `None` would mean that the body was
+    // unreadable.
     let mut by_http = evidence::Response::http(status.as_u16(), header_pairs(headers), Some(b"{}"));
     if !status.is_success() {
         // MCP 2026-07-28 sends "invalid params" under status 400, even if the tool has run.

@@ -22,7 +22,7 @@ pub(super) fn add_claim(report: &mut Outline, claim: &str, relied_on: &[Assumpti
     }
     let heading = format!("{claim}, if all of these hold:");
     let items = relied_on.iter().map(|assumption| format!("  {}", assumption.sentence()));
-    report.lines(std::iter::once(heading).chain(items)).or_after_cut(Cut::Lists, [sentence]);
+    report.lines(std::iter::once(heading).chain(items)).when_shortened(Cut::Lists, [sentence]);
 }
 
 /// Adds the assumptions that have failed. The full report has the run that breaks each.
@@ -31,7 +31,7 @@ pub(super) fn add_failed(report: &mut Outline, assumptions: &Assumptions) {
         let harm = failure.spec().settings().task.effect().substitute_nouns(harm_of(failure));
         format!("It wrongly assumes that {}.\n  If {}, it can {harm}.", assumption.clause, failure.describe())
     });
-    report.lines(with_witnesses).or_after_cut(Cut::Details, assumptions.describe_failed());
+    report.lines(with_witnesses).when_shortened(Cut::Details, assumptions.describe_failed());
 }
 
 /// The field `assumptions`, which begins with the failed ones.
@@ -45,6 +45,7 @@ pub(super) fn json(assumptions: &Assumptions) -> Value {
 fn assumption_json(assumption: &Assumption, failure: Option<&Failure>) -> Value {
     let witness = match failure {
         Some(failure) => json!(failure.spec()),
+        // An assumption that has not failed can still have a witness, which shows what would break the policy.
         None => json!(assumption.breaking_run()),
     };
     json!({

@@ -206,6 +206,8 @@ fn may_need_fix(checked: &CheckResult) -> bool {
     !checked.passed() && !expects_harm && checked.run.unknown_verdict_reason().is_none()
 }
 
+/// Explains why a simulated run went wrong, and how to fix it:
+///
 /// ```text
 /// Cause: …                      the setting to blame (the culprit), if there is one
 /// It wrongly assumes that …
@@ -232,6 +234,7 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
     remarks.extend(needed_expectation(&changes, run));
     let client_fix = fix::add_changes(report, &changes, remarks);
     if client_fix == ClientFix::Needed {
+        // The footer tells the user what `--details` would add.
         let shown_only_with_details = "the material arguments, and a remedy for MCP clients";
         fix::add_footer(report, client_fix, shown_only_with_details);
     }

@@ -3,6 +3,8 @@
 //! A *moment* is a time at which something happens, and gets one line. The *proof* is the one or two events that show
 //! the harm. If a run has too many moments, those of the least [`Importance`] are left out.
 //!
+//! In this example, the right-hand column gives the importance of each line, and is not printed:
+//!
 //! ```text
 //! 00:00  Attempt 1 starts with no idempotency key and a 30 s timeout.       the start
 //! 00:02  The service charges acme $49.00 for request 1: ch_1. …             Proof
@@ -62,8 +64,8 @@ pub(super) fn add_run(report: &mut Outline, run: &Trace, harm: OutcomeKind) {
     let harm_alone = proof.last().map(|event| format!("  {}  {}", event.at, screen_sentence(run, event)));
     report
         .lines(timeline(run, &proof, MOMENTS_MAX))
-        .or_after_cut(Cut::MinorTimelineLines, timeline(run, &proof, MOMENTS_MIN))
-        .or_after_cut(Cut::Timeline, harm_alone);
+        .when_shortened(Cut::MinorTimelineLines, timeline(run, &proof, MOMENTS_MIN))
+        .when_shortened(Cut::Timeline, harm_alone);
 }
 
 /// At most two events that prove the outcome. The last is the one that does the harm.
@@ -162,8 +164,6 @@ fn human_decisions(run: &Trace) -> impl Iterator<Item = &steps::HarnessStep> {
 /// The text of the line for the moment `at`.
 fn narration(run: &Trace, proof: &[&Event], at: Time) -> String {
     let decision = human_decisions(run).find(|step| step.at == at).and_then(|step| step.clause(run));
-    // A person's decision takes the place of all events but those of the proof.
-    let events_max = if decision.is_some() { 0 } else { EVENTS_MAX };
 
     let mut narrated = Vec::new();
     for event in run.events_at(at) {
@@ -171,7 +171,9 @@ fn narration(run: &Trace, proof: &[&Event], at: Time) -> String {
             importance(event),
             Some(Importance::Cause | Importance::EffectOrEarlierReport | Importance::Response)
         );
-        if proof.contains(&event) || (is_major && narrated.len() < events_max) {
+        // The proof is always narrated. A person's decision leaves no space on the line for other events.
+        let has_space = decision.is_none() && narrated.len() < EVENTS_MAX;
+        if proof.contains(&event) || (is_major && has_space) {
             narrated.push(event);
         }
     }

@@ -1,12 +1,19 @@
 //! The output of `retryscope explore`, which searches for faults that break a retry policy, as text, `JUnit` and JSON.
 //!
-//! The verdict is `FAIL` if a run ends in an outcome that `--forbid` names, `UNKNOWN` if the search is incomplete, and
-//! otherwise `pass`. A failure is followed by an example run and a fix, and a pass by a *certificate*: one line that
-//! says what was searched. There is no certificate if a run was skipped.
+//! The search simulates every *plan* within its *bounds*, such as 4 calls and 3 faults. A plan is one combination of
+//! faults, such as a lost response and then a late request.
 //!
-//! The search tries every *plan*, such as a lost response and then a late request, within *bounds* such as 4 calls and
-//! 3 faults. It also makes *extra runs*, each with one *trigger*, such as a crash or an *ordinary event* like a 503.
-//! A *witness* is an extra run that tests an assumption of the policy.
+//! The search also makes *extra runs*, for events that plans do not cover. The event of such a run is its *trigger*:
+//! for example a crash, or an "ordinary event" such as a 503.
+//!
+//! Some extra runs test an assumption of the policy, and are called *witnesses*. For example, a hashed key assumes that
+//! a retry has the same arguments. The witness is a run in which the model rewords its retry.
+//!
+//! | Verdict | Condition | Followed by |
+//! |---|---|---|
+//! | `FAIL` | A run ends in an outcome that the user has ruled out with `--forbid`. | An example run and a fix |
+//! | `UNKNOWN` | No run has failed, but the search is incomplete. | The counts so far |
+//! | `pass` | Otherwise | The counts, which are labelled as a *certificate* if no run was skipped |
 //!
 //! An outcome is *wrong* if it is a duplicate or a false report, and otherwise *honest*.
 
@@ -109,7 +116,8 @@ fn first_gap(search: &Exploration<'_>) -> Option<Gap> {
     None
 }
 
-/// A skipped extra run is no [`Gap`], so the other runs still get a verdict, but it rules out a certificate.
+/// Whether no run at all was skipped, as a certificate requires. This is stricter than the verdict `pass`, which allows
+/// skipped extra runs.
 fn has_searched_everything(search: &Exploration<'_>) -> bool {
     first_gap(search).is_none() && !search.extra_runs().is_partial()
 }
@@ -117,7 +125,7 @@ fn has_searched_everything(search: &Exploration<'_>) -> bool {
 fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, failure: Option<&Failure>) {
     let assumed = Assumptions::of(search);
     if let Some(failure) = failure {
-        let problem = if witness_found_no_effect(failure) {
+        let problem = if is_every_request_refused(failure) {
             NEVER_WORKS.to_owned()
         } else {
             format!("it can {}", harm_of(failure))
@@ -134,8 +142,9 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
     if first_gap(search).is_some() {
         report.line(format!("UNKNOWN {subject}: no plan so far ends in {forbidden}, but the search is incomplete."));
     } else if assumed.never_works() {
-        // The service refuses this client's requests. That normally fails the search above, but passes if `--forbid`
-        // allows duplicates or false successes.
+        // The service refuses every request of this client. The search counts that as a failure only in a full check,
+        // in which `--forbid` has both `duplicate` and `false-success`. The user has asked for a narrower check, so the
+        // client passes, with a warning.
         report.line(format!("pass {subject}: no plan ends in {forbidden}, but {NEVER_WORKS}."));
     } else {
         let claim = format!("pass {subject}: within the bounds below, no plan ends in {forbidden}");
@@ -148,16 +157,18 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
     }
 }
 
-/// A witness normally fails the search by a wrong outcome.
-/// If it fails with an honest one, it has shown that the operation never takes effect, even without a fault.
-fn witness_found_no_effect(failure: &Failure) -> bool {
+/// Whether the failure is that the service refuses every request, for example because a required key is missing.
+///
+/// The agent then truthfully reports "failed". The search records this case as a failed witness with an honest outcome.
+/// Every other failed witness has a wrong outcome.
+fn is_every_request_refused(failure: &Failure) -> bool {
     failure.trigger == Trigger::Witness && !is_wrong(failure.counterexample.kind)
 }
 
 fn add_example_and_fix(report: &mut Outline, search: &Exploration<'_>, failure: &Failure) -> ClientFix {
     excerpt::add_example(report, failure);
     // A user can also forbid an honest outcome, which needs no fix.
-    if !is_wrong(failure.counterexample.kind) && !witness_found_no_effect(failure) {
+    if !is_wrong(failure.counterexample.kind) && !is_every_request_refused(failure) {
         return ClientFix::NotNeeded;
     }
 
@@ -185,15 +196,15 @@ fn add_bounds(report: &mut Outline, search: &Exploration<'_>) {
         let (done, chunks) = search.progress();
         report.line(format!("PARTIAL: interrupted after {done} of {chunks} chunks of work."));
     }
-    let mut left_out = search.spec().setup().left_out;
+    let mut not_searched = search.spec().setup().left_out;
     if findings.too_long > 0 {
-        left_out.push(format!("{} plans whose runs have too many events", thousands(findings.too_long)));
+        not_searched.push(format!("{} plans whose runs have too many events", thousands(findings.too_long)));
     }
     if extra.is_partial() {
-        left_out.push("extra runs that have too many events".to_owned());
+        not_searched.push("extra runs that have too many events".to_owned());
     }
-    if !left_out.is_empty() {
-        report.line(format!("NOT SEARCHED: {}.", left_out.join("; ")));
+    if !not_searched.is_empty() {
+        report.line(format!("NOT SEARCHED: {}.", not_searched.join("; ")));
     }
 }
 
@@ -211,8 +222,8 @@ fn plans_per_outcome(search: &Exploration<'_>) -> Vec<String> {
     lines
 }
 
-/// Adds the worst outcome of each kind of extra run. These lines need `--details`, except for a wrong outcome in a
-/// search that has not failed, which the user would otherwise miss.
+/// Adds the worst outcome of each kind of extra run. These lines are normally printed only with `--details`. But if
+/// `--forbid` has let a wrong outcome pass, its line is always printed, so that the user does not miss it.
 fn add_extra_runs(report: &mut Outline, search: &Exploration<'_>, has_failed: bool) {
     for ExtraOutcome { event, worst, .. } in extra_outcomes(search.extra_runs()) {
         let line = format!("Worst outcome of {event}: {worst}.");
@@ -258,7 +269,7 @@ fn describe_forbidden_runs(search: &Exploration<'_>, failure: &Failure) -> Strin
 /// A `JUnit` test case. A counterexample is a failure, and an incomplete search is an error.
 pub fn case(file: Option<&str>, search: &Exploration<'_>) -> Case {
     let result = match search.failure() {
-        Some(failure) if witness_found_no_effect(&failure) => Found::Failure(NEVER_WORKS.to_owned()),
+        Some(failure) if is_every_request_refused(&failure) => Found::Failure(NEVER_WORKS.to_owned()),
         Some(failure) => Found::Failure(format!("{}: {}", failure.counterexample.kind, failure.describe())),
         None => match first_gap(search) {
             Some(Gap::Interrupted) => Found::Error("interrupted before all plans were searched".to_owned()),
@@ -333,6 +344,7 @@ fn counterexample_json(failure: &Failure) -> Value {
         Trigger::LateRequests => "every-request-late",
         Trigger::OrdinaryEvent => "ordinary-event",
         Trigger::Witness => "witness",
+        // `Trigger::Faults`, which is a plan. The enum is non-exhaustive, so the match needs a wildcard.
         _ => "faults",
     };
     json!({

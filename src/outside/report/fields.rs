@@ -44,8 +44,8 @@ pub fn allowed(path: &str) -> Option<String> {
 pub fn home(path: &str) -> Option<String> {
     let name = path.rsplit('.').next();
     let field = fields().into_iter().find(|field| field.path.rsplit('.').next() == name)?;
-    let home = field.path.rsplit_once('.').map(|(home, _)| format!("in {home}"));
-    Some(home.unwrap_or_else(|| "at the top of the file".to_owned()))
+    let place = field.path.rsplit_once('.').map(|(parent, _)| format!("in {parent}"));
+    Some(place.unwrap_or_else(|| "at the top of the file".to_owned()))
 }
 
 fn fields() -> Vec<Field> {

@@ -10,8 +10,9 @@
 //! `retryscope starter` writes tested code for this recipe. …            the footer
 //! ```
 //!
-//! The [`Outline`] chooses the report's length later. `or_after_cut(cut, lines)` only offers it a shorter form of a
-//! part. A `Cut` is a stage of shortening: `Details` comes first, and `Lists` later.
+//! A report is built as an [`Outline`], which is shortened to fit when it is printed. Each [`Cut`] is a stage of that
+//! shortening: `Details` comes first, and `Lists` later. `when_shortened(cut, lines)` gives the lines that replace a
+//! part of the report at that stage.
 
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::recipe::fix::{Changes, FixLine};
@@ -60,7 +61,7 @@ pub(super) fn add_snippet(report: &mut Outline, changes: &Changes) {
     let Some(snippet) = snippet(changes) else { return };
     report.line("Fix: paste this into the scenario file, in place of the old value.");
     let one_line = format!("  {}", snippet.lines().map(str::trim).collect::<Vec<_>>().join(" "));
-    report.line(snippet).or_after_cut(Cut::Lists, [one_line]);
+    report.line(snippet).when_shortened(Cut::Lists, [one_line]);
     // Unlike `blank()`, this line is never cut, because it marks the end of the text to paste.
     report.line("");
 }
@@ -76,11 +77,11 @@ pub(super) fn add_instructions(
 
     // A short report does not list the material arguments, because the snippet shows them too.
     lines.retain(|line| Some(line) != material_arguments_line);
-    part.or_after_cut(Cut::Details, with_bullet(&lines, "- "));
+    part.when_shortened(Cut::Details, with_bullet(&lines, "- "));
 
     // Each heading or remark starts a paragraph, which the steps after it join.
     let paragraphs = lines.chunk_by(|_, next| matches!(next, FixLine::Step(_)));
-    part.or_after_cut(Cut::Lists, paragraphs.map(|paragraph| with_bullet(paragraph, "").join(" ")));
+    part.when_shortened(Cut::Lists, paragraphs.map(|paragraph| with_bullet(paragraph, "").join(" ")));
 }
 
 /// The text of each line, with `bullet` before each step.
@@ -94,7 +95,9 @@ pub(super) fn add_footer(report: &mut Outline, client_fix: ClientFix, omitted: &
     let details_hint = format!("--details adds {omitted}.");
     match client_fix {
         ClientFix::Needed => {
+            // With `--details`:
             report.details([recipe::STARTER_HINT, recipe::GUARD_HINT].map(str::to_owned));
+            // Without `--details`:
             report.instead_of_details(format!("{} {details_hint}", recipe::STARTER_HINT));
         }
         ClientFix::NotNeeded => report.instead_of_details(details_hint),

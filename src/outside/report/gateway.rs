@@ -18,7 +18,7 @@ pub(super) fn narration(trace: &Trace, event: &Event) -> (Actor, String) {
     replacement_narration(trace, event).unwrap_or_else(|| (story::who(trace, event), story::sentence(trace, event)))
 }
 
-/// Like [`narration`], but with the names that the screens give to messages.
+/// Like [`narration`], but in the words that the screens use. For example, a 409 is a "conflict" instead of "refused".
 pub(super) fn narration_with_screen_names(trace: &Trace, event: &Event) -> (Actor, String) {
     replacement_narration(trace, event)
         .unwrap_or_else(|| (story::who(trace, event), names::screen_sentence(trace, event)))

@@ -114,7 +114,8 @@ pub(super) struct RunJson<'a> {
     scenario: &'a RunSpec,
     strategy: &'a str,
     fault: &'a str,
-    /// The charges of the first task or, in an observed run, of all tasks.
+    /// The charges of the scenario's first task. The scenario of an observed run lists only one task, which gets all
+    /// the charges.
     charges: Option<u32>,
     /// The worst verdict of any task.
     verdict: Option<&'static str>,
@@ -140,6 +141,7 @@ pub(super) struct RunJson<'a> {
     ended_at_ms: Time,
     #[serde(skip_serializing_if = "Option::is_none")]
     warnings: Option<Vec<String>>,
+    /// The actions of the harness, such as saving its key.
     #[serde(skip_serializing_if = "Option::is_none")]
     harness_steps: Option<Steps<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -170,7 +172,7 @@ impl<'a> RunJson<'a> {
         Self { events: Some(Events(run)), ..Self::with_warnings_and_steps(run, run.all_warnings()) }
     }
 
-    /// A step is an action of a harness, such as saving its key.
+    /// A run with the given warnings and its `harness_steps`, but without its events.
     pub(super) fn with_warnings_and_steps(run: &'a Trace, warnings: Vec<String>) -> Self {
         Self { warnings: Some(warnings), harness_steps: Steps::of(run), ..Self::of(run) }
     }

@@ -5,7 +5,7 @@
 //! For example, this part has three lines in the full report, and one line once lists have to be cut:
 //!
 //! ```text
-//! report.lines(["Safe, if:", "  A", "  B"]).or_after_cut(Cut::Lists, ["Safe, if A, and if B."]);
+//! report.lines(["Safe, if:", "  A", "  B"]).when_shortened(Cut::Lists, ["Safe, if A, and if B."]);
 //! ```
 
 use strum::VariantArray;
@@ -59,7 +59,7 @@ pub(super) struct Part {
 
 impl Part {
     /// Sets the lines that replace this part once `cut` is made. Several calls must follow the order of [`Cut`].
-    pub(super) fn or_after_cut(&mut self, cut: Cut, lines: impl IntoIterator<Item = String>) -> &mut Self {
+    pub(super) fn when_shortened(&mut self, cut: Cut, lines: impl IntoIterator<Item = String>) -> &mut Self {
         self.shorter.push((cut, lines.into_iter().collect()));
         self
     }
@@ -85,17 +85,17 @@ impl Outline {
     }
 
     pub(super) fn blank(&mut self) {
-        self.line("").or_after_cut(Cut::Spacing, []);
+        self.line("").when_shortened(Cut::Spacing, []);
     }
 
     /// Adds lines that only the full report has.
     pub(super) fn details(&mut self, lines: impl IntoIterator<Item = String>) {
-        self.lines(lines).or_after_cut(Cut::Details, []);
+        self.lines(lines).when_shortened(Cut::Details, []);
     }
 
     /// Adds a line that only the short report has.
     pub(super) fn instead_of_details(&mut self, line: impl Into<String>) {
-        self.lines([]).or_after_cut(Cut::Details, [line.into()]);
+        self.lines([]).when_shortened(Cut::Details, [line.into()]);
     }
 
     /// The report as text. If a short report is too long even after every cut, it is returned in that shortest form.

@@ -117,6 +117,7 @@ pub fn line(trace: &Trace, event: &Event) -> String {
 }
 
 fn event_narration(trace: &Trace, event: &Event) -> String {
+    // Use the same words as the walkthrough's screens, such as "conflict" for a 409.
     let (actor, sentence) = narration_with_screen_names(trace, event);
     let actor = match actor {
         Actor::Wire => "network",
@@ -162,7 +163,7 @@ fn write_reports(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result
 
 /// A line for each task, which says how often it took effect.
 fn write_verdicts(out: &mut impl Write, run: &Trace) -> fmt::Result {
-    // A recording of a real client can have more tasks than it lists. One verdict then covers all of them.
+    // A recording of a real client can have more tasks than its scenario lists. One verdict then covers all of them.
     let (each_task, some_task) = if run.has_more_tasks() { ("each task", "a task") } else { ("the task", "the task") };
     let unintended_charge = caveat::charge_with_unintended_arguments(run);
     let task_with_other_arguments = unintended_charge.map(|id| run.task_of(run.ledger()[id.index()].agent));
@@ -230,7 +231,7 @@ fn ledger_entry(run: &Trace, charge: &Charge, order: Order) -> String {
         return format!("{id} (pre-existing){}.", effect.args_suffix(run.args_of(charge)));
     }
 
-    let mut details = effect.argument_texts(run.args(charge.args));
+    let mut details = effect.argument_texts(run.args_of(charge));
     let key = match charge.key {
         None => "no idempotency key".to_owned(),
         Some(key) => format!("idempotency key {}", run.key_text(key)),

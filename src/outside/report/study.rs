@@ -39,8 +39,8 @@ pub fn text(parts: &[Part]) -> String {
             }
             let verdicts_width = VERDICT_HEADINGS.len();
             writeln!(out, "  {:<CONDITION_WIDTH$}{:>verdicts_width$}   the paper", "", "this model, in percent")?;
-            let paper_measures = part.measured;
-            writeln!(out, "  {:<CONDITION_WIDTH$}{VERDICT_HEADINGS}   {paper_measures}", "")?;
+            let paper_column_heading = part.measured;
+            writeln!(out, "  {:<CONDITION_WIDTH$}{VERDICT_HEADINGS}   {paper_column_heading}", "")?;
             for line in &part.lines {
                 write_line(out, line)?;
             }

@@ -97,6 +97,7 @@ pub(super) fn setup_lines(runs: &[Trace]) -> Vec<String> {
     if let Some(source) = &contract.source {
         let date_read = &source.read;
         lines.push(format!("Read {date_read} at {}", source.address));
+        // The contract's assumptions about behaviour that the vendor's documentation leaves open.
         lines.extend(source.unsaid.iter().map(|assumption| format!("Not said there: {assumption}.")));
     }
     let circumstances = run.spec().setup().circumstances;

@@ -40,8 +40,8 @@ impl Judge<'_> {
                 Bond::OnlyPayload | Bond::OnlyName => {
                     call.follows_success || !self.service_handled_first_call(call.task)
                 }
-                // The mock payment API groups calls by customer, but one customer may well pay twice.
-                Bond::OnlyCustomer => true,
+                // Usually the calls share only their customer in the mock payment API. A customer may well pay twice.
+                Bond::Loose => true,
             };
             if may_be_other_operation {
                 // The lab cannot tell whether the call is a new operation or a resend. The doubt is named after the

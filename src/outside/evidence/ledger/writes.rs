@@ -9,8 +9,10 @@
 //! | `POST /login` | 0 | Skips every request of this kind |
 //! | `POST /orders` | 1 | Hits this request |
 //!
-//! A *call* is a request as the client sent it, and a *delivery* is its arrival at the service. A task's *account* has
-//! its effects. An effect is *guessed* if another task could have raised the count as well.
+//! A *call* is a request as the client sent it, and a *delivery* is its arrival at the service.
+//!
+//! When the count rises, the lab credits the new effect to the *account* of one task. If another task could have caused
+//! the rise as well, the effect is marked as *guessed*.
 
 use std::collections::{HashMap, HashSet};
 

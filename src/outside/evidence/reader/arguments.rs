@@ -108,7 +108,7 @@ fn is_compound(text: &str) -> bool {
         || (text.contains(char::is_alphabetic) && (text.contains(['-', '_', '/', '.']) || is_camel_case()))
 }
 
-/// Replaces `echo` with `''`, except where it starts or ends inside a word. Does not copy the line, because a long
+/// Replaces `echo` with `''`, except where it starts or ends inside a word. Edits the line in place, because a long
 /// line can repeat thousands of echoes.
 fn blank_out(line: &mut String, echo: &str) {
     let is_inside_word =

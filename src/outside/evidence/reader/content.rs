@@ -5,6 +5,12 @@
 //!
 //! Each part gives a [`Reading`], which says how the call ended. Readings sort from a success, through a plain error,
 //! to an unknown outcome such as a timeout. If two parts disagree, `max` keeps the worse one.
+//!
+//! A successful call can return data that mentions some other timeout. If that may be the case, the unknown outcome
+//! (also called *ambiguous*) is marked as a *guess*.
+//!
+//! The [`Context`] says whether a flag such as `"isError": true` surrounds the part. Its method `descend` enters one
+//! level of nesting, up to a limit.
 
 use serde_json::Value;
 
@@ -35,11 +41,15 @@ pub(super) fn read_text(text: &str, context: Context<'_>) -> Reading {
         return reading;
     }
     let by_wording = text::read(text, context);
+    // An error may end with JSON that gives its cause, as in `API error: {"status": 503}`.
     trailing_json::refine(by_wording, text, context)
 }
 
-/// Reads a string inside a service's own JSON. Even in a log, the harness cannot have written such a string, so
-/// words such as "Invalid arguments for tool pay" do not prove that the tool never ran.
+/// Reads a string inside a service's own JSON, such as the value of `"error"`.
+///
+/// In a log, the text "Invalid arguments for tool pay" normally comes from the harness, and proves that the tool never
+/// ran. Inside a service's JSON, the same text comes from the service, which may already have had an effect. So the
+/// string is marked as written by the service.
 pub(super) fn read_string_in_json(text: &str, context: Context<'_>) -> Reading {
     read_text(text, context.with_origin(Origin::Service))
 }
@@ -62,7 +72,7 @@ pub(super) fn read_tool_result(result: &Value, context: Context<'_>) -> Reading 
     context.descend(|inner| {
         let by_blocks = match &result["content"] {
             Value::Array(blocks) => read_blocks(blocks, inner),
-            _ => inner.read_empty_part(),
+            _ => inner.reading_by_error_flag(),
         };
         match &result["structuredContent"] {
             Value::Null => by_blocks,
@@ -74,18 +84,18 @@ pub(super) fn read_tool_result(result: &Value, context: Context<'_>) -> Reading 
 /// Reads only the first and the last text block. Those between them are taken for data.
 fn read_blocks(blocks: &[Value], context: Context<'_>) -> Reading {
     let mut texts = blocks.iter().filter_map(|block| block["text"].as_str());
-    let Some(first) = texts.next() else { return context.read_empty_part() };
+    let Some(first) = texts.next() else { return context.reading_by_error_flag() };
     context.descend(|inner| match texts.next_back() {
         Some(last) => read_two_blocks(first, last, inner),
         None => read_text(first, inner),
     })
 }
 
-/// The worse reading of the two blocks. If a timeout in them may be data that a successful call has returned, it is
-/// marked as a *guess*, for which the guard only warns, and does not ask a person.
+/// The worse reading of the two blocks.
 fn read_two_blocks(first: &str, last: &str, context: Context<'_>) -> Reading {
     let by_first = read_text(first, context);
     let worst = by_first.max(read_text(last, context));
+    // The result is flagged as an error, so a timeout in either block is about this call.
     if context.is_inside_error {
         return worst;
     }
@@ -96,7 +106,8 @@ fn read_two_blocks(first: &str, last: &str, context: Context<'_>) -> Reading {
         return worst.into_guess_if_ambiguous();
     }
 
-    // After "Payment failed", a last block "Error: timed out" gives the cause. After "Here is the log", it is data.
+    // Suppose that the last block is "Error: timed out". After the first block "Payment failed", the timeout is the
+    // cause of that failure. After "Here is the log", the timeout may be a line of the log.
     let opens_with_error = by_first.kind.is_error() && !by_first.is_guess();
     if opens_with_error { worst } else { worst.into_guess_if_ambiguous() }
 }

@@ -27,7 +27,7 @@ pub(super) struct Context<'a> {
 pub(super) enum Origin {
     /// A service or a tool.
     Service,
-    /// A text in a log, which the harness or its SDK may have written too.
+    /// The text is in a log. The tool, the harness or an SDK may have written it.
     Log,
 }
 
@@ -55,8 +55,8 @@ impl<'a> Context<'a> {
         Reading::from(Rule::OverLimit).into_guess_unless(self.is_inside_error)
     }
 
-    /// The result for a part that says nothing itself, such as an empty list.
-    pub(super) fn read_empty_part(self) -> Reading {
+    /// The result for a part that says nothing itself, such as an empty list. Only an error flag around it decides.
+    pub(super) fn reading_by_error_flag(self) -> Reading {
         if self.is_inside_error { Rule::OtherError.into() } else { Rule::NoError.into() }
     }
 }

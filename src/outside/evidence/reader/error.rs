@@ -33,9 +33,9 @@ pub(super) fn read(text: &str, context: Context<'_>) -> Rule {
     }
 
     let rule = read_cause(text, context);
-    // "Error POSTing to endpoint: try again" looks ordinary, but a proxy has dropped the status, which may be a 5xx.
-    // A quoted refusal, such as 404, is `RelayedStatus`, while a quoted 5xx is `ServerError`.
+    // `RelayedStatus` means that the text quotes a 4xx status, such as 404.
     let has_4xx_status = matches!(rule, Rule::RelayedStatus(_));
+    // "Error POSTing to endpoint: try again" looks ordinary, but a proxy has dropped the status, which may be a 5xx.
     if rule.kind() == Kind::OrdinaryError && !has_4xx_status && hidden_cause::omits_http_status(text) {
         return Rule::ErrorWithoutCause;
     }
@@ -96,8 +96,9 @@ fn read_unambiguous(message: &Message<'_>, explicit: Option<Rule>, tool: Option<
     }
 
     if let Some(rule) = explicit {
-        // `pay` says "could not send the receipt: connection refused". The rule for a refused connection would suggest
-        // that the payment was never sent. So use `WordedRefusal`: a refusal that may have followed an effect.
+        // Suppose that the tool `pay` says "could not send the receipt: connection refused". The rule for a refused
+        // connection would suggest that the payment was never sent. `WordedRefusal` claims less: the error is worded
+        // like a refusal, but the tool may have had an effect first.
         return if earlier_steps::blames_later_step(phrases, tool) { Rule::WordedRefusal } else { rule };
     }
 

@@ -3,7 +3,8 @@
 //! A failure is *ambiguous* if the call may have succeeded unseen. A status or a failure to connect is *relayed* if
 //! a tool quotes it from a request of its own.
 //!
-//! [`Matches`] holds the words of a text, and the phrases from each [`List`] of `assets/phrases.txt` among them.
+//! [`Matches`] holds the words of a text, and the known phrases that were found in that text. Each phrase belongs to a
+//! [`List`], which is a section of `assets/phrases.txt`.
 
 use super::phrases::{self, List, Matches};
 use super::{Rule, http};
@@ -49,7 +50,8 @@ fn ambiguous_phrase(matches: &Matches) -> Option<Rule> {
     rules.into_iter().find(|(list, _)| matches.has(*list)).map(|(_, rule)| rule)
 }
 
-/// The first 5xx number anywhere in the text, as in `502 Bad Gateway`, or 500 if there is none.
+/// The first 5xx number anywhere in the text, or 500 if there is none. This finds the bare number in "502 Bad Gateway",
+/// while `Matches::statuses` finds only labelled numbers, as in "HTTP 502".
 fn server_error_status(matches: &Matches) -> u16 {
     let mut numbers = matches.words.iter().filter_map(|word| phrases::error_status(&word.text));
     numbers.find(|status| *status >= 500).unwrap_or(500)

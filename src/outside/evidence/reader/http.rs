@@ -18,7 +18,8 @@ pub(super) fn read(status: u16, body: Option<&Value>, context: Context<'_>) -> R
         (200..=299, Some(body)) => read_2xx(status, body, context),
         // After 303 the client only fetches the result (RFC 9110, section 15.4.4).
         (303, _) => Rule::NoError.into(),
-        // MCP 2026-07-28 sends every "invalid params" error under status 400, even one that a tool raised halfway.
+        // MCP 2026-07-28 sends every "invalid params" error under status 400, even if a tool raised it halfway through
+        // its work. So this 400 does not prove that nothing happened, and the body decides.
         (400, Some(body)) if body["error"]["code"] == rpc::INVALID_PARAMS => rpc::read(body, context),
         // These statuses usually mean that another request is running, but this body says that the conflict is final.
         (409 | 423 | 425, Some(body)) if names_settled_conflict(&unquoted_text(body)) => {
@@ -60,8 +61,8 @@ fn read_unsuccessful_status(status: u16) -> Rule {
     }
 }
 
-/// Reads an error status that a tool passes on, as in "Request failed with status code 404". Such a status proves no
-/// rejection, because an earlier request of the tool may have had an effect.
+/// Reads an error status that a tool passes on, as in "Request failed with status code 404". The 404 covers only one
+/// request of the tool. An earlier request may have had an effect, so the call does not count as rejected.
 pub(super) fn read_relayed_status(status: u16) -> Rule {
     match read_unsuccessful_status(status) {
         Rule::RefusalStatus(_) | Rule::KeyInUse => Rule::RelayedStatus(status),

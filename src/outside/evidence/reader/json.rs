@@ -28,7 +28,7 @@ const OBJECT_DEPTH_MAX: usize = 3;
 /// Reads a value whose protocol wrappers have been removed.
 pub(super) fn read(value: &Value, context: Context<'_>) -> Reading {
     // Under a flag such as `"isError": true`, even an empty value is an error.
-    let reading = read_at_depth(value, 0, context).max(context.read_empty_part());
+    let reading = read_at_depth(value, 0, context).max(context.reading_by_error_flag());
     match reading.rule {
         // In `{"id": 7, "status": "pending"}`, the call has finished: it made an object that is pending.
         Rule::StillRunning if object_id(value).is_some() => Rule::UnfinishedObject.into(),
@@ -114,7 +114,7 @@ fn read_failed_object(stated: &StatedOutcome<'_>, object_depth: usize, context: 
     let causes = stated.members_without_failure.iter().map(|member| {
         if member.is_numeric_code() {
             http::read_status_in_json(member.value).unwrap_or(Rule::NoError).into()
-        } else if member.is(List::ErrorDetail) {
+        } else if member.has_name_in(List::ErrorDetail) {
             read_error_value(member.value, context)
         } else {
             read_message_or_nested(member, object_depth, context)
@@ -125,7 +125,7 @@ fn read_failed_object(stated: &StatedOutcome<'_>, object_depth: usize, context: 
 
 fn read_message_or_nested(member: &Member<'_>, object_depth: usize, context: Context<'_>) -> Reading {
     match member.value {
-        Value::String(text) if member.is(List::MessageMember) || member.is(List::StatusMember) => {
+        Value::String(text) if member.has_name_in(List::MessageMember) || member.has_name_in(List::StatusMember) => {
             content::read_string_in_json(text, context)
         }
         value => read_at_depth(value, object_depth + 1, context),
@@ -135,7 +135,7 @@ fn read_message_or_nested(member: &Member<'_>, object_depth: usize, context: Con
 /// `code` is an HTTP status in `{"code": 504, "message": "oops"}`, but not in `{"code": 512, "count": 3}`.
 fn error_code_beside_message(members: &[Member<'_>]) -> Option<Rule> {
     let code = members.iter().find(|member| member.is_numeric_code())?;
-    let has_message = members.iter().any(|member| member.is(List::MessageMember));
+    let has_message = members.iter().any(|member| member.has_name_in(List::MessageMember));
     if has_message { http::read_status_in_json(code.value) } else { None }
 }
 
@@ -146,5 +146,5 @@ fn has_top_level_id(members: &Map<String, Value>) -> bool {
 /// Whether an item has a member such as `"ok": false`.
 fn has_false_success_flag(item: &Value) -> bool {
     let mut members = item.as_object().into_iter().flatten();
-    members.any(|(name, value)| *value == false && Member::new(name, value).is(List::SuccessFlag))
+    members.any(|(name, value)| *value == false && Member::new(name, value).has_name_in(List::SuccessFlag))
 }

@@ -59,7 +59,7 @@ fn keep_ends(text: &str, end_bytes: usize) -> Cow<'_, str> {
     format!("{} {}", &text[..boundary(end_bytes)], &text[boundary(text.len() - end_bytes)..]).into()
 }
 
-/// Removes paths, addresses, options and the names of tests and settings, which may contain any word.
+/// Replaces paths, addresses, options and the names of tests with `_`, because they may contain any word.
 pub(super) fn mask_identifiers(line: &str) -> String {
     line.split_whitespace().map(mask_identifier).collect::<Vec<_>>().join(" ")
 }
@@ -101,7 +101,7 @@ fn is_compact_json(token: &str) -> bool {
 pub(super) enum Quotes<'a> {
     /// Every quotation. In a text that reports no error, a quotation is data: `Ticket "Login timed out" is open`.
     All,
-    /// The quotations without a space for which the function returns true.
+    /// Quoted single words that the predicate accepts.
     ///
     /// An error may quote its cause, so a quoted phrase stays, and so does a value in JSON: `{"code": "EPIPE"}`.
     WordsIf(&'a dyn Fn(&str) -> bool),

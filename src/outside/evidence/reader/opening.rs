@@ -7,7 +7,7 @@ use super::lines::{Quotes, without_quotes};
 use super::phrases::{List, Matches};
 use crate::evidence::words;
 
-const LABEL_WORDS_MAX: usize = 4;
+const LABEL_TOKENS_MAX: usize = 4;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Opening {
@@ -19,10 +19,10 @@ pub(super) enum Opening {
 pub(super) fn opening(line: &str) -> Opening {
     // Quoted text is data, and is replaced with `_`.
     let line = without_quotes(line, Quotes::All);
-    // `Matches` gives positions in words, and splits `RuntimeException` into two. The label is measured in the same
-    // way, so that a phrase starts in the label if its position is below `label_word_count`.
-    let label = before_colon(&line).split_whitespace().take(LABEL_WORDS_MAX);
-    let label_word_count: usize = label.map(|word| words::split(word).len()).sum();
+    // The label is cut off after a few *tokens*, which spaces separate. But `Matches` gives positions in words, and the
+    // token `RuntimeException` is two words. So count the label's words, to compare positions with its end.
+    let label_tokens = before_colon(&line).split_whitespace().take(LABEL_TOKENS_MAX);
+    let label_word_count: usize = label_tokens.map(|token| words::split(token).len()).sum();
 
     // The whole line is matched, because `Matches` leaves out a phrase that later words deny, as in `error: null`.
     let matches = Matches::new(&line);

@@ -1,4 +1,8 @@
-//! HTML pages, such as a gateway's error page. Only the title and the first heading say what happened.
+//! Finds the 5xx status in an HTML page, such as a gateway's error page. The result is a [`Rule`], which classifies the
+//! response: `<title>502 Bad Gateway</title>` gives `Rule::ServerError(502)`.
+//!
+//! Only the page's *headlines* are read, which are its title and its first heading. [`Matches`] splits a headline into
+//! words, and finds the known phrases of `assets/phrases.txt` in it.
 
 use super::arguments::Arguments;
 use super::lines::without_long_middle;
@@ -10,14 +14,17 @@ pub(super) fn is_html(text: &str) -> bool {
     text.get(..5).is_some_and(|start| start.eq_ignore_ascii_case("<!doc") || start.eq_ignore_ascii_case("<html"))
 }
 
-/// The title and the first heading of the first page in `text`, as far as it has them.
+/// The first title and the first heading in `text`. Either may be missing.
 pub(super) fn headlines(text: &str) -> Vec<String> {
     let is_title = |name: &str| name.eq_ignore_ascii_case("title");
     let is_heading = |name: &str| matches!(name.as_bytes(), [b'h' | b'H', b'1'..=b'6']);
     [element_text(text, is_title), element_text(text, is_heading)].into_iter().flatten().collect()
 }
 
-/// `Rule::ServerError` if an error quotes a page with a 5xx status. A headline from the call's arguments is ignored.
+/// `Rule::ServerError` if an error quotes a page with a 5xx status.
+///
+/// An error may also echo HTML that the call itself sent, as when an edit to an HTML file fails. So a headline is
+/// ignored if it occurs in the call's arguments.
 pub(super) fn server_error(error: &str, arguments: &Arguments<'_>) -> Option<Rule> {
     for headline in headlines(error) {
         if let Some(rule) = read_headline(&headline)
@@ -31,20 +38,27 @@ pub(super) fn server_error(error: &str, arguments: &Arguments<'_>) -> Option<Rul
 
 /// Reads "502 Bad Gateway", "shop.test | 524: A timeout occurred" or "Service Unavailable", but not "Top 500 songs".
 fn read_headline(headline: &str) -> Option<Rule> {
-    // In a title, `|` and `-` separate clauses, as a colon does. That shows whether a number starts a clause.
-    let split_at_dashes = Matches::new(&headline.replace(['|', '-'], ":"));
-    let number =
-        split_at_dashes.words.iter().filter_map(|word| phrases::error_status(&word.text)).find(|number| *number >= 500);
-    // Phrases are matched in the original, where a hyphen may be part of a word: "Gateway Time-out".
-    let failure = explicit_failure::find(&Matches::new(headline));
+    // Titles separate their parts with `|` or `-`. `Matches` only knows ordinary punctuation, so give it colons.
+    let with_colons = Matches::new(&headline.replace(['|', '-'], ":"));
+    let number_5xx =
+        with_colons.words.iter().filter_map(|word| phrases::error_status(&word.text)).find(|number| *number >= 500);
+    // Look for a named failure in the original headline, where a hyphen may be part of a word: "Gateway Time-out".
+    let named_failure = explicit_failure::find(&Matches::new(headline));
 
-    // A reason phrase such as "Service Unavailable" is enough, even without a number.
-    if let Some(Rule::ServerError(status)) = failure {
-        return Some(Rule::ServerError(number.unwrap_or(status)));
+    // "Service Unavailable" names a server error, even without a number.
+    if let Some(Rule::ServerError(status)) = named_failure {
+        return Some(Rule::ServerError(number_5xx.unwrap_or(status)));
     }
-    // Otherwise the number needs words such as "timed out", or must stand where a status would: "503 Back soon".
-    let is_status = failure.is_some_and(Rule::is_ambiguous) || split_at_dashes.has(List::StatusNumber);
-    if is_status { number.map(Rule::ServerError) } else { None }
+    // The number is a status if the headline also names a failure that leaves the outcome unknown, such as "timed out".
+    if named_failure.is_some_and(Rule::is_ambiguous) {
+        return number_5xx.map(Rule::ServerError);
+    }
+    // `StatusNumber` matches a number in a place that is typical of a status, such as the start of a part:
+    // "Shop | 500 Back soon".
+    if with_colons.has(List::StatusNumber) {
+        return number_5xx.map(Rule::ServerError);
+    }
+    None
 }
 
 /// The text of the first element whose name `is_wanted` selects, without the tags inside it.

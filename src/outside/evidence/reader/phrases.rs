@@ -2,7 +2,6 @@
 //!
 //! A text is split into *clauses* at its punctuation, and then into lower-case words. A *phrase* is a sequence of
 //! patterns for such words, and belongs to one [`List`]. Positions are indices of words, not of bytes.
-//! A match may continue into the next clause, except at `..`.
 //!
 //! | In a phrase | Matches |
 //! |---|---|
@@ -14,6 +13,8 @@
 //!
 //! For example, the section `[server-error]` has the phrase `service .. unavailable`. So
 //! `Matches::new("The service is unavailable").has(List::ServerError)` is true.
+//!
+//! A phrase can match across punctuation, as `status 5xx` does in "status: 500". Only `..` stays within one clause.
 
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
@@ -28,77 +29,119 @@ const DATA: &str = include_str!("../../assets/phrases.txt");
 const GAP_MAX: usize = 4;
 const CLAUSE_ENDS: [char; 13] = [':', ';', ',', '.', '!', '?', '(', ')', '[', ']', '{', '}', '\n'];
 
-/// A section of the data file, which explains it and has an example for each phrase.
+/// A section of `assets/phrases.txt`. The quotations below are examples of what each list matches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, EnumString)]
 #[strum(serialize_all = "kebab-case")]
 pub(super) enum List {
-    // Ambiguous errors.
+    // Errors after which the call may have succeeded unseen.
+    /// "timed out"
     Timeout,
+    /// The noun "timeout" nearly alone: "Operation timeout"
     BareTimeout,
+    /// The noun "timeout" anywhere in a text
     TimeoutWord,
+    /// "gave up waiting"
     Wait,
+    /// "reset by peer"
     Disconnect,
+    /// "operation was aborted"
     Aborted,
+    /// "fetch failed"
     Network,
+    /// Something that can break: "socket", "pipe"
     Channel,
+    /// What happens to a `Channel`: "reset", "lost"
     Break,
+    /// A number that is clearly a status: "HTTP 503"
     Status,
+    /// A number that may be a status: "502"
     StatusNumber,
     ServerError,
     GatewayTimeout,
     Killed,
+    /// "outcome is unknown"
     UnknownOutcome,
+    /// A weaker sign of an unknown outcome: "outcome of the payment is uncertain"
     Uncertainty,
+    /// "output validation error"
     InvalidOutput,
 
     // Wrappers that hide the cause of an error.
+    /// "Error executing tool"
     #[strum(serialize = "bare-wrapper")]
     GenericError,
+    /// `Error POSTing to endpoint`
     #[strum(serialize = "body-wrapper")]
     HttpBodyPrefix,
 
-    // Words that only resemble a failure, such as "timeout set", "line 502" and "no error".
+    // Words that only resemble a failure.
+    /// "timeout set"
     Setting,
+    /// "line 502"
     Position,
+    /// "no error"
     Denial,
 
-    // Texts without an error flag.
+    // Words that show the outcome of a result that is not marked as an error.
+    /// "Error", "Traceback"
     ErrorOpening,
+    /// "Successfully", "Done"
     Confirmation,
+    /// "not", "nothing"
     Negation,
+    /// "still processing"
     Running,
+    /// "Process is running"
     RunningProcess,
 
-    // Ordinary errors and rejections.
+    // Errors that say that the call has failed, and words that show at which step.
     ConnectTimeout,
+    /// "connection refused"
     NotConnected,
     RateLimit,
+    /// "command not found"
     NotStarted,
+    /// "invalid", "not found"
     Refusal,
+    /// "parameter", "field"
     Input,
+    /// A sign that the failure came after the work, as "response" is in "invalid response"
     LateFailure,
+    /// "could not", "failed to"
     #[strum(serialize = "attempt")]
     FailedTo,
+    /// A verb for the tool's main request, as "connect" is in "could not connect"
     OwnStep,
+    /// A sign that an earlier step has finished: "after charging"
     Sequence,
+    /// The harness did not run the call: "The user doesn't want to proceed"
     NotRun,
 
     // Responses to a repeated request.
     InProgress,
+    /// "already processed or in progress"
     EitherState,
+    /// A weaker sign than `InProgress`: "try again later"
     Unfinished,
+    /// "already processed"
     Completed,
+    /// A conflict that is final: "order already exists"
     Settled,
 
     // The names and values of JSON members.
     ErrorMember,
+    /// The name `is_error`
     FailureFlag,
     RunningFlag,
+    /// The name `ok`
     SuccessFlag,
     ExitCodeMember,
     StatusMember,
+    /// A status such as "killed"
     FailedState,
+    /// A status such as "indeterminate"
     UnknownState,
+    /// The name `code` or `cause`
     ErrorDetail,
     MessageMember,
 }

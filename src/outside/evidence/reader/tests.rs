@@ -1,10 +1,12 @@
 //! Tests the classifier of responses. Each `read_*` helper puts a text into one form of response, and returns the rule
 //! by which it is read.
 //!
-//! Each rule has a kind, and there are three kinds of error:
+//! Each rule has a kind:
 //!
 //! | Kind | The call | Rules, for example |
 //! |---|---|---|
+//! | `Success` | Shows no sign of an error | `NoError`, `Confirmed` (by an id or a word such as "done") |
+//! | `Pending` | Has not finished | `Accepted`, `StillRunning` |
 //! | `Rejection` | Provably had no effect | `InvalidRequest`, `RefusalStatus` |
 //! | `OrdinaryError` | Failed, perhaps after an effect | `OtherError`, `WordedRefusal` (only sounds like a rejection) |
 //! | `AmbiguousError` | May have succeeded unseen | `Timeout`, `Disconnect`, `ServerError` |
@@ -54,7 +56,7 @@ fn read_http(status: u16, body: &str) -> Rule {
 }
 
 #[test]
-fn a_status_is_a_rejection_only_if_it_is_defined_as_one() {
+fn an_http_response_is_read_by_its_status_and_body() {
     for (status, body, expected) in [
         (201, "", Rule::NoError),
         // After "201 Created", "pending" describes the new object. After 200, it describes the call.
@@ -88,6 +90,7 @@ fn the_input_errors_of_the_typescript_and_python_sdks_are_rejections() {
         "MCP error -32602: MCP error -32602: Invalid arguments for tool pay: [\n]",
         "MCP error -32602: Tool pay not found",
         "MCP error -32602: Invalid tools/call request: name is required",
+        // The name ends in `Arguments`, so the Python SDK was validating the input, before the tool ran.
         "Error executing tool pay: 2 validation errors for do_payArguments\namount\n  Field required",
         "Input validation error: 'timeout of' is not a number",
         "Unknown tool: pay",
@@ -106,6 +109,7 @@ fn no_error_that_can_occur_after_the_tool_ran_is_a_rejection() {
         "MCP error -32602: Output validation error: Invalid structured content for tool pay: Required",
         // `pay` ran, and passed on the error of another tool.
         "MCP error -32602: Input validation error: Invalid arguments for tool send_receipt: Required",
+        // These two errors are about `payOutput` and `Receipt`, and not about the tool's arguments.
         "Error executing tool pay: 1 validation error for payOutput\nresult",
         "Error executing tool pay: 1 validation error for Receipt\nid",
         // The prefix shows that the running tool raised this error.
@@ -123,7 +127,8 @@ fn no_error_that_can_occur_after_the_tool_ran_is_a_rejection() {
 #[test]
 fn a_protocol_error_is_read_by_its_code_and_then_by_its_message() {
     for (code, message, expected) in [
-        // In JSON-RPC, -32600 is an invalid request and -32603 an internal error. MCP's -32042 asks for user input.
+        // In JSON-RPC, -32601 is an unknown method, -32600 an invalid request and -32603 an internal error. MCP's
+        // -32042 asks for user input.
         (-32_601, "Method not found", Rule::InvalidRequest),
         (-32_600, "upstream timed out", Rule::Timeout),
         (-32_600, "Elicitation not supported", Rule::WordedRefusal),
@@ -233,6 +238,7 @@ fn wrappers_are_removed_also_from_strings() {
         (block("Error: timed out after 45 seconds"), Rule::Timeout),
         (format!("[{}]", block("socket hang up")), Rule::Disconnect),
         (block(&result("no such table", Flagged)), Rule::WordedRefusal),
+        // A status is "relayed" if the tool passes it on from a request of its own.
         (block(&result(r#"{"status":400,"object":"error"}"#, Unflagged)), Rule::RelayedStatus(400)),
         (block(&result(r#"{"id":"m2"}"#, Unflagged)), Rule::Confirmed),
         (block("Error: MCP error -32602: Invalid arguments for tool pay: []"), Rule::InvalidRequest),

@@ -10,9 +10,10 @@
 //!
 //! Only the first and the last line can show a failure, so a timeout in the middle of a returned log does not count.
 //!
-//! A [`Rule`] names what was recognised, such as `Timeout`, and a [`Reading`] adds whether that is a guess. Both sort
-//! from success to ambiguous, so `max` picks the worse. [`Matches`] finds the phrases of `assets/phrases.txt` in a
-//! text, and each [`List`] is a section of that file.
+//! A [`Rule`] names what was recognised, such as `Timeout`. A [`Reading`] is a rule together with whether it is a
+//! guess. Rules and readings sort from success to ambiguous, so `max` picks the worse.
+//!
+//! [`Matches`] finds the phrases of `assets/phrases.txt` in a text, and each [`List`] is a section of that file.
 
 use super::context::Context;
 use super::lines::{END_BYTES, Lines, Quotes, only_closes_brackets, without_quotes};
@@ -31,7 +32,8 @@ pub(super) fn read(text: &str, context: Context<'_>) -> Reading {
     if !page::is_html(text) {
         return read_plain_text(text, context);
     }
-    // An HTML page is read by its title. If that reports an error, the title or the heading may add a 5xx status.
+    // An HTML page is read by its title, or by its first heading if it has no title. If the title reports an error, a
+    // 5xx status in the title or the heading counts too.
     let title = page::headlines(text).into_iter().next().unwrap_or_default();
     let by_title = read_plain_text(&title, context);
     match page::server_error(text, context.arguments) {
@@ -52,6 +54,7 @@ fn read_plain_text(text: &str, context: Context<'_>) -> Reading {
         // A data row, such as the table heading `id,status,error`, may open like an error by chance.
         return if is_data_row(&lines.first) { reading.into_guess_if_ambiguous() } else { reading };
     }
+    // Nothing announces an error, so a timeout is only a guess, as in "Payment API timed out".
     Reading::from(read_apparent_success(text, &lines, context)).into_guess_if_ambiguous()
 }
 

@@ -1,4 +1,4 @@
-//! The credentials that the user has given to a tool. A service may echo them anywhere, under any name.
+//! The credentials that the user has given to `probe`. A service may echo them anywhere, under any name.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

@@ -1,4 +1,4 @@
-//! The secrets that are also masked where nothing marks them.
+//! Masks a known secret wherever it appears again.
 //!
 //! For example, once `password=hunter22` has shown a secret, the message "hunter22 is wrong" has an *echo* of it.
 
@@ -12,11 +12,11 @@ use crate::evidence::Fingerprint;
 const SECRETS_MAX: usize = 64;
 /// How many parts of one secret, such as the cookies in a header, are looked for.
 const PARTS_MAX: usize = 8;
-/// A shorter secret is masked only in its place, because the same letters may be in any text.
+/// The echoes of a secret shorter than this are not masked, because the same letters may occur in any text.
 const PART_BYTES_MIN: usize = 6;
-/// A shorter word in lower case is taken for ordinary English.
+/// A lower-case word shorter than this is taken for ordinary English.
 const LOWERCASE_PART_BYTES_MIN: usize = 8;
-/// A longer secret is not remembered, so that it does not slow down every later input.
+/// A secret longer than this is not remembered, so that it does not slow down every later input.
 const REMEMBERED_BYTES_MAX: usize = 4 * 1024;
 /// The shortest start of a secret that is masked where a text was cut off, as in `hun...`.
 const CUT_BYTES_MIN: usize = 3;
@@ -76,7 +76,7 @@ fn quotable_parts(secret: &str) -> impl Iterator<Item = &str> {
 fn can_be_masked_everywhere(part: &str) -> bool {
     // In `Invalid token: expired`, "expired" is mistaken for a secret. The word must stay readable elsewhere.
     let is_ordinary_word = part.len() < LOWERCASE_PART_BYTES_MIN && part.bytes().all(|byte| byte.is_ascii_lowercase());
-    // Masking the password `secret` everywhere would garble the masks themselves, such as `[secret-1]`.
+    // Masking the password `secret-` everywhere would garble the masks themselves, such as `[secret-1]`.
     part.len() >= PART_BYTES_MIN && !is_ordinary_word && !MASK_START.contains(part)
 }
 

@@ -1,13 +1,22 @@
-//! One of the two passes over a masker's input. The caller hands each part of the input to the method for its kind:
-//! text, key, form or JSON value. In the first pass, these methods only collect secrets. In the second, they mask them.
+//! A [`Masker`] visits its input twice: first to collect the secrets, and then to mask them. A [`Pass`] performs either
+//! visit. Both times, the caller hands each part of the input to a method such as `mask_text` or `mask_json`. During
+//! the first pass, these methods change nothing.
 //!
 //! For example, the first pass over `{"hint": "it is hunter22", "password": "hunter22"}` collects `hunter22`, and the
 //! second replaces both occurrences with `[secret-1]`.
 //!
-//! An *echo* is a known secret in a place where nothing marks it, such as a password that an error quotes. *Declared*
-//! secrets are those that the user passed in options. Only a *strict* masker has them, and it masks more readily.
+//! An *echo* is a further occurrence of a known secret, such as the `hunter22` in that hint.
 //!
-//! A name's [`Secrecy`] *covers* no value (`city`), only one that looks generated (`stripe_key`), or any (`password`).
+//! *Declared* secrets are the credentials that the user passed in command-line options. A masker that was given such a
+//! list is *strict*: it also masks doubtful values that other maskers leave readable.
+//!
+//! The name of a field has one of three levels of [`Secrecy`]:
+//!
+//! - `None`: the name does not make the value a secret (`city`).
+//! - `IfGenerated`: the value is a secret if it looks like a generated token (`stripe_key`).
+//! - `Always`: any value is a secret (`password`).
+//!
+//! `secrecy.covers(value)` says whether a value is a secret at that level.
 
 use retryscope_core::model::json::unquoted_text;
 use serde_json::{Map, Value};
@@ -134,7 +143,8 @@ impl<'a> Pass<'a> {
         }
     }
 
-    /// Keeps a scheme such as `Bearer` and a placeholder such as `$TOKEN`, unless the masker is strict.
+    /// Masks the value of a secret field. A strict masker masks all of it. Any other masker leaves a scheme such as
+    /// `Bearer`, or a placeholder such as `$TOKEN`, readable.
     fn mask_credential(&mut self, text: &mut String) {
         let secret = if self.masker.is_strict() { Some(text.as_str()) } else { scan::credential(text) };
         if let Some(masked) = self.mask_slices(text, Vec::from_iter(secret)) {
@@ -146,7 +156,7 @@ impl<'a> Pass<'a> {
         // A header or a variable may be given as `{"name": "API_TOKEN", "value": "..."}`.
         let labels = ["name", "key", "Name", "Key"].iter().filter_map(|label| members.get(*label)?.as_str());
         let by_label = labels.map(names::secrecy).max().unwrap_or(Secrecy::None);
-        // In OAuth, a code can be exchanged for a token.
+        // `grant_type` marks an OAuth request. Its member `code` is a secret, because it can be exchanged for a token.
         let is_grant = members.contains_key("grant_type") || members.contains_key("grantType");
 
         let mut renamed = Vec::new();
@@ -218,8 +228,8 @@ impl<'a> Pass<'a> {
         if self.masker.is_strict() && declared::may_be_secret(name) { Secrecy::Always } else { names::secrecy(name) }
     }
 
-    /// Whether a slice of `text` is only a part of a quoted idempotency key, as `welcome:ann` is of
-    /// `welcome:ann@shop.test`. That part looks like `user:password`, but is harmless.
+    /// Whether `part`, a slice of `text`, lies inside a longer idempotency key that the text quotes. For example, the
+    /// scanner takes `welcome:ann` in the key `welcome:ann@shop.test` for `user:password`, although it is harmless.
     fn is_inside_idempotency_key(&self, text: &str, part: &str) -> bool {
         let start = scan::offset(text, part);
         self.idempotency_keys.iter().filter(|key| key.len() > part.len()).any(|key| {

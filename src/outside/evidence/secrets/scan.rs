@@ -166,7 +166,7 @@ fn next_argument(after_option: &str) -> Option<&str> {
 fn opens_access_path(before_slash: &str, after_slash: &str) -> bool {
     let word = before_slash.rsplit(|letter| !is_word_letter(letter)).next().unwrap_or_default();
     // Without its host, Slack's webhook is known only by the ids of its team and its bot: `/services/T01/B02/TOKEN`.
-    // The text up to the first lower-case letter includes `T01/B02/`.
+    // These ids have no lower-case letters, so `/B` must come before the first such letter.
     let uppercase_ids = || until(after_slash, char::is_lowercase);
     let is_slack = word == "services" && after_slash.starts_with('T') && uppercase_ids().contains("/B");
     let words = words::split(word);

@@ -34,7 +34,8 @@ pub(super) fn is_made_of_words(name: &str) -> bool {
     name.split(|letter: char| !letter.is_ascii_alphanumeric()).all(is_word_or_number)
 }
 
-/// Whether lower-case letters follow each capital as in a word. True for `order` and `OrderCreated`, but not `aXbQz`.
+/// Whether the capitals divide a piece into runs of 2 to 16 lower-case letters. True for `order` and `OrderCreated`,
+/// but not for `aXbQz`.
 fn is_camel_case(piece: &str) -> bool {
     let is_word = |letters: &str| {
         (2..=WORD_LETTERS_MAX).contains(&letters.len()) && letters.bytes().all(|byte| byte.is_ascii_lowercase())
@@ -45,12 +46,12 @@ fn is_camel_case(piece: &str) -> bool {
 
 /// Whether a word is the id of an API's object, such as `we_1Mr5jULkdIwHu7ix`. That grants no access.
 pub(super) fn is_object_id(word: &str) -> bool {
-    let Some((kind, id)) = word.split_once('_') else { return false };
-    let has_kind = (2..=4).contains(&kind.len()) && kind.bytes().all(|byte| byte.is_ascii_lowercase());
-    has_kind && word.len() <= OBJECT_ID_BYTES_MAX && id.bytes().all(|byte| byte.is_ascii_alphanumeric())
+    let Some((prefix, id)) = word.split_once('_') else { return false };
+    let has_short_prefix = (2..=4).contains(&prefix.len()) && prefix.bytes().all(|byte| byte.is_ascii_lowercase());
+    has_short_prefix && word.len() <= OBJECT_ID_BYTES_MAX && id.bytes().all(|byte| byte.is_ascii_alphanumeric())
 }
 
-/// Whether a word ends like `notes.txt`.
+/// Whether a word ends in an extension of 1 to 5 bytes, as `notes.txt` does.
 pub(super) fn is_file_name(word: &str) -> bool {
     word.rsplit_once('.').is_some_and(|(_, extension)| (1..=5).contains(&extension.len()))
 }

@@ -1,7 +1,9 @@
 //! The lab has grouped a request (a *call*) into an earlier task. How sure is it that the two are one operation? The
 //! same order under the same key is a retry, but under a new key it may be a second order.
 //!
-//! Despite its name, the option `--key` selects no idempotency key, but any field that *names* the operation.
+//! A call may have a *name*, which says which operation it belongs to. The user can select a field as the name, as in
+//! `--key order_id`. In the lab's mock payment API, the customer serves as the name. In the code below, *key* always
+//! means the idempotency key.
 
 use super::Task;
 use crate::evidence::Identity;
@@ -20,8 +22,9 @@ pub(in crate::evidence) enum Bond {
     /// The field that the user chose with `--key` is the same, but the request has changed. With `--key customer`,
     /// charges of 20 and of 35 for one customer may be two orders.
     OnlyName,
-    /// The mock payment API has grouped the calls by their customer, but the request has changed.
-    OnlyCustomer,
+    /// The request has changed, and neither an idempotency key nor a `--key` field ties it to the first call. This
+    /// usually means that the mock payment API has grouped the calls by their customer.
+    Loose,
 }
 
 /// How a call's idempotency key compares with the first call's.
@@ -44,8 +47,8 @@ impl Bond {
 
         let is_identical = call.route == first.route && call.payload.exact == first.payload.exact;
         if is_identical {
-            // A new key suggests a second order, unless a name (the `--key` field or the customer) ties the calls
-            // together. After a rejection, though, a new key is the right way to retry.
+            // A new key suggests a second order, with two exceptions. A name shows that the calls belong together. And
+            // if the service rejected the earlier call, a new key is the right way to retry.
             let retries_rejection = task.client_saw_rejection() && task.awaits_retry();
             let may_be_second_order = key == Key::New && call.name.is_none() && !retries_rejection;
             return if may_be_second_order { Self::OnlyPayload } else { Self::Firm };
@@ -56,17 +59,17 @@ impl Bond {
             (Some(TaskName::Field(_)), Key::Absent) if has_only_incidental_changes(call, first) => Self::Firm,
             (Some(TaskName::Field(_)), Key::Absent | Key::New) => Self::OnlyName,
             (Some(TaskName::Customer(_)) | None, Key::Same) => Self::OnlyKey,
-            // Usually only the customer joins these calls. An unnamed call gets here if it matches an earlier retry,
-            // but has neither the key nor the exact payload of the first call.
-            (Some(TaskName::Customer(_)) | None, Key::Absent | Key::New) => Self::OnlyCustomer,
+            (Some(TaskName::Customer(_)) | None, Key::Absent | Key::New) => Self::Loose,
         }
     }
 }
 
 /// Whether two requests differ only in what changes with every attempt.
 fn has_only_incidental_changes(one: &Identity, other: &Identity) -> bool {
-    // Both hashes ignore fields with names such as `timestamp`. Only `stable` also ignores a new `card_token`. Only
-    // `outline.content`, which includes the route, also ignores the time of sending in a field of any name.
-    let has_same_stable_payload = one.route == other.route && one.payload.stable == other.payload.stable;
-    has_same_stable_payload || one.outline.content == other.outline.content
+    // The hash `stable` leaves out the fields that are known by name to change, such as `timestamp` and `card_token`.
+    let differs_only_in_volatile_fields = one.route == other.route && one.payload.stable == other.payload.stable;
+    // The hash `content` covers the route and the payload. Besides fields such as `timestamp`, it leaves out any value
+    // that equals the time of sending, whatever its field is called.
+    let differs_only_in_time_of_sending = one.outline.content == other.outline.content;
+    differs_only_in_volatile_fields || differs_only_in_time_of_sending
 }

@@ -38,8 +38,9 @@ fn step_json(run: &Trace, step: &HarnessStep) -> Value {
             let is_unsent = matches!(response, Some(Response::Broken { refused: true }));
             json!({ "status": response.and_then(status), "notSent": is_unsent.then_some(true), "state": state })
         }
-        StepKind::PersonDecides { found, is_accepted } => {
-            json!({ "outcome": if found.is_some() { "completed" } else { "failed" }, "accepted": is_accepted })
+        StepKind::PersonDecides { found: effect_in_ledger, is_accepted } => {
+            // The record may refuse the decision. For example, it refuses "failed" while an attempt is in flight.
+            json!({ "outcome": if effect_in_ledger.is_some() { "completed" } else { "failed" }, "accepted": is_accepted })
         }
         StepKind::Blocks | StepKind::Confirms | StepKind::Restarts | StepKind::RepeatsTurn | StepKind::RunsAgain => {
             Value::Null

@@ -1,7 +1,8 @@
-//! The tool `pay` fails with "could not send the receipt". The payment has probably been made, so a retry is unsafe.
-//! These heuristics recognise a tool that did part of its work before it failed.
+//! Suppose that the tool `pay` fails with "could not send the receipt". The payment has probably been made, so a retry
+//! is unsafe. These heuristics recognise a tool that did part of its work before it failed.
 //!
-//! [`Matches`] holds the words of a text, and the phrases from each [`List`] of `assets/phrases.txt` among them.
+//! [`Matches`] holds the words of a text, and the known phrases that were found in that text. Each phrase belongs to a
+//! [`List`], which is a section of `assets/phrases.txt`.
 //! A *clause* is the words between two punctuation marks, and is identified by its number.
 
 use std::collections::HashSet;
@@ -29,11 +30,13 @@ pub(super) fn blames_later_step(matches: &Matches, tool: Option<&str>) -> bool {
     }
 
     // Otherwise the words after "could not" or "failed to" name the step. A clause such as "could not connect" is about
-    // the tool's own step, and is skipped. So is a clause that has been read already.
+    // the tool's own step, and is skipped.
     let mut clauses_to_skip: HashSet<_> = matches.clauses(List::OwnStep).collect();
     for failed_to in matches.ranges(List::FailedTo) {
         let clause = matches.words[failed_to.start].clause;
-        if !clauses_to_skip.insert(clause) {
+        // Each clause is read only once, even if it says "could not" several times.
+        let is_new_clause = clauses_to_skip.insert(clause);
+        if !is_new_clause {
             continue;
         }
         let mut step_words = matches.words[failed_to.end..].iter().take_while(|word| word.clause == clause);

@@ -2,7 +2,7 @@
 //! "Error 502 from upstream" do. Such a failure is *ambiguous*: the call may have succeeded unseen.
 //!
 //! A [`Rule`] names the failure. Each [`List`] is a section of `assets/phrases.txt`. A *clause* is the words between
-//! two punctuation marks.
+//! two punctuation marks. A *refusal* is a message that objects to the request, such as "invalid amount".
 
 use std::collections::HashSet;
 use std::ops::Range;
@@ -11,14 +11,16 @@ use super::message::Message;
 use crate::evidence::reader::Rule;
 use crate::evidence::reader::phrases::{self, List};
 
-/// `explicit` is any failure that the message names outright, which may outweigh a hint.
+/// The ambiguous failure at which a message hints.
+///
+/// `explicit` is any failure that the message names outright: a failure to connect, or a 4xx status. The caller has
+/// already dealt with explicit failures that are ambiguous, such as "HTTP 503".
 pub(super) fn ambiguous_failure(message: &Message<'_>, explicit: Option<Rule>) -> Option<Rule> {
     match explicit {
         None => first_hint(message),
-        // The connection was refused. But a client that retried may have timed out on an earlier attempt.
+        // The last attempt could not connect. But a client that retried may have timed out on an earlier attempt.
         Some(Rule::RelayedNotSent) => hints_at_timeout(message).then_some(Rule::Timeout),
-        // The only other explicit failure that gets here is a 4xx status, which shows that the failed request was
-        // answered.
+        // A 4xx status shows that the failed request was answered, which outweighs any hint.
         Some(_) => None,
     }
 }
@@ -32,7 +34,7 @@ fn first_hint(message: &Message<'_>) -> Option<Rule> {
     } else if matches.has(List::Aborted) {
         Some(Rule::Aborted)
     } else if matches.has(List::Network) || matches.share_clause(List::Channel, List::Break) {
-        // In "the websocket was destroyed", one word names a channel and another its break.
+        // `Network` has phrases such as "fetch failed". In "socket lost", "socket" is a `Channel` and "lost" a `Break`.
         Some(Rule::Disconnect)
     } else {
         matches.has(List::Uncertainty).then_some(Rule::UnknownOutcome)
@@ -42,32 +44,36 @@ fn first_hint(message: &Message<'_>) -> Option<Rule> {
 fn hints_at_timeout(message: &Message<'_>) -> bool {
     let matches = message.phrases();
     // `Wait` has phrases such as "gave up waiting".
-    matches.has(List::Wait) || (matches.has(List::TimeoutWord) && !rejects_timeout_setting(message))
+    matches.has(List::Wait) || (matches.has(List::TimeoutWord) && !is_timeout_only_a_name(message))
 }
 
-/// Whether "timeout" is the name of something that was refused, as in "Invalid parameter: timeout". Words in quotation
-/// marks do not show that, so only the unquoted phrases count.
-fn rejects_timeout_setting(message: &Message<'_>) -> bool {
+/// Whether "timeout" is only the name of a parameter or a program, as in "Invalid parameter: timeout".
+fn is_timeout_only_a_name(message: &Message<'_>) -> bool {
     // A program that did not start cannot have timed out, as in "timeout: command not found".
     if message.unquoted_phrases.has(List::NotStarted) {
         return true;
     }
-    // One sign is too little. For example, a tool that has a `timeout` argument can still time out.
+    // There are three signs that "timeout" names a parameter. At least two must hold, because a single sign is weak: a
+    // tool that has a `timeout` argument can still time out.
+    //
+    // `Input` has words such as "parameter" and "field". A quoted word may be mere data, as in `timeout on table
+    // "fields"`, so only unquoted words count.
     let mentions_input = message.unquoted_phrases.has(List::Input);
     let has_timeout_argument = message.arguments.contain_words_of("timeout");
     let signs = [message.is_refusal, mentions_input, has_timeout_argument];
     signs.into_iter().filter(|sign| *sign).count() >= 2
 }
 
-/// A 5xx status without a clear label such as "HTTP". `StatusNumber` has phrases like "502", "error 5xx" or "5xx from".
+/// Finds a 5xx status that has no clear label such as "HTTP". The list `StatusNumber` matches a number alone ("502"),
+/// or with a neighbouring word ("Error 500", "500 from").
 fn hinted_status(message: &Message<'_>) -> Option<u16> {
     let matches = message.phrases();
     if !matches.has(List::StatusNumber) {
         return None;
     }
 
-    // Phrases ignore punctuation, so check in the text itself that the number stands alone. It does not in
-    // `10.0.0.1:502`, `1,500` or `#503`.
+    // The numbers in `10.0.0.1:502`, `1,500` and `#503` are not statuses. Phrases ignore punctuation and would match
+    // them, so use the original text to find the numbers that stand alone.
     let tokens = message.text.split(|letter: char| letter.is_whitespace() || "=()[]{}\"'/".contains(letter));
     let standalone: HashSet<_> =
         tokens.filter_map(|token| phrases::error_status(token.trim_matches(['.', ',', ':', ';']))).collect();
@@ -84,25 +90,32 @@ fn hinted_status(message: &Message<'_>) -> Option<u16> {
     None
 }
 
-/// Whether the number at the word index `at`, which looks like a 5xx status, is rather an amount or an id.
+/// Whether a number that looks like a 5xx status is really an amount or an id.
+/// `at` is the number's index among the words of the message, and `phrase` is the range of words that matched.
 fn is_amount_or_id(message: &Message<'_>, number: u16, at: usize, phrase: &Range<usize>) -> bool {
     let matches = message.phrases();
-    let was_sent_by_call = || message.arguments.contain_words_of(&matches.words[at].text);
-    let is_refused = message.is_refusal || matches.has(List::RateLimit);
-    // 500 is a common amount or limit, while 502 to 504 are rarely anything but a status.
-    let is_gateway_status = (502..=504).contains(&number);
 
-    if matches.starts_clause(at) {
-        // The number follows punctuation, as in "Invalid amount: 500", which refuses an amount. But "Error: 503 model
-        // is not available" is worded like a refusal too, so 502 to 504 count as amounts only if the call sent that
-        // number.
-        return is_refused && (!is_gateway_status || was_sent_by_call());
-    }
-    // In "Error 502", the first word of the phrase labels the number as a status.
-    let has_status_label = at != phrase.start;
+    // In "Error 502", the matched phrase has a word directly before the number, which labels it as a status.
+    // In "issue 502", the matched phrase is only "502", so there is no label.
+    let starts_clause = matches.starts_clause(at);
+    let has_status_label = at != phrase.start && !starts_clause;
     if has_status_label {
         return false;
     }
-    // "Cannot close issue 502" repeats an argument, and "must be under 500" gives a limit.
-    was_sent_by_call() || (is_refused && !is_gateway_status)
+
+    // A refusal often names an amount or a limit: "Invalid amount: 500". The numbers 502 to 504 are an exception,
+    // because they are rarely anything but a status.
+    let is_refusal_or_rate_limit = message.is_refusal || matches.has(List::RateLimit);
+    let is_gateway_status = (502..=504).contains(&number);
+    if is_refusal_or_rate_limit && !is_gateway_status {
+        return true;
+    }
+
+    // Other errors put their status at the start of a clause: "Upstream problem: 500".
+    if starts_clause && !is_refusal_or_rate_limit {
+        return false;
+    }
+
+    // In "Cannot close issue 502", the number is an id if the call's own arguments contain 502.
+    message.arguments.contain_words_of(&matches.words[at].text)
 }

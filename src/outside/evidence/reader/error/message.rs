@@ -3,7 +3,8 @@
 //! A quoted word may be the cause, as in `failed with code 'ETIMEDOUT'`. It may also be mere data, as in
 //! `column "timeout" does not exist`.
 //!
-//! [`Matches`] holds the words of a text, and the phrases from each [`List`] of `assets/phrases.txt` among them.
+//! [`Matches`] holds the words of a text, and the known phrases that were found in that text. Each phrase belongs to a
+//! [`List`], which is a section of `assets/phrases.txt`.
 
 use crate::evidence::reader::arguments::Arguments;
 use crate::evidence::reader::lines::{Lines, Quotes, without_quotes};

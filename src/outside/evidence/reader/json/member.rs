@@ -1,8 +1,11 @@
 //! Reads the JSON members that state how a call ended, such as `"ok": false` and `"status": "queued"`.
 //!
-//! A member is recognised by its name, through a [`List`] in `assets/phrases.txt`: `error` is in
-//! [`List::ErrorMember`], and `ok` is in [`List::SuccessFlag`]. Its value then gives a [`Reading`], made from a
-//! [`Rule`] such as `Timeout`. Readings sort from a success to an unknown outcome, so `max` keeps the worst.
+//! A member is recognised by its name. `assets/phrases.txt` has a [`List`] of names for each role: `error` is in
+//! [`List::ErrorMember`], and `ok` is in [`List::SuccessFlag`].
+//!
+//! The member's value gives a [`Reading`] of how the call ended, which is made from a [`Rule`] such as `Timeout`.
+//! Readings are ordered as success < error < unknown outcome, so `max` keeps the worst.
+//!
 //! A [`Context`] carries facts about the enclosing JSON, such as whether it is an error.
 
 use serde_json::Value;
@@ -11,24 +14,24 @@ use crate::evidence::reader::context::Context;
 use crate::evidence::reader::phrases::{List, Matches};
 use crate::evidence::reader::{Reading, Rule, content, http, lines};
 
-/// A member of an object, with the phrases in its name.
+/// A member of an object, with the lists that its name matches.
 pub(super) struct Member<'a> {
     name: &'a str,
-    phrases: Matches,
+    name_matches: Matches,
     pub(super) value: &'a Value,
 }
 
 impl<'a> Member<'a> {
     pub(super) fn new(name: &'a str, value: &'a Value) -> Self {
-        Self { name, phrases: Matches::new(&lines::without_long_middle(name)), value }
+        Self { name, name_matches: Matches::new(&lines::without_long_middle(name)), value }
     }
 
-    pub(super) fn is(&self, list: List) -> bool {
-        self.phrases.has(list)
+    pub(super) fn has_name_in(&self, list: List) -> bool {
+        self.name_matches.has(list)
     }
 
     pub(super) fn is_true_success_flag(&self) -> bool {
-        self.is(List::SuccessFlag) && *self.value == true
+        self.has_name_in(List::SuccessFlag) && *self.value == true
     }
 
     pub(super) fn is_numeric_code(&self) -> bool {
@@ -47,6 +50,7 @@ pub(super) struct StatedOutcome<'a> {
 impl<'a> StatedOutcome<'a> {
     pub(super) fn of(members: &'a [Member<'a>], context: Context<'_>) -> Self {
         let mut worst = Reading::from(Rule::NoError);
+        // `read_stated_outcome` returns `None` for `"ok": true`, so look for that flag separately.
         let mut has_success_or_progress = members.iter().any(Member::is_true_success_flag);
         let mut members_without_failure = Vec::new();
         for member in members {
@@ -67,18 +71,18 @@ impl<'a> StatedOutcome<'a> {
 /// The outcome that a member such as `"ok": false` or `"status": "queued"` states. `None` if it states none.
 fn read_stated_outcome(member: &Member<'_>, context: Context<'_>) -> Option<Reading> {
     let value = member.value;
-    if member.is(List::ErrorMember) && !means_no_error(value) {
+    if member.has_name_in(List::ErrorMember) && !means_no_error(value) {
         Some(read_error_value(value, context))
-    } else if member.is(List::FailureFlag) && *value == true {
+    } else if member.has_name_in(List::FailureFlag) && *value == true {
         // In `"timed_out": true`, the name is the error's message.
         Some(content::read_text(member.name, context.inside_error()))
-    } else if member.is(List::RunningFlag) && *value == true {
+    } else if member.has_name_in(List::RunningFlag) && *value == true {
         Some(Rule::StillRunning.into())
-    } else if member.is(List::SuccessFlag) && (*value == false || *value == "false") {
+    } else if member.has_name_in(List::SuccessFlag) && (*value == false || *value == "false") {
         Some(Rule::OtherError.into())
-    } else if member.is(List::ExitCodeMember) {
+    } else if member.has_name_in(List::ExitCodeMember) {
         value.as_i64().and_then(read_exit_code).map(Reading::from)
-    } else if member.is(List::StatusMember) {
+    } else if member.has_name_in(List::StatusMember) {
         http::read_status_in_json(value).map(Reading::from).or_else(|| read_status_word(value, context))
     } else {
         None
@@ -125,7 +129,7 @@ fn read_error_detail(member: &Member<'_>, context: Context<'_>) -> Option<Readin
         Value::Bool(true) => Some(content::read_text(member.name, context)),
         Value::Number(_) if member.is_numeric_code() => http::read_status_in_json(member.value).map(Reading::from),
         Value::Number(_) => read_stated_outcome(member, context),
-        Value::String(_) if member.is(List::StatusMember) => {
+        Value::String(_) if member.has_name_in(List::StatusMember) => {
             // `{"error": {"status": "queued"}}` is still an error, so such a status is read as its message.
             let failure = read_status_word(member.value, context).filter(|reading| reading.kind.is_error());
             Some(failure.unwrap_or_else(|| read_error_value(member.value, context)))

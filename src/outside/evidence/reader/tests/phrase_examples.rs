@@ -43,6 +43,7 @@ fn separate_json_strings(text: &str) -> String {
     text.replace('"', ":")
 }
 
+#[expect(clippy::match_same_arms, reason = "each arm has its own example")]
 fn has_expected_reading(list: List, example: &str) -> bool {
     let flagged = read_flagged(example);
     let unflagged = read_unflagged(example);
@@ -73,12 +74,19 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         List::RateLimit => flagged == Rule::RateLimit,
         List::NotStarted => flagged == Rule::NotStarted,
         // "Error executing tool pay" gives no cause.
-        List::GenericError | List::HttpBodyPrefix => flagged == Rule::ErrorWithoutCause,
-        // "Could not connect to the bank: connection refused" says that the payment itself was not sent.
-        List::ConnectTimeout | List::NotConnected | List::OwnStep => flagged == Rule::RelayedNotSent,
-        // "Could not send the receipt" (`FailedTo`) and "after charging" (`Sequence`) place a refusal in a later step.
-        // The payment may have been made, so the error is only worded like a refusal.
-        List::Refusal | List::FailedTo | List::Sequence => flagged == Rule::WordedRefusal,
+        List::GenericError => flagged == Rule::ErrorWithoutCause,
+        // "Error POSTing to endpoint: no luck" quotes the body of an HTTP error, but leaves out its status.
+        List::HttpBodyPrefix => flagged == Rule::ErrorWithoutCause,
+        // With "connect timeout" or "connection refused", the tool passes on (relays) that its request was not sent.
+        List::ConnectTimeout | List::NotConnected => flagged == Rule::RelayedNotSent,
+        // In "could not reach the bank: connection refused", the verb "reach" shows that the step which failed was the
+        // payment itself.
+        List::OwnStep => flagged == Rule::RelayedNotSent,
+        // "Invalid amount" is worded like a refusal, although the tool may have had an effect first.
+        List::Refusal => flagged == Rule::WordedRefusal,
+        // Here the connection is refused in a step after the payment: "could not send the receipt" (`FailedTo`), or
+        // "after charging" (`Sequence`). The payment may have been made, so the error must not be read as "not sent".
+        List::FailedTo | List::Sequence => flagged == Rule::WordedRefusal,
         // Only a log can show that the harness did not run a call.
         List::NotRun => read_logged(example, Flagged) == Rule::NotRun && flagged.kind() == Kind::OrdinaryError,
 
@@ -88,7 +96,7 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         List::Input | List::Position => flagged.kind() == Kind::OrdinaryError,
         // "Order not placed, the address is wrong" reports no finished step.
         List::Negation => flagged != Rule::PartialFailure && !flagged.is_ambiguous(),
-        // "Invalid response" is not a refusal of the request.
+        // "Invalid" normally marks a refusal. But "invalid response" is a failure after the request was handled.
         List::LateFailure => flagged == Rule::OtherError,
 
         // Success and progress.
@@ -96,8 +104,9 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         // "Still processing", "Process is running" and `{"running":true}`.
         List::Running | List::RunningProcess | List::RunningFlag => unflagged == Rule::StillRunning,
 
-        // Responses to a repeated request. `EitherState` is "already processed or in progress", which proves neither.
+        // Responses to a repeated request, which may say whether the first request has finished.
         List::InProgress => says_in_progress(example),
+        // "Already processed or in progress" contains "in progress", but must not count as saying so.
         List::EitherState => !says_in_progress(example),
         // "The key exists, but has yet to finish".
         List::Unfinished => read_http(409, example) == Rule::KeyInUse && !reports_completion(example),
@@ -105,10 +114,14 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         // "Order already exists" is a final conflict, and not a request that is still running.
         List::Settled => read_http(409, example) == Rule::RefusalStatus(409),
 
-        // JSON members. Each example of a detail holds a timeout, as in `{"ok":false,"code":"ETIMEDOUT"}`.
+        // JSON members.
+        // A member such as `code` gives the cause of a failure. In all the examples, that cause is a timeout:
+        // `{"ok":false,"code":"ETIMEDOUT"}`.
         List::ErrorDetail => unflagged == Rule::Timeout,
+        // `{"status":"unknown"}` is ambiguous, which means that the call may have succeeded unseen.
         List::UnknownState => unflagged.is_ambiguous(),
-        // All these examples report a failure, even under HTTP 200. That of a `SuccessFlag` is, say, `{"ok":false}`.
+        // The examples of these lists all report a failure, even under HTTP 200. The examples for `SuccessFlag` do so
+        // by setting the flag to false: `{"ok":false}`.
         List::ErrorMember
         | List::FailureFlag
         | List::SuccessFlag

@@ -1,8 +1,19 @@
-//! Errors whose cause a wrapper has removed, and errors that quote a gateway's page.
+//! Tests errors that an SDK or a proxy has wrapped in its own words, and errors that quote a gateway's HTML page.
+//!
+//! [`read`] classifies the response to a call. Here the call is `PAY`, a call of the tool `pay`. The result has:
+//!
+//! - a [`Rule`], which says what was recognised, such as `ServerError(502)`;
+//! - a coarser [`Kind`]. After an `OrdinaryError` the call has failed, while after an `AmbiguousError` it may have
+//!   succeeded unseen;
+//! - `is_guess()`, which is true if the error counts as ambiguous only as a precaution.
+//!
+//! The `read_*` helpers put a text into a response, and return only the rule. A *flagged* response has MCP's
+//! `"isError": true`.
 
 use super::*;
 
-const POSTING: &str = "mcp-remote: Error POSTing to endpoint: ";
+/// The proxy `mcp-remote` puts these words before the body of an HTTP error.
+const PROXY_PREFIX: &str = "mcp-remote: Error POSTing to endpoint: ";
 
 #[test]
 fn a_wrapper_that_states_no_cause_is_read_as_hidden_cause() {
@@ -13,8 +24,9 @@ fn a_wrapper_that_states_no_cause_is_read_as_hidden_cause() {
         "Error executing tool billing.set_timeout",
         "Error: MCP error -32603: Error executing tool pay",
         "Error calling tool 'pay': Error executing tool pay",
-        // For an HTTP error, the cause is the status. These have at most a body.
-        POSTING,
+        // These HTTP errors have lost their status. A body alone does not count as a cause, because the status may have
+        // been a 5xx.
+        PROXY_PREFIX,
         "Streamable HTTP error: Error POSTing to endpoint: try again",
         "Error POSTing to endpoint: {\"message\":\"Invalid state\"}",
         "Error POSTing to endpoint: <html><title>Sorry</title></html>",
@@ -48,7 +60,7 @@ fn a_wrapper_with_a_cause_is_read_by_that_cause() {
 }
 
 /// Each way in which an error can quote a page, as a JSON-RPC response.
-fn quoting(page: &str) -> Vec<Value> {
+fn errors_quoting(page: &str) -> Vec<Value> {
     vec![
         tool_result(page, Flagged),
         tool_result(&format!("Failed to pay: {page}"), Unflagged),
@@ -70,8 +82,8 @@ fn a_5xx_status_counts_in_the_title_or_the_first_heading_of_a_quoted_page() {
         // A server error without a number is read as 500.
         ("<html><title>Service Unavailable</title></html>", 500),
     ] {
-        let bridged = json!({ "error": { "code": -32_001, "message": format!("{POSTING}{page}") } });
-        for response in quoting(page).iter().chain([&bridged]) {
+        let from_proxy = json!({ "error": { "code": -32_001, "message": format!("{PROXY_PREFIX}{page}") } });
+        for response in errors_quoting(page).iter().chain([&from_proxy]) {
             let reading = read(Input::Rpc(response), PAY);
             assert!(reading.rule == Rule::ServerError(status) && !reading.is_guess(), "{response}: {reading:?}");
         }
@@ -84,7 +96,7 @@ fn any_other_part_of_a_page_is_content() {
         "<html>\n<title>404 Not Found</title>\n<h1>Not Found</h1>\n<h2>502 Bad Gateway</h2>\n</html>",
         "<html>\n<title>Top 500 songs</title>\n<p>502 Bad Gateway</p>\n</html>",
     ] {
-        for response in quoting(page) {
+        for response in errors_quoting(page) {
             assert_eq!(read(Input::Rpc(&response), PAY).kind, Kind::OrdinaryError, "{response}");
         }
     }

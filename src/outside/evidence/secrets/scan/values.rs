@@ -14,13 +14,13 @@ pub(super) fn value_after_name<'a>(before_name: &str, after_name: &'a str) -> Op
     // `name=VALUE`, `name: VALUE`, `name => VALUE`, or the error "Incorrect API key provided: VALUE".
     if let Some(after_separator) = from_separator.trim_start_matches("provided").strip_prefix([':', '=']) {
         let from_value = after_separator.trim_start_matches(['=', '>']).trim_start();
-        // In `-H 'Cookie: a=1; b=2'`, the value ends with the quotation that the name is in. The colon must follow the
-        // name directly, which excludes `"name": value`.
-        if let Some(mark) = before_name.chars().next_back()
-            && QUOTES.contains(&mark)
+        // In `-H 'Cookie: a=1; b=2'`, one pair of quotes surrounds both the name and the value, so the value ends at
+        // the closing quote. The colon must follow the name directly, which excludes `"name": value`.
+        if let Some(quote) = before_name.chars().next_back()
+            && QUOTES.contains(&quote)
             && after_name.starts_with(':')
         {
-            return Some(until(from_value, |character| character == mark || character == '\n').trim_end_matches('\\'));
+            return Some(until(from_value, |character| character == quote || character == '\n').trim_end_matches('\\'));
         }
         return leading_value(from_value);
     }
