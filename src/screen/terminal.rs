@@ -65,7 +65,8 @@ pub trait Program {
     /// Receives the drawable size in cells, at start-up and after each resize.
     fn resized(&mut self, _size: Size) {}
 
-    /// Advances animations. After a stall, `elapsed` is capped at the last [`Program::wake`] plus half a second.
+    /// Advances animations. After a stall, `elapsed` is capped at the duration that [`Program::wake`] last returned,
+    /// plus half a second.
     fn advance(&mut self, elapsed: Duration);
 
     /// The time until the next animation step (at least 10 ms), or `None` to sleep until there is input.
@@ -81,7 +82,7 @@ pub(crate) struct Extensions<P> {
     key: fn(&mut P, KeyEvent, Option<Duration>) -> ControlFlow,
     /// Called once the terminal has shown that it can draw a line in double size.
     enable_double_lines: fn(&mut P),
-    /// Replaces [`Program::draw`]. Returns the upper one of two rows that form a line in double size.
+    /// Replaces [`Program::draw`]. If the frame has a line in double size, this returns the top row of that line.
     draw: fn(&P, &mut Frame<'_>) -> Option<u16>,
 }
 
@@ -150,6 +151,7 @@ pub(crate) fn run_with<P: Program>(
 
     let opened = Screen::open().and_then(|screen| inbox.start_reading_input().map(|()| screen));
     let queried_at = Instant::now();
+    // The closure drops `screen` when it returns, which restores the terminal.
     let result = opened.map_err(context(CANNOT_SET_UP)).and_then(|mut screen| {
         let status = event_loop(program, &mut screen, &inbox, theme_choice, extensions)?;
         thread::sleep(QUERY_TIMEOUT.saturating_sub(queried_at.elapsed()));

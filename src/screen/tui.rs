@@ -1,13 +1,15 @@
 //! The terminal user interface, at the paths that earlier releases published and other crates may import.
 //!
-//! This module holds re-exports, deprecated code, the released names of renamed methods, and the released methods that
-//! start threads. No other module of this crate imports it.
+//! This module exists only for those crates. No other module of this crate imports it.
 //!
 //! The old name of a renamed struct is a deprecated type alias. The old name of a renamed enum is a re-export instead,
 //! because `use OldName::Variant` does not compile for an alias. rustc cannot mark a re-export as deprecated.
 
+// Released code that the program no longer uses.
 mod deprecated;
+// The released names of methods that have since been renamed.
 mod released_names;
+// Released methods that start threads, which the screens' own modules may not do.
 mod threads;
 
 pub use crate::keys::ControlFlow;

@@ -23,8 +23,8 @@ impl QuestionScore {
     }
 }
 
-/// Turns the counts of each question's answers into scores. A score differs from its count only if one person has
-/// finished the quiz alone: a skipped question then scores 0 of 1 instead of 0 of 0.
+/// Returns `answers` unchanged, unless one person has finished the quiz alone. Each question that they skipped then
+/// counts as wrong: it scores 0 of 1 instead of 0 of 0.
 ///
 /// In an unfinished quiz, a question without answers may never have been asked, so it does not count.
 pub fn question_scores(answers: impl IntoIterator<Item = QuestionScore>, is_finished: bool) -> Vec<QuestionScore> {

@@ -6,7 +6,9 @@
 //! |---|---|
 //! | `Text` | Centred text, or a chart if the page has bars |
 //! | `Diagram` | A checklist of what each party to an operation must provide |
-//! | `Code` | A listing, or a *recipe* (numbered steps and a table) if the page has *decisions*, the table's rows |
+//! | `Code` | A listing of code, or a recipe |
+//!
+//! A *recipe* shows numbered steps, and a table of *decisions* that says what to do after each kind of response.
 
 mod chart;
 mod checklist;
@@ -47,7 +49,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, sli
     match slide {
         Slide::Text { title, link } => {
             let bars = bars(input.lesson.staging());
-            // The headline gets a blank line above it only if it then stays within these rows.
+            // The headline and its padding may take a ninth of the height, or a seventh above a chart. If they need
+            // more, `fit` drops the padding. It never drops the headline itself.
             let headline_rows = if bars.is_empty() { body.height / 9 } else { body.height / 7 };
             let mut headline = TextBlock::for_screen(area.height);
             headline.add(Priority::Low, [Line::default()]);

@@ -33,13 +33,15 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, oth
     let half_height = area.height / 2;
     let height = if half_height >= SPACED_FROM_ROWS { half_height - 1 } else { half_height };
     let upper = Rect { height, ..area };
-    let lower = Rect { height, ..skip_rows(area, usize::from(area.height - half_height)) };
+    // If the height is odd, the extra row goes between the halves.
+    let lower_offset = area.height - half_height;
+    let lower = Rect { height, ..skip_rows(area, usize::from(lower_offset)) };
     draw_run(frame, upper, input, input.view.trace(), upper_title);
     draw_run(frame, lower, input, other, lower_title);
 }
 
 fn draw_run(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, trace: &Trace, title: &str) {
-    // The picture ends where the page stops playing, unless the user has stepped the clock further.
+    // Show events up to the time at which the page stops playing, or later if the user has stepped the clock further.
     let until = input.page_end_time().max(input.view.clock.at);
     let scene = Scene { until, shows_future: false, ..Scene::of(input.view, trace) };
 

@@ -170,9 +170,10 @@ impl Phones {
     pub fn sync(&mut self, lesson: &mut LessonState, is_shown: bool) {
         let page = lesson.page();
         let quiz = lesson.workshop_quiz;
-        let round = lesson.poll().count;
+        let round = lesson.poll().round();
 
-        // Turning back to a question reopens it, in case the speaker advanced too early.
+        // A question is open whenever its page is shown. A speaker who advanced too early can thus turn back to reopen
+        // it.
         let question = if page.kind == PageKind::Question && is_shown { lesson.beat().question.as_ref() } else { None };
         let asked = question.map(|question| Question {
             number: round_number(quiz, page.beat, round),

@@ -44,15 +44,15 @@ pub(crate) const fn round_numbers_of(quiz: Option<WorkshopQuiz>) -> Range<u32> {
     }
 }
 
-/// Where the host is in a workshop. With the votes, it is enough to resume it.
+/// Where the host is in a workshop. A checkpoint and the votes are enough to resume the workshop.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Checkpoint {
     pub(crate) part: Part,
     pub(crate) lesson: LessonCheckpoint,
-    /// The quiz before and the quiz after, once they have been opened.
+    /// The first and the second quiz. Each is `None` until the host opens it.
     pub(crate) quizzes: [Option<LessonCheckpoint>; 2],
-    /// Whether the levels have been opened.
+    /// Whether the players have seats, which they get when the host opens the game's levels.
     pub(crate) has_seats: bool,
     /// The time on the talk timer, in seconds.
     pub(crate) talked_s: u32,
@@ -64,13 +64,16 @@ impl Checkpoint {
         self.lesson.has_same_option_counts_as(lesson)
     }
 
-    /// Whether `questions` has one entry for each question that had been asked when the workshop was saved. For an old
-    /// save file, these positions in the lesson are inferred from the votes, so a question without votes is missing.
+    /// Checks that `questions` lists the position of every question that had been asked when the workshop was saved.
+    ///
+    /// An old save file does not say where in the lesson its questions were. The caller then infers the positions from
+    /// the saved votes, and so misses any question on which nobody voted.
     pub fn matches_asked_questions(&self, questions: &QuestionBeats) -> bool {
         self.lesson.matches_asked_questions(questions)
     }
 
-    /// Moves the saved position to the same page of an edited lesson. `saved` says where its questions were before.
+    /// Finds the saved page again after pages were added to `lesson` or removed from it. `saved` has the positions of
+    /// the questions before that edit.
     pub fn follow_moved_pages(&mut self, saved: &QuestionBeats, lesson: &LessonState) {
         self.lesson.follow_moved_pages(saved, lesson);
     }
@@ -109,11 +112,13 @@ pub struct Broadcast {
     pub activity: Activity,
     /// The latest page of the lesson that the projector has shown. There is none during a quiz.
     pub still: Option<Still>,
-    /// Whether a quiz is being answered, so that nobody may look anything up in the lesson's file.
+    /// Phones can normally download the lesson after the talk. This blocks the download during a quiz, so that nobody
+    /// can look up the answers.
     pub withholds_lesson: bool,
-    /// The two voting rounds of each question of the open quiz.
+    /// The two round numbers of each question of the open quiz.
     pub quiz_rounds: Vec<[u32; 2]>,
-    /// The answer keys of the quiz before and the quiz after, once the second has shown its results.
+    /// The right way to vote on each question of the first and the second quiz. `None` until the second quiz has shown
+    /// its results.
     pub right_votes: Option<[Vec<CorrectAnswer>; 2]>,
 }
 

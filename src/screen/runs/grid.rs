@@ -11,7 +11,10 @@
 //! …
 //! ```
 //!
-//! Every cell's outcome is computed at once, and its full trace only when it is shown.
+//! The *current run* is the one that the user has opened. It is normally the run of the `chosen` cell, but it can also
+//! be a run that was recorded from a real client.
+//!
+//! Building a grid computes the outcome of every cell. A cell's full trace is simulated only when it is shown.
 
 mod build;
 mod circumstances;
@@ -41,7 +44,7 @@ pub struct Cell {
     pub fault: usize,
 }
 
-/// The grid's strategies and faults, in addition to the scenario's own.
+/// The *presets*, or built-in strategies and faults, that a grid shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sets {
     pub strategies: Vec<Strategy>,
@@ -64,7 +67,8 @@ impl Default for Sets {
 /// Variations of one scenario by strategy and fault, and optionally a recorded run.
 #[derive(Clone, Debug)]
 pub struct Grid {
-    /// The settings that all cells share. Each cell replaces the strategy and the fault.
+    /// The template for every cell, which replaces only its strategy and its fault. It starts as a copy of the user's
+    /// scenario, but the user can then switch it to another contract.
     pub base: Scenario,
     pub sets: Sets,
     /// Two versions of the user's scenario: as opened, and as last edited. The strategies, faults and contracts of both
@@ -95,9 +99,11 @@ pub struct Grid {
     outcomes: Vec<Option<(Tally, OutcomeKind)>>,
     /// The full traces in the same order as `outcomes`, simulated on first use.
     traces: Vec<OnceLock<Option<Arc<Trace>>>>,
-    /// Two extra outcomes with which the summary compares a hashed and a pinned key, simulated on first use.
+    /// The summary also shows how a hashed and a pinned key cope if a response is lost and the model rewords its retry.
+    /// These are the outcomes of those two runs, which belong to no cell. They are simulated on first use.
     hashed_and_pinned_outcomes: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
-    /// The time that was requested at the last change of cell, and the time that was shown. See `select_cell`.
+    /// `[requested, shown]`: the time that the user was at before switching to the current cell, and the time at which
+    /// that cell's run opened. They differ if, for example, the run ends before the requested time.
     pub clock: [Time; 2],
 }
 
@@ -116,7 +122,7 @@ impl Grid {
         format!("the {standard} runs, plus {} with {}", all - standard, custom_names.join(" and "))
     }
 
-    /// A clearer name for the released field `choice`, which is easily confused with `chosen`.
+    /// The cell under the cursor on the Summary screen.
     pub(crate) const fn cursor(&self) -> Cell {
         self.choice
     }
@@ -163,12 +169,12 @@ impl Grid {
         self.current_run().spec()
     }
 
-    /// Selects a cell and returns the last clock stop of its run at or before the requested time, usually `at`.
+    /// Selects a cell, and returns the time at which to show its run. `at` is the time on the clock before the switch.
     ///
-    /// A *clock stop* is a time at which the arrow keys can leave the clock.
+    /// The new run normally opens at the same time, rounded down to a whole second or an event.
     ///
-    /// Switching at 90 s to a run that ends at 34 s returns 34 s, and keeps both times in `self.clock`. If the next
-    /// switch is still at 34 s, the user has not moved the clock, so that switch aims for 90 s again.
+    /// A short run must not make the user lose their place. Suppose that they switch at 90 s to a run that ends at
+    /// 34 s. That run opens at 34 s. If they switch again without moving the clock, the next run opens at 90 s.
     pub(crate) fn select_cell(&mut self, cell: Cell, at: Time) -> Time {
         self.chosen = cell;
         self.shows_seen = false;
@@ -178,7 +184,8 @@ impl Grid {
         let requested = if has_clock_moved { at } else { last_requested };
 
         let run = self.current_run();
-        // `stop_before` excludes its own time, so the extra millisecond admits a stop at exactly the requested time.
+        // `stop_before` finds the last whole second or event strictly before a time. Add 1 ms, so that it can also find
+        // the requested time itself.
         let shown = clock::stop_before(&[run], requested.min(run.end()) + SimDuration::ms(1));
         self.clock = [requested, shown];
         shown
@@ -194,7 +201,8 @@ impl Grid {
         self.matching_cell_in(other, self.chosen)
     }
 
-    /// If `other` lacks the cell's strategy or fault, it keeps its own chosen column or row.
+    /// The cell of `other` with the same strategy and fault as `cell`. If the strategy is missing there, this falls
+    /// back to the column that is selected in `other`. A missing fault falls back to the selected row.
     fn matching_cell_in(&self, other: &Self, cell: Cell) -> Cell {
         let strategy = other.column_of(&self.strategies[cell.strategy]);
         let fault = other.faults.iter().position(|fault| *fault == self.faults[cell.fault]);
@@ -233,8 +241,11 @@ impl Grid {
         !self.has_own_contract()
     }
 
+    /// Whether the cells use the contract of the user's scenario, either as opened or as edited.
     pub fn has_own_contract(&self) -> bool {
-        self.own.iter().any(|own| own.contract == self.base.contract)
+        let [opened, edited] = &self.own;
+        let current_contract = &self.base.contract;
+        opened.contract == *current_contract || edited.contract == *current_contract
     }
 
     /// The selectable contracts: the original, the edited one, then the presets.
@@ -269,7 +280,8 @@ impl Grid {
     }
 }
 
-/// The preset contracts, each with the pre-existing ledger entries of `own`.
+/// The preset contracts. A contract also lists the effects that exist before the run, and each preset takes that list
+/// from `own`.
 pub fn named_contracts(own: &Contract) -> Vec<Contract> {
     Contract::all().into_iter().map(|named| Contract { ledger: own.ledger.clone(), ..named }).collect()
 }

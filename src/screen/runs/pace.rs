@@ -8,20 +8,21 @@ pub struct Pace {
     /// The hold before anything moves.
     pub(super) lead_in: Duration,
     /// The crossing of a message with the network's usual latency.
-    pub(super) message: Duration,
+    pub(super) message_crossing: Duration,
     /// The most that a wait may take. A longer one, such as a timeout of 30 s, is fast-forwarded to fit.
-    pub(super) wait: Duration,
+    pub(super) wait_max: Duration,
     /// The hold at a turning point, such as a timeout, a retry, a report or a person's decision.
-    pub(super) turning_point: Duration,
+    pub(super) turning_point_hold: Duration,
     /// The hold at an effect, or at a repeat that the service recognises.
-    pub(super) effect: Duration,
+    pub(super) effect_hold: Duration,
     /// The hold at a duplicate effect.
-    pub(super) duplicate: Duration,
+    pub(super) duplicate_hold: Duration,
     /// The hold for reading the caption of a turning point. Zero if the screen has no captions.
-    pub(super) caption: Duration,
-    /// The hold just before a request with a key arrives, so that people can compare it with the earlier key. It
-    /// applies only directly after a lesson page has waited for the speaker.
-    pub(super) comparison: Duration,
+    pub(super) caption_hold: Duration,
+    /// A lesson page can stop in the middle of its run, and wait for the speaker. If a request with a key is sent at
+    /// that stop, this hold comes just before the request arrives. People can then compare its key with the earlier
+    /// key.
+    pub(super) key_comparison_hold: Duration,
     /// The hold at the end.
     pub(super) lead_out: Duration,
     /// The target for a short run. Such a run is slowed down towards this time, but to no less than half its speed.
@@ -49,13 +50,13 @@ const fn ms(milliseconds: u64) -> Duration {
 impl Pace {
     const WITHOUT_HOLDS: Self = Self {
         lead_in: Duration::ZERO,
-        message: ms(600),
-        wait: ms(2_000),
-        turning_point: Duration::ZERO,
-        effect: Duration::ZERO,
-        duplicate: Duration::ZERO,
-        caption: Duration::ZERO,
-        comparison: Duration::ZERO,
+        message_crossing: ms(600),
+        wait_max: ms(2_000),
+        turning_point_hold: Duration::ZERO,
+        effect_hold: Duration::ZERO,
+        duplicate_hold: Duration::ZERO,
+        caption_hold: Duration::ZERO,
+        key_comparison_hold: Duration::ZERO,
         lead_out: Duration::ZERO,
         shortest: Duration::ZERO,
         longest: ms(60_000),
@@ -63,16 +64,21 @@ impl Pace {
     };
 
     /// The run screen and Compare.
-    pub const RUN: Self =
-        Self { message: ms(800), wait: ms(2_400), effect: ms(600), caption: ms(1_700), ..Self::WITHOUT_HOLDS };
+    pub const RUN: Self = Self {
+        message_crossing: ms(800),
+        wait_max: ms(2_400),
+        effect_hold: ms(600),
+        caption_hold: ms(1_700),
+        ..Self::WITHOUT_HOLDS
+    };
 
     /// A lesson page, whose words do not change while it plays.
     pub const PAGE: Self = Self {
         lead_in: ms(700),
-        turning_point: ms(700),
-        duplicate: ms(700),
-        caption: Duration::ZERO,
-        comparison: ms(1_000),
+        turning_point_hold: ms(700),
+        duplicate_hold: ms(700),
+        caption_hold: Duration::ZERO,
+        key_comparison_hold: ms(1_000),
         shortest: ms(2_000),
         longest: ms(14_000),
         ..Self::RUN
@@ -82,9 +88,9 @@ impl Pace {
     /// The request is typed during the lead-in, and the reply during the lead-out.
     pub const OPENING: Self = Self {
         lead_in: ms(600),
-        message: ms(200),
-        wait: ms(550),
-        duplicate: ms(100),
+        message_crossing: ms(200),
+        wait_max: ms(550),
+        duplicate_hold: ms(100),
         lead_out: ms(350),
         longest: ms(2_300),
         picture: Picture::Chat,
@@ -94,9 +100,9 @@ impl Pace {
     /// All runs of the summary, on one clock.
     pub const SUMMARY: Self = Self {
         lead_in: ms(600),
-        message: ms(300),
-        wait: ms(1_100),
-        duplicate: ms(300),
+        message_crossing: ms(300),
+        wait_max: ms(1_100),
+        duplicate_hold: ms(300),
         lead_out: ms(600),
         shortest: ms(7_500),
         longest: ms(7_500),
@@ -104,14 +110,21 @@ impl Pace {
         ..Self::WITHOUT_HOLDS
     };
 
-    /// The run of a fix, which plays again after each change of a setting.
-    pub(crate) const FIX: Self =
-        Self { message: ms(400), wait: ms(600), turning_point: ms(200), longest: ms(3_000), ..Self::WITHOUT_HOLDS };
+    /// A level of the game in which the player fixes an agent. Its run plays again after each change of a setting.
+    pub(crate) const FIX: Self = Self {
+        message_crossing: ms(400),
+        wait_max: ms(600),
+        turning_point_hold: ms(200),
+        longest: ms(3_000),
+        ..Self::WITHOUT_HOLDS
+    };
 
     /// A move in a game, up to the next choice.
-    pub const MOVE: Self = Self { message: ms(300), wait: ms(450), longest: ms(900), ..Self::WITHOUT_HOLDS };
+    pub const MOVE: Self =
+        Self { message_crossing: ms(300), wait_max: ms(450), longest: ms(900), ..Self::WITHOUT_HOLDS };
 
-    /// This pace with more time before anything moves.
+    /// This pace with more time before anything moves. The target `shortest` includes the lead-in, so it grows by the
+    /// same delay. Otherwise a short run would move faster than before.
     pub(crate) fn delayed_by(self, delay: Duration) -> Self {
         Self { lead_in: self.lead_in + delay, shortest: self.shortest + delay, ..self }
     }

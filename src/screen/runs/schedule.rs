@@ -79,6 +79,12 @@ pub struct Position {
     pub left: Duration,
 }
 
+impl Position {
+    const fn without_playing_time(self) -> Self {
+        Self { played: Duration::ZERO, left: Duration::ZERO, ..self }
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Schedule {
     span: Span,
@@ -96,8 +102,7 @@ impl Schedule {
         let span = Span { start, stop, ..span };
 
         let segments = divide::divide_span(runs, &pace, span);
-        let reading_time = pace.caption;
-        let captions = if reading_time.is_zero() { Vec::new() } else { captions::schedule(&segments) };
+        let captions = if pace.caption_hold.is_zero() { Vec::new() } else { captions::schedule(&segments) };
         let stop_time = segments.iter().find(|segment| segment.kind == SegmentKind::Stop).map(|stop| stop.start);
         Self { span, picture: pace.picture, segments, captions, stop_time }
     }
@@ -111,7 +116,7 @@ impl Schedule {
         self.segments.last().map_or(Duration::ZERO, Segment::end)
     }
 
-    /// The playing time at which the stop is reached. A stop has a length, so this is less than the duration.
+    /// The playing time at which the stop is reached. A brief hold always follows, so this is less than the duration.
     pub const fn stop_time(&self) -> Option<Duration> {
         self.stop_time
     }
@@ -129,7 +134,7 @@ impl Schedule {
         let motion = segment.time_at(played);
         let latest_caption = self.captions[..self.started_caption_count(played)].last();
         Position {
-            at: tick_at_or_before(motion).max(segment.latest_instant),
+            at: tick_at_or_before(motion).max(segment.last_event_at),
             motion,
             is_hurried: segment.kind == SegmentKind::Hurried,
             caption: latest_caption.map(|caption| caption.instant),
@@ -175,7 +180,7 @@ impl Schedule {
     pub fn looks_the_same(&self, one: Position, other: Position) -> bool {
         match self.picture {
             Picture::Chat => one == other,
-            Picture::Diagram | Picture::Table => one == Position { played: one.played, left: one.left, ..other },
+            Picture::Diagram | Picture::Table => one.without_playing_time() == other.without_playing_time(),
         }
     }
 

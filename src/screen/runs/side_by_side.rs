@@ -13,7 +13,8 @@ pub struct Runs {
     pub rows: Vec<Row>,
     /// The index of the selected row.
     pub row: usize,
-    /// The earliest divergence from the first run, and the other run's index in [`Self::traces`].
+    /// Where the runs part ways: the index in [`Self::traces`] of the run that diverges soonest from the first run, and
+    /// that divergence.
     pub parts: Option<(usize, Divergence)>,
     /// The periods in which nothing happens in any of the runs.
     pub idle: IdlePeriods,
@@ -26,7 +27,7 @@ pub struct Row {
     pub subject: String,
     /// The settings that distinguish it from the other rows.
     pub note: String,
-    /// `None` if the run is not part of the grid.
+    /// `None` if the run is not part of the grid of strategies and faults.
     pub cell: Option<Cell>,
     /// `None` if the run exceeds the event limit.
     pub trace: Option<Arc<Trace>>,
@@ -35,11 +36,11 @@ pub struct Row {
 impl Runs {
     pub fn new(rows: Vec<Row>, row: usize) -> Self {
         let traces = rows.iter().filter_map(|row| row.trace.as_deref());
-        let ((), (parts, idle)) = rayon::join(
+        let ((), (divergence, idle)) = rayon::join(
             || build_trace_indices(&rows),
             || (first_divergence(traces.clone()), IdlePeriods::of_all(traces.map(Trace::events))),
         );
-        Self { rows, row, parts, idle }
+        Self { rows, row, parts: divergence, idle }
     }
 
     /// The runs within the event limit.

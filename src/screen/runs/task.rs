@@ -172,10 +172,8 @@ impl<T> Task<T> {
 
     /// Marks the task for a restart, even if it is stopped or done.
     pub(crate) fn mark_for_restart(&mut self) {
-        let was_running = self.cancel_if_running(State::Due);
-        if !was_running {
-            self.state = State::Due;
-        }
+        self.cancel_if_running(State::Due);
+        self.state = State::Due;
     }
 
     /// Whether the latest result covers all units of work, even if the worker has not ended yet.

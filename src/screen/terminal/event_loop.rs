@@ -23,7 +23,7 @@ use crate::keys::ControlFlow;
 use crate::theme::Theme;
 
 /// The minimum time between animation frames.
-const WAKE_MIN: Duration = Duration::from_millis(10);
+const FRAME_INTERVAL_MIN: Duration = Duration::from_millis(10);
 
 /// The most that a late frame catches up, so that an animation does not jump after a suspend or a stall.
 const LATE_MAX: Duration = Duration::from_millis(500);
@@ -55,14 +55,14 @@ pub(super) fn event_loop<P: Program>(
         screen.capture_mouse(program.wants_mouse()).map_err(context(CANNOT_WRITE))?;
         screen.draw(size, |frame| (extensions.draw)(program, frame)).map_err(context(CANNOT_WRITE))?;
 
-        let messages = if let Some(wake) = program.wake() {
-            let wake = wake.max(WAKE_MIN);
+        let messages = if let Some(requested_interval) = program.wake() {
+            let frame_interval = requested_interval.max(FRAME_INTERVAL_MIN);
             let start = last_advance.unwrap_or_else(Instant::now);
             // Drawing has used up part of the time until the next frame.
-            let messages = inbox.wait(Some(wake.saturating_sub(start.elapsed()).max(WAKE_MIN)));
+            let messages = inbox.wait(Some(frame_interval.saturating_sub(start.elapsed()).max(FRAME_INTERVAL_MIN)));
 
             let now = Instant::now();
-            program.advance((now - start).min(wake + LATE_MAX));
+            program.advance((now - start).min(frame_interval + LATE_MAX));
             last_advance = Some(now);
             messages
         } else {
@@ -141,8 +141,9 @@ fn apply_control_flow(flow: ControlFlow) -> Result<Option<u8>, Error> {
     Ok(None)
 }
 
-/// With debug assertions, panics or hangs if `RETRYSCOPE_FAULT` says so. It is called for the key `!`, so that tests
-/// can check that the terminal is still restored, and that a contained panic leaves it alone.
+/// With debug assertions, panics or hangs if `RETRYSCOPE_FAULT` says so. Tests trigger this with the key `!`, and check
+/// that the terminal is still restored. The value `contained` causes a panic that is caught, which must leave the
+/// terminal as it is.
 fn inject_test_fault() {
     if !cfg!(debug_assertions) {
         return;

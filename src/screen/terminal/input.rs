@@ -16,8 +16,8 @@ use super::output;
 
 /// How long the event loop has to respond to a termination request.
 const GRACE: Duration = Duration::from_millis(300);
-/// How long cleanup after the event loop may take. The lab allows 2 s for its client, 5 s for requests in flight and 5
-/// s for the final count.
+/// How long cleanup after the event loop may take. It covers the shutdown of `retryscope lab`, which allows 2 s for its
+/// client, 5 s for requests in flight and 5 s for the final count.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// How long a forced restore of the terminal may take.
@@ -46,8 +46,8 @@ pub(crate) struct Inbox {
 }
 
 impl Inbox {
-    /// Starts listening for signals. Call this before entering raw mode, so that no signal can leave the terminal in
-    /// it.
+    /// Starts listening for signals. Call this before entering raw mode. Otherwise a signal could end the process and
+    /// leave the terminal in raw mode.
     pub(crate) fn open() -> io::Result<Self> {
         let (sender, receiver) = mpsc::channel();
         let signal_sender = sender.clone();

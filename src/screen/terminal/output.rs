@@ -2,8 +2,8 @@
 //!
 //! Every exit path (the event loop, a panic, the signal thread) calls [`restore`]. A lock ensures that it runs once.
 //!
-//! A frame may have one line in *double size*, such as a headline. It takes two rows, and is named by the upper one,
-//! the *doubled row*. The terminal keeps those rows at that size until they are reset.
+//! A frame may have one line in *double size*, such as a headline. That line takes two rows. The code stores the number
+//! of the upper row, and calls it the *doubled row*. The terminal keeps both rows at that size until they are reset.
 
 use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -162,6 +162,7 @@ impl Screen {
         self.captures_mouse = false;
         let mut active = ACTIVE.lock();
         if *active {
+            // crossterm skips entering raw mode if it believes that the mode is still on, so leave the mode first.
             system::leave_raw_mode()?;
         }
         // Enter raw mode before writing. A background process is stopped here, and so never draws over the shell.
@@ -219,7 +220,8 @@ impl Screen {
             with_row_sizes(changes, doubled_before, doubled_row)
         } else if doubled_row != doubled_before {
             // A row that changes its size may lose its text, so write every cell again while no row is doubled.
-            with_row_sizes(canvas.overwrite(None), doubled_before, doubled_row)
+            let no_doubled_row = None;
+            with_row_sizes(canvas.overwrite(no_doubled_row), doubled_before, doubled_row)
         } else if self.overwrites_next_frame {
             canvas.overwrite(doubled_row)
         } else {

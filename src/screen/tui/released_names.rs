@@ -86,7 +86,8 @@ impl LessonState {
         self.page_number_and_count()
     }
 
-    /// The pane to highlight on an answer page, because it has the evidence about the option that is explained.
+    /// The pane to highlight on an answer page. The page explains one of the question's options, and this pane has the
+    /// evidence about that option.
     pub fn pane(&self) -> Option<Pane> {
         self.evidence_pane()
     }
@@ -157,7 +158,8 @@ impl Grid {
         self.with_contract_and_sets(contract, sets)
     }
 
-    /// Selects a cell and returns the last clock stop of its run at or before `at`.
+    /// Selects a cell, and returns the time at which to show its run. That is normally `at`, rounded down to a whole
+    /// second or an event.
     pub fn choose(&mut self, cell: Cell, at: Time) -> Time {
         self.select_cell(cell, at)
     }
@@ -295,7 +297,7 @@ impl Why {
         self.selected_cause()
     }
 
-    /// Explains the neighbouring duplicate.
+    /// Switches to the next or previous duplicate.
     pub fn turn(&mut self, trace: &Trace, way: StepDirection) {
         self.switch_duplicate(trace, way);
     }

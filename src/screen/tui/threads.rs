@@ -24,7 +24,8 @@ impl App {
     /// Simulates a scenario and opens it paused at the start, without starting the lesson.
     pub fn new(scenario: &Scenario, lesson: LessonState, appearance: Appearance) -> Result<Self, TooManyEvents> {
         let mut app = Self::showing(RunSpec::from_scenario(scenario.clone()).simulate()?, lesson, appearance);
-        // If the scenario's strategy crashes or rewords its retry, the preset strategies do too.
+        // The scenario may say that the agent crashes, or that the model rewords its retry. Make the same happen under
+        // every other strategy that the user can pick.
         app.share_crash_and_rewording();
         Ok(app)
     }

@@ -71,7 +71,7 @@ impl App {
         // of the answer, the lesson turns to a default: its summary or, without one, its last page. The app does know
         // that screen, and returns there instead.
         let lesson = &self.lesson_or_quiz;
-        if lesson.is_on_summary_or_last_page() {
+        if lesson.is_on_summary_jump_target() {
             Destination::PreviousScreen
         } else {
             Destination::Page(lesson.page_index())

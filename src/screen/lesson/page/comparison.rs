@@ -23,7 +23,7 @@ use crate::widgets::text_block::{Priority, TextBlock};
 const SHARE_COLUMNS: usize = 8;
 const BAR_COLUMNS_MAX: usize = 40;
 
-pub(super) struct Comparison<'a> {
+pub(super) struct BeforeAndAfter<'a> {
     topics: Vec<&'a str>,
     /// The scores of each topic, before and after.
     scores: Vec<[QuestionScore; 2]>,
@@ -32,7 +32,7 @@ pub(super) struct Comparison<'a> {
     is_first_quiz_finished: bool,
 }
 
-impl<'a> Comparison<'a> {
+impl<'a> BeforeAndAfter<'a> {
     /// `None` unless the page belongs to the second quiz, and some topic has answers in both quizzes.
     pub(super) fn of_page(input: &PageInput<'a>) -> Option<Self> {
         let after = input.lesson;

@@ -46,8 +46,8 @@ pub(super) fn add_above_stage(
     question: &ResolvedQuestion,
     columns: usize,
 ) {
-    // Some questions show the stage only while the run that answers them plays. Their premise was written for a
-    // whole page, and is too long to stay above the stage.
+    // Some questions are asked on a page of text, and the stage appears only afterwards, to play the answer. Their
+    // premise is too long to stay above the stage, so keep only its last sentence.
     let sentences = match &input.lesson.beat().say[..] {
         [.., last_sentence] if input.lesson.asks_without_picture() => std::slice::from_ref(last_sentence),
         premise => premise,
@@ -74,8 +74,9 @@ pub(super) fn add_without_picture(
 fn add_question_and_options(text: &mut TextBlock, input: &PageInput<'_>, question: &ResolvedQuestion, columns: usize) {
     let appearance = input.view.appearance;
     let lesson = input.lesson;
-    // In a room, the marker is on the option whose hands are being counted. A single user's is on their answer.
-    let selected = if lesson.room { lesson.poll().choice } else { lesson.poll().picked };
+    let option_being_counted = lesson.poll().choice;
+    let single_users_answer = lesson.poll().picked;
+    let selected = if lesson.room { option_being_counted } else { single_users_answer };
     headline::add(text, appearance, &question.ask, columns);
     text.add_space();
     for (index, option) in question.options.iter().enumerate() {

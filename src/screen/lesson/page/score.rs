@@ -1,7 +1,10 @@
 //! The score of a lesson, and the results page of a quiz. Each question of a quiz has a topic.
 //!
+//! A workshop has two quizzes, one before its lesson and one after. The results page of the second quiz compares the
+//! two, if both have answers. Any other results page looks like this:
+//!
 //! ```text
-//! A single user                       An audience (`lesson.room`)
+//! A single user                       An audience
 //!
 //! You got 1 of 2 right.               The room got 50 % right.
 //! A rejected retry  ✓ right           A rejected retry  ██████·· 15 of 20 right
@@ -11,7 +14,7 @@
 use ratatui::text::Line;
 use retryscope_core::model::text::width;
 
-use super::comparison::Comparison;
+use super::comparison::BeforeAndAfter;
 use crate::lesson::input::PageInput;
 use crate::lesson::quiz_score::{QuestionScore, total_share};
 use crate::lesson::state::{LessonState, Score};
@@ -33,12 +36,12 @@ pub(crate) fn lines(appearance: Appearance, lesson: &LessonState, columns: usize
     styled(appearance, StyleRole::Text, lines).collect()
 }
 
-/// Adds the score, each question's topic with its result, and whether they were saved.
+/// Adds the score and each question's result. Footnotes say whether the results were saved, and what comes next.
 pub(super) fn add_quiz_results(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     let appearance = input.view.appearance;
     let lesson = input.lesson;
     text.add_space();
-    match Comparison::of_page(input) {
+    match BeforeAndAfter::of_page(input) {
         Some(comparison) => comparison.add_to(text, appearance, columns),
         None => add_topics(text, appearance, lesson, columns),
     }
@@ -58,11 +61,12 @@ pub(super) fn add_quiz_results(text: &mut TextBlock, input: &PageInput<'_>, colu
         None => {}
     }
 
-    // While a quiz is being taken, the results are its last page. Turning that page adds the answer pages.
-    let answers_follow = lesson.is_taking_quiz() || !lesson.is_at_end();
+    // The results page appears at the end of the questions, and turning it starts a review of the answers. The review
+    // has the results page too: before the first answer and, in a workshop, again after the last answer.
+    let is_at_end_of_review = !lesson.is_taking_quiz() && lesson.is_at_end();
     if lesson.workshop_quiz == Some(WorkshopQuiz::Before) {
         add_footnote(StyleRole::Text, "The lesson follows on the next page.");
-    } else if answers_follow {
+    } else if !is_at_end_of_review {
         add_footnote(StyleRole::Text, "The next page shows each answer.");
     }
 }
@@ -71,15 +75,16 @@ fn add_topics(text: &mut TextBlock, appearance: Appearance, lesson: &LessonState
     headline::add(text, appearance, &quiz_headline(lesson), columns);
     text.add(Priority::High, [Line::default()]);
 
+    // A question's topic is the title of its entry in the lesson file.
     let topic_columns =
-        lesson.questions_with_polls().map(|(beat, ..)| width(&beat.title)).max().unwrap_or(0).min(columns / 2);
+        lesson.questions_with_polls().map(|(entry, ..)| width(&entry.title)).max().unwrap_or(0).min(columns / 2);
     let question_scores = lesson.quiz_scores();
     let votes_max = lesson.participants();
     let mut rows = Vec::new();
-    for ((beat, question, poll), score) in lesson.questions_with_polls().zip(question_scores) {
-        let topic = LineBuilder::new(appearance).truncated_text(StyleRole::Text, &beat.title, topic_columns);
+    for ((entry, question, poll), score) in lesson.questions_with_polls().zip(question_scores) {
+        let topic = LineBuilder::new(appearance).truncated_text(StyleRole::Text, &entry.title, topic_columns);
         let topic = topic.pad_to(topic_columns + 2);
-        let row = if lesson.room {
+        let row = if lesson.has_voting_audience() {
             with_right_votes(topic, score, votes_max, columns)
         } else {
             let (role, glyph, result) = match poll.picked {
@@ -95,7 +100,7 @@ fn add_topics(text: &mut TextBlock, appearance: Appearance, lesson: &LessonState
 }
 
 fn quiz_headline(lesson: &LessonState) -> String {
-    if !lesson.room {
+    if !lesson.has_voting_audience() {
         let score = score_sentences(&lesson.score());
         return score.into_iter().next().unwrap_or_else(|| "No question was answered.".to_owned());
     }
@@ -105,7 +110,8 @@ fn quiz_headline(lesson: &LessonState) -> String {
     }
 }
 
-/// Appends a bar, if it fits, and the count. All counts are as wide as `votes_max`, so that the bars line up.
+/// Appends a count such as "5 of 20 right", with a bar before it if there is space. Both numbers are padded to as many
+/// digits as `votes_max` has, so that the rows line up.
 fn with_right_votes(topic: LineBuilder, score: QuestionScore, votes_max: u32, columns: usize) -> LineBuilder {
     let QuestionScore { right, of: votes } = score;
     if votes == 0 {
@@ -120,6 +126,7 @@ fn with_right_votes(topic: LineBuilder, score: QuestionScore, votes_max: u32, co
 fn score_sentences(score: &Score) -> Vec<String> {
     let mut sentences = Vec::new();
     let skipped = if score.skipped > 0 { format!(", {} skipped", score.skipped) } else { String::new() };
+    // `answered` counts only the answers of a single user, and not the votes of a room.
     if score.answered > 0 {
         sentences.push(format!("You got {} of {} right{skipped}.", score.right, score.answered + score.skipped));
     }

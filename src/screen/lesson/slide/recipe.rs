@@ -38,12 +38,16 @@ const GLYPH_COLUMNS: usize = 3;
 const GAP: usize = 1 + GLYPH_COLUMNS;
 /// The most columns by which a wide box increases that gap.
 const EXTRA_GAP_MAX: usize = 4;
-/// The columns of ` 1 ` before a step's verb, and of the space before its sentence.
+/// The three columns of `" 1 "` before a step's verb, plus one blank column before the rest of its sentence.
 const NUMBER_COLUMNS: usize = 4;
 const BORDER_ROWS: usize = 2;
-/// The colours of the verbs, in order. Other screens use them for an operation ID, a key, a request and a person.
-/// (`StyleRole::Key` is for a key on the keyboard.)
-const VERB_ROLES: [StyleRole; 4] = [StyleRole::Title, StyleRole::Other, StyleRole::Request, StyleRole::Unknown];
+/// The colours of the verbs, in order. Each is the colour that other screens give to the subject of that step.
+const VERB_ROLES: [StyleRole; 4] = [
+    StyleRole::Title,   // An operation ID
+    StyleRole::Other,   // An idempotency key
+    StyleRole::Request, // A request
+    StyleRole::Unknown, // A person
+];
 
 pub(super) fn draw(
     frame: &mut Frame<'_>,
@@ -86,6 +90,7 @@ pub(super) fn draw(
 
 /// The rows of each step: a coloured label with its number and its verb, and the rest of its sentence beside that.
 fn step_lines(appearance: Appearance, steps: &[Step], columns: usize) -> Vec<Vec<Line<'static>>> {
+    // The label ends with a space after the verb, as in " 1 NAME ".
     let verb_columns =
         steps.iter().filter_map(|step| step.verb.as_ref()).map(|verb| width(verb) + 1).max().unwrap_or(0);
     let indent = NUMBER_COLUMNS + verb_columns;

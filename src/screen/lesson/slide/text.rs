@@ -62,16 +62,16 @@ impl Banner {
     }
 }
 
-pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, title: Option<&str>, link: Option<&str>) {
+pub(super) fn draw(frame: &mut Frame<'_>, page: Rect, input: &PageInput<'_>, title: Option<&str>, link: Option<&str>) {
     let appearance = input.view.appearance;
-    let area = match link.and_then(|link| largest_qr_code(area, input, title, link)) {
+    let area = match link.and_then(|link| largest_qr_code(page, input, title, link)) {
         Some(qr_code) => {
-            let [text_area, qr_area] = split_for_qr_code(area, &qr_code);
-            let top_margin = (usize::from(area.height) - qr_code.len()) / 2;
+            let [text_area, qr_area] = split_for_qr_code(page, &qr_code);
+            let top_margin = (usize::from(page.height) - qr_code.len()) / 2;
             write_all(frame, skip_rows(qr_area, top_margin), qr_code);
             text_area
         }
-        None => area,
+        None => page,
     };
 
     // The title becomes a banner if that fits above the other text, with a row to spare. Otherwise it joins the text.
@@ -91,12 +91,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, tit
         }
     }
 
-    let column = skip_rows(column, top + usize::from(banner_rows));
-    if text.rows() > column.height {
+    let below_banner = skip_rows(column, top + usize::from(banner_rows));
+    if text.rows() > below_banner.height {
         // Text that is too tall is aligned left, and ends with an ellipsis.
-        return write_all(frame, column, text.lines());
+        return write_all(frame, below_banner, text.lines());
     }
-    for (line, row) in text.lines().zip(column.rows()) {
+    for (line, row) in text.lines().zip(below_banner.rows()) {
         write(frame, geometry::centered_columns(row, capped_u16(line.width())), line);
     }
 }

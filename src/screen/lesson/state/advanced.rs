@@ -27,12 +27,12 @@ impl LessonState {
 
     /// Whether this is an advanced chapter that was picked from a list.
     pub(crate) fn is_on_detour(&self) -> bool {
-        self.is_detour && self.is_advanced()
+        self.was_picked_from_list && self.is_advanced()
     }
 
     /// Lets the advanced chapters follow each other, instead of returning to the summary after each.
     pub(crate) const fn continue_in_order(&mut self) {
-        self.is_detour = false;
+        self.was_picked_from_list = false;
     }
 
     /// Turns back a page. From the start of a chapter that was picked from a list, it returns to the summary.
@@ -48,7 +48,7 @@ impl LessonState {
     /// In a lesson without a summary, the last page takes its place.
     pub(crate) fn leads_to_advanced_chapters(&self) -> bool {
         let is_last_main_chapter = self.beat().chapter + 1 == self.advanced_chapters().start;
-        self.first_advanced_page.is_some() && (is_last_main_chapter || self.is_on_summary_or_last_page())
+        self.first_advanced_page.is_some() && (is_last_main_chapter || self.is_on_summary_jump_target())
     }
 
     /// The keys that the page offers. Only the last page of the main lesson has one, which lists the advanced chapters.

@@ -12,14 +12,14 @@ impl LessonState {
     /// Goes to a chapter that was picked from a list. Any questions that this jumps over stay open.
     pub(crate) fn open_chapter(&mut self, chapter: usize) {
         self.page_index = self.first_page_of(chapter).unwrap_or(self.page_index);
-        self.is_detour = self.is_advanced();
+        self.was_picked_from_list = self.is_advanced();
     }
 
     /// Goes to the start of the next chapter, if there is one. Any questions that this jumps over are closed.
     pub fn chapter_forward(&mut self) {
-        // The flag may remain from an earlier detour, but a jump from the main lesson does not start a new one.
+        // Clear a flag that is left from an earlier detour.
         if !self.is_advanced() {
-            self.is_detour = false;
+            self.was_picked_from_list = false;
         }
 
         let chapter = self.beat().chapter;

@@ -86,7 +86,7 @@ impl LessonState {
                 return None;
             }
             poll.is_closed = stored.is_closed;
-            poll.count = if stored.is_second_round { SECOND_ROUND } else { FIRST_ROUND };
+            poll.set_round(if stored.is_second_round { SECOND_ROUND } else { FIRST_ROUND });
             poll.is_shown = stored.is_shown;
             poll.hands.clone_from(&stored.hands);
         }

@@ -27,8 +27,8 @@ impl LessonState {
             // `Code::Harness`. The enum is non-exhaustive.
             Some(_) => CodeView::harness(trace, snapshot, self.latest_run_with_other_policy(&policy).as_ref()),
             None => {
-                let hides_answers = matches!(self.page().kind, PageKind::Question | PageKind::Results);
-                if hides_answers || staging.slide.is_some() {
+                let could_give_answer_away = matches!(self.page().kind, PageKind::Question | PageKind::Results);
+                if could_give_answer_away || staging.slide.is_some() {
                     return None;
                 }
                 let diff_base =

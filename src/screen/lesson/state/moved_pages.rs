@@ -4,8 +4,9 @@
 //! question on page 15, and an earlier page is then deleted. It resumes on page 14, because page 15 now shows the
 //! answer.
 //!
-//! Votes are stored under a *round number*, which is made from the position of their question and the round of voting
-//! (first or second). So the votes of a question that has moved need a new number.
+//! The audience can vote twice on a question, and each vote is called a *round*. A round's votes are stored under a
+//! *round number*, which encodes the question's position in the lesson. If the question moves, its votes therefore need
+//! new round numbers.
 
 use std::collections::BTreeSet;
 
@@ -14,8 +15,10 @@ use serde::{Deserialize, Serialize};
 use super::{LessonCheckpoint, LessonState};
 use crate::lesson::voting::{beat_of_round, round_number};
 
-/// The index of each question among the *beats*, the entries of a lesson file. A beat with a question has two pages,
-/// and any other has one. So the questions at beats 2 and 5 are at the page indices 2 and 6.
+/// The index of each question among the *beats*, the entries of a lesson file.
+///
+/// A beat normally has one page, but a question has a second page for its answer. For example, questions at beats 2 and
+/// 5 are at the page indices 2 and 6, because the first answer lies between them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QuestionBeats(pub Vec<usize>);
 
@@ -31,14 +34,15 @@ impl QuestionBeats {
         Self(beats.into_iter().collect())
     }
 
-    /// Converts a round number from these positions to `new_beats`. `None` if either list lacks the round's question.
+    /// The new round number after the questions have moved from `self` to `new_beats`. `None` if either list lacks the
+    /// round's question.
     pub fn moved_round(&self, number: u32, new_beats: &Self) -> Option<u32> {
         // The rounds of a quiz belong to no beat of the lesson, and keep their numbers.
-        let Some((old_beat, round)) = beat_of_round(number) else { return Some(number) };
+        let Some((old_beat, first_or_second)) = beat_of_round(number) else { return Some(number) };
         let question_index = self.0.binary_search(&old_beat).ok()?;
         let new_beat = *new_beats.0.get(question_index)?;
         let quiz = None;
-        Some(round_number(quiz, new_beat, round))
+        Some(round_number(quiz, new_beat, first_or_second))
     }
 
     /// The index of each question's page. Every earlier question adds the page of its answer.
@@ -57,21 +61,25 @@ impl LessonCheckpoint {
         let (old_landmark, new_landmark) = reached_questions.last().unwrap_or((0, 0));
         let moved_page = new_landmark.saturating_add(self.page - old_landmark);
 
-        // Never pass a question whose answer is still hidden, or the end of the main lesson.
+        // Do not resume beyond a question whose answer is still hidden. Also stay within the *main* lesson, which ends
+        // before the optional advanced chapters.
         let last_main_page = lesson.main_page_count() - 1;
         let first_unrevealed_question_page = current.pages().nth(self.revealed_questions()).unwrap_or(last_main_page);
         self.page = moved_page.min(first_unrevealed_question_page).min(last_main_page);
     }
 
-    /// Whether `questions` has as many entries as the talk had asked. A list from [`QuestionBeats::of_rounds`] is too
-    /// short if nobody voted on some question, and would then give the wrong landmarks.
+    /// Whether `questions` lists exactly as many questions as the talk had reached when it was saved.
+    ///
+    /// [`QuestionBeats::of_rounds`] misses any question on which nobody voted. Such an incomplete list would give the
+    /// wrong landmarks.
     pub(crate) fn matches_asked_questions(&self, questions: &QuestionBeats) -> bool {
         let QuestionBeats(beats) = questions;
         let revealed = self.revealed_questions();
-        // The page index of a question is its beat, plus one for each answer page before it.
-        // For example, after two revealed answers, the question of beat 5 is on page 7.
-        let was_asking_last = beats.last().is_some_and(|beat| beat + revealed == self.page);
-        let reached = if was_asking_last { revealed + 1 } else { revealed };
+        // The talk had reached every question whose answer it had revealed. It had reached one more if it was saved on
+        // the page of a question that was still open. That question would be the last in the list, and its page index
+        // would be its beat plus one page for each revealed answer.
+        let was_saved_on_open_question = beats.last().is_some_and(|beat| beat + revealed == self.page);
+        let reached = if was_saved_on_open_question { revealed + 1 } else { revealed };
         beats.len() == reached
     }
 }

@@ -16,7 +16,7 @@ use crate::runs::clock;
 use crate::runs::pace::Pace;
 use crate::runs::schedule::{Schedule, Span, Stop};
 
-/// A short run starts later, so that its setup sentence stays for this long.
+/// The least time for which a setup sentence should be on screen.
 const SETUP_TIME_MIN: Duration = Duration::from_secs(3);
 
 impl LessonState {
@@ -42,7 +42,7 @@ impl LessonState {
         }
     }
 
-    /// Whether the page asks for the progress bar, which a lesson file calls `lanes`.
+    /// Whether the page asks for the progress bar.
     pub(crate) fn has_progress_bar(&self) -> bool {
         lesson::has_progress_bar(self.staging())
     }
@@ -51,16 +51,17 @@ impl LessonState {
     /// continues from there. Otherwise it starts at zero.
     pub(crate) fn page_start(&self) -> Time {
         let (previous_run, previous_end) = if self.page().kind == PageKind::Answer {
-            // An answer continues from its question, which in a quiz is not the previous page.
+            // An answer continues from the end of its question. The question is not always on the previous page,
+            // because a quiz asks all its questions first.
             (self.current_beat_run(), self.beat().at)
         } else if self.is_first_page() {
             return Time::ZERO;
         } else {
-            self.run_and_moment_of(self.pages[self.page_index - 1])
+            self.run_and_end_time_of(self.pages[self.page_index - 1])
         };
-        let (run, end) = self.run_and_moment_of(self.page());
+        let (run, end) = self.run_and_end_time_of(self.page());
 
-        // A page that compares runs, or that shows a run as a chat, always plays from the start.
+        // A page always plays from the start if it compares runs, or shows its run as a chat between user and agent.
         let staging = self.staging();
         let shows_one_stage = self.beat().screen == View::Run && staging.versus.is_none() && staging.chat.is_none();
         let can_continue = shows_one_stage && previous_run == run && previous_end <= end;
@@ -72,9 +73,10 @@ impl LessonState {
     pub(crate) fn playback_schedule(&self, runs: &[&Trace], start: Time) -> Schedule {
         let staging = self.staging();
         let screen = self.beat().screen;
-        let (_, page_end_time) = self.run_and_moment_of(self.page());
+        let (_, page_end_time) = self.run_and_end_time_of(self.page());
         let (pace, end) = match screen {
             View::Summary => (Pace::SUMMARY, clock::end(runs)),
+            // The pace for a chat is named after the talk's opening page, which is a chat.
             View::Run if staging.chat.is_some() => (Pace::OPENING, page_end_time),
             View::Run | View::CompareStrategies | View::CompareFaults => (Pace::PAGE, page_end_time),
         };
@@ -87,14 +89,18 @@ impl LessonState {
         let span = if is_still {
             Span::between(end, end)
         } else {
-            // `hide` lists columns of the stage. A pause at an event in a hidden column would give that event away.
-            Span { start, end, is_agent_only: !staging.hide.is_empty(), stop: self.stop(runs) }
+            // Playback normally lingers at important events, such as a charge. If the page hides a column of the stage,
+            // such as the ledger, lingering would give the charge away. So linger only at events that the agent sees.
+            let hides_a_column = !staging.hide.is_empty();
+            Span { start, end, is_agent_only: hides_a_column, stop: self.stop(runs) }
         };
         let schedule = Schedule::new(runs, pace, span);
 
-        // The setup sentence stays until the stop, or else until the end. Delay the run if that is too short.
+        // The setup sentence stays until the stop, or until the end if there is no stop. If that leaves too little time
+        // to read the sentence, delay the start of the run.
         let setup_time = schedule.stop_time().unwrap_or(schedule.duration());
-        let needs_reading_time = self.setup_sentence().is_some() && pace == Pace::PAGE;
+        let is_summary_or_chat = pace != Pace::PAGE;
+        let needs_reading_time = self.setup_sentence().is_some() && !is_summary_or_chat;
         if needs_reading_time && let Some(delay) = SETUP_TIME_MIN.checked_sub(setup_time) {
             return Schedule::new(runs, pace.delayed_by(delay), span);
         }

@@ -12,7 +12,7 @@ use super::{LessonState, PageKind};
 use crate::keys::step::{StepDirection, clamped_step};
 use crate::lesson::quiz_score::QuestionScore;
 
-// The values of `Poll::count`, and the indices into a pair of counts.
+// The two rounds. They also serve as indices into a pair of counts.
 pub(crate) const FIRST_ROUND: usize = 0;
 pub(crate) const SECOND_ROUND: usize = 1;
 
@@ -60,14 +60,14 @@ impl Score {
     pub(crate) const AFTER_DISCUSSION: usize = 2;
 
     /// The percentage of right votes in one of the three totals, or `None` if it has no votes.
-    pub(crate) const fn percent_right(&self, total: usize) -> Option<u32> {
-        (self.hands_right[total] * 100).checked_div(self.hands[total])
+    pub(crate) const fn percent_right(&self, total_index: usize) -> Option<u32> {
+        (self.hands_right[total_index] * 100).checked_div(self.hands[total_index])
     }
 
-    fn add_votes(&mut self, total: usize, option: &Choice, votes: u16) {
-        self.hands[total] += u32::from(votes);
+    fn add_votes(&mut self, total_index: usize, option: &Choice, votes: u16) {
+        self.hands[total_index] += u32::from(votes);
         if option.right {
-            self.hands_right[total] += u32::from(votes);
+            self.hands_right[total_index] += u32::from(votes);
         }
     }
 }
@@ -208,10 +208,11 @@ impl LessonState {
     pub fn switch_round(&mut self) {
         let poll = self.poll_mut();
         poll.is_shown = false;
-        poll.count = if poll.is_second_round() { FIRST_ROUND } else { SECOND_ROUND };
+        poll.set_round(if poll.is_second_round() { FIRST_ROUND } else { SECOND_ROUND });
     }
 
-    /// Whether more than half of the main lesson's questions were answered. A score says little otherwise.
+    /// Whether more than half of the questions were answered. A score says little otherwise. Only the main lesson
+    /// counts, and not the optional advanced chapters after it.
     pub(crate) fn is_mostly_answered(&self) -> bool {
         let main_pages = &self.pages[..self.main_page_count()];
         let polls = main_pages.iter().filter(|page| page.kind == PageKind::Answer).map(|page| &self.polls[page.beat]);
@@ -271,6 +272,10 @@ impl Poll {
 
     pub(crate) const fn round(&self) -> usize {
         self.count
+    }
+
+    pub(super) const fn set_round(&mut self, round: usize) {
+        self.count = round;
     }
 
     pub(crate) const fn is_second_round(&self) -> bool {

@@ -74,12 +74,14 @@ impl LessonState {
         self.is_taking_quiz() || self.is_reviewing_quiz()
     }
 
-    /// Whether a quiz has reached its results. It stays finished if the host turns back from them.
+    /// Whether a quiz has reached its results. Reaching them closes the poll of every question, so the quiz stays
+    /// finished if the host turns back to a question.
     pub(crate) fn is_quiz_finished(&self) -> bool {
         self.page().kind != PageKind::Question || self.polls.iter().all(|poll| poll.is_closed)
     }
 
-    /// Like [`Self::answer_counts`], but if one person has finished the quiz alone, a skipped question counts as wrong.
+    /// How many of the answers to each question were right. If one person has finished the quiz alone, a skipped
+    /// question counts as wrong.
     pub(crate) fn quiz_scores(&self) -> Vec<QuestionScore> {
         question_scores(self.answer_counts(), self.is_quiz_finished())
     }

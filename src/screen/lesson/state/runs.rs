@@ -1,8 +1,11 @@
 //! The run that each page of a lesson shows.
 //!
-//! A *beat* is an entry of the lesson file. It names a run and a *moment*, the simulated time up to which its page
-//! plays. A question's answer page has a moment of its own, and may show another run. The beat's *staging* holds the
-//! full inputs of those runs, and says how the pages look.
+//! A *beat* is an entry of the lesson file. It names a run, and the simulated time at which its page ends. A beat with
+//! a question has a second page, which *reveals* the answer. That page has its own end time, and may show another run.
+//!
+//! Each run is stored twice. The beat has it as a `Scenario`. The beat's *staging*, which says how its pages look, has
+//! the complete `RunSpec`. This module prefers the spec. But a user of the library can open a lesson without any
+//! staging, through `LessonState::new`, and then only the scenario exists.
 
 use retryscope_core::internal::circumstance::Rewording;
 use retryscope_core::internal::lesson::{self, tried_fix};
@@ -14,23 +17,26 @@ use retryscope_core::trace::Trace;
 use super::{LessonState, Page, PageKind};
 
 impl LessonState {
-    /// A page's run and its moment.
-    pub(crate) fn run_and_moment_of(&self, page: Page) -> (RunSpec, Time) {
+    /// A page's run, and the simulated time up to which the page plays it.
+    pub(crate) fn run_and_end_time_of(&self, page: Page) -> (RunSpec, Time) {
         let beat = &self.lesson.beats[page.beat];
         let (PageKind::Answer, Some(question)) = (page.kind, &beat.question) else {
             return (self.run_of_beat(page.beat), beat.at);
         };
 
-        // The answer's own run is read from the staging, or without one, from the question's scenario.
-        let staged_run = self.beat_stagings.get(page.beat).and_then(lesson::answer_run).cloned();
-        let own_run = staged_run.or_else(|| question.reveal_run.clone().map(RunSpec::from_scenario));
-        // An answer without its own run continues the question's.
-        (own_run.unwrap_or_else(|| self.run_of_beat(page.beat)), question.reveal_at)
+        let answer_spec = self.beat_stagings.get(page.beat).and_then(lesson::answer_run);
+        let run = match (answer_spec, &question.reveal_run) {
+            (Some(spec), _) => spec.clone(),
+            (None, Some(scenario)) => RunSpec::from_scenario(scenario.clone()),
+            // The answer has no run of its own, so it continues the run of the question page.
+            (None, None) => self.run_of_beat(page.beat),
+        };
+        (run, question.reveal_at)
     }
 
-    /// The current page's moment, limited to the end of its run's `trace`.
+    /// The current page's end time, limited to the end of its run's `trace`.
     pub(crate) fn page_end_time(&self, trace: &Trace) -> Time {
-        let (_, time) = self.run_and_moment_of(self.page());
+        let (_, time) = self.run_and_end_time_of(self.page());
         time.min(trace.end())
     }
 
@@ -39,15 +45,16 @@ impl LessonState {
         self.run_of_beat(self.page().beat)
     }
 
-    /// The inputs of a beat's run. A lesson that was opened from a bare `Lesson` has no staging, so its scenario is
-    /// used.
+    /// The spec in a beat's staging, or the beat's scenario if the lesson has no staging.
     pub(super) fn run_of_beat(&self, beat: usize) -> RunSpec {
         let spec = self.beat_stagings.get(beat).and_then(lesson::run);
         spec.cloned().unwrap_or_else(|| RunSpec::from_scenario(self.lesson.beats[beat].scenario.clone()))
     }
 
-    /// The name, run and moment of each remedy that an earlier page has tried, for a header such as `× naive retry  ✓
-    /// pinned key`. A page that hides its ledger is left out, because it has not shown whether the remedy works.
+    /// The name, run and end time of each fix that an earlier page has tried. A header lists these fixes:
+    /// `× naive retry  ✓ pinned key`.
+    ///
+    /// A page that hides its ledger is left out, because it has not shown whether its fix works.
     pub(crate) fn earlier_fixes(&self) -> impl Iterator<Item = (&Text, RunSpec, Time)> {
         self.pages[..self.page_index].iter().filter_map(|page| {
             let staging = self.staging_of(*page);
@@ -55,8 +62,8 @@ impl LessonState {
             if staging.hide.contains(&Pane::Ledger) {
                 return None;
             }
-            let (run, at) = self.run_and_moment_of(*page);
-            Some((name, run, at))
+            let (run, end_time) = self.run_and_end_time_of(*page);
+            Some((name, run, end_time))
         })
     }
 

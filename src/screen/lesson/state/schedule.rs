@@ -57,6 +57,7 @@ impl LessonState {
     fn planned_ms(&self, index: usize) -> Option<u64> {
         let beat = self.pages[index].beat;
         let pages = self.pages_of_chapter(self.lesson.beats[beat].chapter).len();
+        // Each beat (entry of the lesson file) keeps a copy of its chapter's duration in its staging.
         Some(chapter_duration(self.beat_stagings.get(beat)?)?.as_ms() / pages as u64)
     }
 }

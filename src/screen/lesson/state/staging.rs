@@ -42,7 +42,7 @@ impl LessonState {
     /// Whether the page has only text: a question without a picture, or the results of a quiz.
     pub(crate) fn is_on_text_only_page(&self, medium: Medium) -> bool {
         match self.page().kind {
-            // An export has its own place for the text, so only its picture is drawn.
+            // An export shows the text separately, so it draws the picture even if the page would hide it.
             PageKind::Question => !medium.is_export() && self.asks_without_picture(),
             PageKind::Results => true,
             PageKind::Text | PageKind::Answer => false,

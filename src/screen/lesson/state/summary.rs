@@ -17,7 +17,7 @@ impl LessonState {
     }
 
     /// Whether [`Self::go_to_summary_page`] leads here. In a lesson without a summary, this is true on the last page.
-    pub(crate) fn is_on_summary_or_last_page(&self) -> bool {
+    pub(crate) fn is_on_summary_jump_target(&self) -> bool {
         self.page_index == self.summary_index()
     }
 
@@ -33,7 +33,8 @@ impl LessonState {
         if self.lesson.beats[beat].screen == View::Summary { Some(self.run_of_beat(beat)) } else { None }
     }
 
-    /// Whether this is the last summary of the current part, in which the user can select a run and open it.
+    /// Whether this is the last summary of the current part. Only on that summary can the user select a run and open
+    /// it.
     pub(crate) fn is_on_selectable_summary(&self) -> bool {
         // A summary's beat can also have a question page.
         self.page().kind != PageKind::Question

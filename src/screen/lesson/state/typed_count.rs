@@ -21,7 +21,7 @@ pub(super) struct TypedCount {
 
 impl LessonState {
     pub(crate) fn start_typing_counts(&mut self) {
-        // `room` means that an audience answers instead of a single user, even without `--room`.
+        // Typing counts switches the lesson from a single user's answers to the votes of a room.
         self.room = true;
         self.start_typing_option(0);
     }
@@ -64,7 +64,7 @@ impl LessonState {
 
     /// Selects an option, and starts typing its count. Does nothing if there is no such option.
     fn start_typing_option(&mut self, option: usize) {
-        if let Some(poll) = self.asked_poll_mut().filter(|poll| option < poll.hands.len()) {
+        if let Some(poll) = self.asked_poll_mut().filter(|poll| option < poll.option_count()) {
             poll.choice = Some(option);
             self.typed_count = Some(TypedCount { page: self.page_index, option, is_edited: false });
         }

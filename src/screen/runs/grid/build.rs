@@ -4,18 +4,19 @@
 //! has five columns: the four preset strategies, and "mine". All use the scenario's task, contract and network.
 //!
 //! The presets wait 30 s, so they might look safer than "mine" for that reason alone. The same goes if only "mine"
-//! crashes, or rewords its retry. For a fair comparison, a grid can *share* these settings with the presets:
+//! crashes, or rewords its retry. For a fair comparison, a grid can *share* these settings with the presets.
 //!
-//! | Constructor | Used for | Shares the timeout | Shares a crash or rewording |
-//! |---|---|---|---|
-//! | `around_spec` | A lesson's summary or comparison | no | no |
-//! | `around` | An export, or the run on which the app starts | yes | no, until `with_shared_crash_and_rewording` |
-//! | `around_spec_sharing_settings` | A run that is opened later | yes | yes |
-//! | `around_edited_spec` | The run after an edit | yes | yes |
+//! A grid normally shares all three settings. There are two exceptions:
+//!
+//! - `around_spec` shares nothing. A lesson's summary uses it to show the presets unchanged.
+//! - `around` takes a run that already exists, and shares only the timeout. The app starts with such a grid. Unless it
+//!   starts on a lesson, it then shares the other two settings by calling `with_shared_crash_and_rewording`.
 
 use std::sync::{Arc, OnceLock};
 
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec, circumstances_stated_in};
+use retryscope_core::internal::spec::{
+    HasSpec as _, RunSpec, circumstances_stated_in as crash_and_rewording_of_strategy,
+};
 use retryscope_core::model::by_name::Preset as _;
 use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Time, number};
 use retryscope_core::sim::Simulator;
@@ -32,7 +33,7 @@ pub(super) struct GridBuilder {
     /// The preset strategies and faults to show.
     sets: Sets,
     /// The user's scenario, as opened and as last edited. Each version can add a column and a row.
-    pub(super) own: OwnSpecs,
+    pub(super) own_specs: OwnSpecs,
     pub(super) circumstances: Circumstances,
     /// The shared timeout. With `None`, each preset keeps its own.
     preset_timeout: Option<SimDuration>,
@@ -43,7 +44,7 @@ impl GridBuilder {
     fn new(spec: &RunSpec) -> Self {
         Self {
             sets: Sets::default(),
-            own: OwnSpecs { opened: spec.clone(), edited: spec.clone() },
+            own_specs: OwnSpecs { opened: spec.clone(), edited: spec.clone() },
             circumstances: Circumstances::of(spec),
             preset_timeout: None,
         }
@@ -55,33 +56,34 @@ impl GridBuilder {
     }
 
     fn share_crash_and_rewording(mut self, spec: &RunSpec) -> Self {
-        self.circumstances.from_strategy = circumstances_stated_in(spec.base_scenario());
+        self.circumstances.from_strategy = crash_and_rewording_of_strategy(spec.base_scenario());
         self
     }
 
-    /// Computes every cell's outcome. `selected` becomes the current run, and supplies the task, contract and network.
-    /// It need not be the user's scenario, because the user may have moved to another cell before a rebuild.
-    pub(super) fn build(self, selected: &RunSpec) -> Grid {
-        let Self { sets, own, circumstances, preset_timeout } = self;
+    /// Builds the grid, and computes every cell's outcome.
+    ///
+    /// `chosen` is the run to show. It also supplies the task, contract and network of all cells. At first it is the
+    /// user's own scenario, but the user may choose another cell before the grid is rebuilt.
+    pub(super) fn build(self, chosen: &RunSpec) -> Grid {
+        let Self { sets, own_specs, circumstances, preset_timeout } = self;
 
-        let own_columns = [&own.opened, &own.edited].map(Column::of_spec);
-        let selected_column = Column::of_spec(selected);
-        let columns =
-            list_columns(&sets, &own_columns, &selected_column, circumstances.has_rewording(), preset_timeout);
+        let own_columns = [&own_specs.opened, &own_specs.edited].map(Column::of_spec);
+        let chosen_column = Column::of_spec(chosen);
+        let columns = list_columns(&sets, &own_columns, &chosen_column, circumstances.has_rewording(), preset_timeout);
         let (mut strategies, column_keys): (Vec<_>, Vec<_>) =
             columns.into_iter().map(|column| (column.strategy, column.key)).unzip();
 
-        let own_scenarios = [&own.opened, &own.edited].map(|spec| spec.base_scenario().clone());
+        let own_scenarios = [&own_specs.opened, &own_specs.edited].map(|spec| spec.base_scenario().clone());
         let mut faults = list_rows(&sets, &own_scenarios);
 
-        // `list_columns` has included the selected strategy, but the selected fault may still need a row.
-        let selected_cell = Cell {
-            strategy: find_or_push(&mut strategies, &selected.base_scenario().strategy),
-            fault: find_or_push(&mut faults, &selected.base_scenario().fault),
+        // `list_columns` has included the chosen strategy, but the chosen fault may still need a row.
+        let chosen_cell = Cell {
+            strategy: find_or_push(&mut strategies, &chosen.base_scenario().strategy),
+            fault: find_or_push(&mut faults, &chosen.base_scenario().fault),
         };
         let cell_count = strategies.len() * faults.len();
         let mut grid = Grid {
-            base: selected.base_scenario().clone(),
+            base: chosen.base_scenario().clone(),
             sets,
             strategies,
             faults,
@@ -91,19 +93,18 @@ impl GridBuilder {
             // The released field `own` holds `Scenario`s, which cannot say that a key is pinned. `details` therefore
             // keeps the full specs too.
             own: own_scenarios,
-            details: SpecDetails::new(selected, own, column_keys),
+            details: SpecDetails::new(chosen, own_specs, column_keys),
 
-            // The current run (`chosen`) and the summary's cursor (`choice`) start on the same cell.
-            chosen: selected_cell,
-            choice: selected_cell,
-            // `select_cell` uses this to keep the user's place in time when they switch between runs.
+            chosen: chosen_cell,
+            // The cursor on the Summary screen.
+            choice: chosen_cell,
+            // The time requested and the time shown at the last switch between cells. There has been no switch yet.
             clock: [Time::ZERO; 2],
             // `seen` is a run that was recorded from a real client. A new grid has only simulated runs.
             seen: None,
             shows_seen: false,
 
-            // The outcomes are computed below. The traces are simulated on first use, and so are the two extra runs
-            // with which the summary compares a hashed and a pinned key.
+            // `outcomes` is filled below. The other two fields are caches, which are filled on first use.
             outcomes: Vec::new(),
             traces: vec![OnceLock::new(); cell_count],
             hashed_and_pinned_outcomes: OnceLock::new(),
@@ -144,9 +145,10 @@ impl Grid {
     /// The standard grid around an edited scenario. The scenario as opened stays selectable.
     pub(crate) fn around_edited_spec(&self, edited: &RunSpec) -> Self {
         let mut builder = GridBuilder::new(edited).share_timeout(edited).share_crash_and_rewording(edited);
-        // In a challenge, an edited strategy or fault keeps its name. The user could not tell two columns or rows with
-        // the same name apart, so the edited one replaces the original.
-        builder.own.opened = self.own_specs().opened.with(|opened| {
+        // The opened and the edited version normally get a column or a row each. But an edit in a challenge keeps the
+        // name of the strategy or fault, and the user could not tell the two versions apart. So if the names are equal,
+        // the edited version replaces the opened one.
+        builder.own_specs.opened = self.own_specs().opened.with(|opened| {
             if opened.base_scenario.strategy.name == edited.base_scenario().strategy.name {
                 opened.set_policy(edited.policy());
             }
@@ -160,7 +162,7 @@ impl Grid {
     pub(super) fn to_builder(&self) -> GridBuilder {
         GridBuilder {
             sets: self.sets.clone(),
-            own: self.own_specs(),
+            own_specs: self.own_specs(),
             circumstances: self.circumstances.clone(),
             preset_timeout: self.preset_timeout,
         }
@@ -168,22 +170,21 @@ impl Grid {
 
     /// Rebuilds this grid with another contract or other presets. The selection is kept if possible.
     pub(crate) fn with_contract_and_sets(&self, contract: Contract, sets: Sets) -> Self {
-        let selected =
-            self.spec_without_circumstances(self.chosen).with(|parts| parts.base_scenario.contract = contract);
-        let grid = GridBuilder { sets, ..self.to_builder() }.build(&selected);
+        let chosen = self.spec_without_circumstances(self.chosen).with(|parts| parts.base_scenario.contract = contract);
+        let grid = GridBuilder { sets, ..self.to_builder() }.build(&chosen);
         let cursor = self.matching_cell_in(&grid, self.cursor());
         Self { choice: cursor, shows_seen: self.shows_seen, ..grid }
     }
 
-    /// Rebuilds this grid to share the selected strategy's crash and rewording. `None` if the grid stays as it is.
+    /// Rebuilds this grid to share the chosen strategy's crash and rewording. `None` if the grid stays as it is.
     pub(crate) fn with_shared_crash_and_rewording(&self) -> Option<Self> {
-        let selected = self.spec_without_circumstances(self.chosen);
+        let chosen = self.spec_without_circumstances(self.chosen);
         let is_already_shared = !self.circumstances.from_strategy.is_empty();
-        let has_nothing_to_share = circumstances_stated_in(selected.base_scenario()).is_empty();
+        let has_nothing_to_share = crash_and_rewording_of_strategy(chosen.base_scenario()).is_empty();
         if self.has_recorded_run() || is_already_shared || has_nothing_to_share {
             return None;
         }
-        Some(self.to_builder().share_crash_and_rewording(&selected).build(&selected))
+        Some(self.to_builder().share_crash_and_rewording(&chosen).build(&chosen))
     }
 }
 

@@ -36,8 +36,8 @@ impl Circumstances {
         let mut shared: Vec<Circumstance> = self.shared().cloned().collect();
         if !shared.is_empty() {
             // This run's strategy may have the shared setting itself, and must not get it twice.
-            for setting in circumstances_stated_in(&parts.base_scenario) {
-                shared.retain(|circumstance| !is_same_event(&setting, circumstance));
+            for already_in_strategy in circumstances_stated_in(&parts.base_scenario) {
+                shared.retain(|circumstance| !is_same_event(&already_in_strategy, circumstance));
             }
         }
         parts.circumstances = shared;
@@ -71,7 +71,7 @@ impl Circumstances {
 
         // As a strategy's setting, a rewording affects only retries. As a circumstance, it also affects an agent that
         // starts over, as after a restart. In such a run, sharing it would give the other strategies a harder test than
-        // the user's.
+        // the user's. So the rewording is then not shared, and only the user's strategy rewords.
         let is_unfair = matches!(setting, Circumstance::Rewording(_))
             && self.from_strategy.iter().chain(&self.chosen).any(starts_operation_over);
         !is_overridden && !is_unfair
@@ -94,7 +94,7 @@ fn is_same_event(one: &Circumstance, other: &Circumstance) -> bool {
 }
 
 impl Grid {
-    /// The circumstances in force, in the order in which they were added.
+    /// The circumstances in force: first the shared settings, and then the chosen circumstances.
     pub(crate) fn circumstances(&self) -> Vec<Circumstance> {
         self.circumstances.in_force().cloned().collect()
     }

@@ -1,6 +1,7 @@
 //! A column of the grid of runs: a strategy, and how it makes its key.
 //!
-//! "Recipe" here means the preset that follows the recipe: `pinned-key`, also under its older name `pinned-intent-key`.
+//! The *pinned preset* is the built-in strategy `pinned-key`, also under its older name `pinned-intent-key`.
+//! `Policy::recipe()` returns it.
 
 use retryscope_core::internal::spec::{KeySource, Parts, Policy, RunSpec};
 use retryscope_core::model::{SimDuration, Strategy};
@@ -13,32 +14,34 @@ pub(super) struct Column {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ColumnKey {
-    /// The recipe's key. Each run sets it up anew, because its material arguments depend on what the model rewords.
-    Recipe,
+    /// The key of the pinned preset. Each run sets it up anew, because its material arguments depend on what the model
+    /// rewords.
+    PinnedPreset,
     /// Every run of the column makes its key in this way.
-    Given(KeySource),
+    Fixed(KeySource),
 }
 
 impl Column {
     pub(super) fn of_spec(spec: &RunSpec) -> Self {
         let Policy { strategy, key } = spec.policy();
-        // A strategy still counts as the recipe with another timeout, but not with a custom key lifetime or the like.
+        // The pinned preset may have another timeout. Any other change, such as a custom key lifetime, makes it a
+        // custom strategy.
         let with_usual_timeout = Strategy { timeout: Policy::recipe().strategy.timeout, ..strategy.clone() };
-        let is_recipe = Policy::stands_for_recipe(&with_usual_timeout) && has_default_pinned_key(spec);
-        let key = if is_recipe { ColumnKey::Recipe } else { ColumnKey::Given(key) };
+        let is_pinned_preset = Policy::stands_for_recipe(&with_usual_timeout) && has_default_pinned_key(spec);
+        let key = if is_pinned_preset { ColumnKey::PinnedPreset } else { ColumnKey::Fixed(key) };
         Self { strategy, key }
     }
 
     pub(super) fn of_preset(strategy: &Strategy) -> Self {
-        // A bare strategy does not say whether its key is hashed or pinned, so look up its whole policy.
+        // A `Strategy` alone does not say whether its key is hashed or pinned, so look up its whole policy.
         let Policy { strategy, key } = Policy::restored_from(strategy);
-        let key = if Policy::stands_for_recipe(&strategy) { ColumnKey::Recipe } else { ColumnKey::Given(key) };
+        let key = if Policy::stands_for_recipe(&strategy) { ColumnKey::PinnedPreset } else { ColumnKey::Fixed(key) };
         Self { strategy, key }
     }
 
     pub(super) fn hashed() -> Self {
         let Policy { strategy, key } = Policy::hashed();
-        Self { strategy, key: ColumnKey::Given(key) }
+        Self { strategy, key: ColumnKey::Fixed(key) }
     }
 
     /// Replaces the timeout, unless the strategy has SDK retries (`transport`), which its own timeout has to outlast.
@@ -51,20 +54,20 @@ impl Column {
         self
     }
 
-    /// Whether both columns are the recipe, and have the same timeout.
-    pub(super) fn is_same_recipe(&self, other: &Self) -> bool {
-        let both_are_recipe = self.key == ColumnKey::Recipe && other.key == ColumnKey::Recipe;
-        both_are_recipe && self.strategy.timeout == other.strategy.timeout
+    /// Whether both columns are the pinned preset, and have the same timeout.
+    pub(super) fn is_same_pinned_preset(&self, other: &Self) -> bool {
+        let both_are_pinned_preset = self.key == ColumnKey::PinnedPreset && other.key == ColumnKey::PinnedPreset;
+        both_are_pinned_preset && self.strategy.timeout == other.strategy.timeout
     }
 
     pub(super) fn is_hashed(&self) -> bool {
-        matches!(&self.key, ColumnKey::Given(key) if key.is_hashed())
+        matches!(&self.key, ColumnKey::Fixed(key) if key.is_hashed())
     }
 
-    /// Whether the strategy leaves open which key a reworded retry carries. With a bare `per-intent` key, the harness
-    /// could resend its first key, or compute another from the new words.
+    /// Whether the strategy leaves open which key a reworded retry carries. If a `per-intent` key is neither hashed nor
+    /// pinned, the harness could resend its first key, or compute another from the new words.
     pub(super) fn is_ambiguous_under_rewording(&self) -> bool {
-        matches!(&self.key, ColumnKey::Given(key) if !key.defines_reworded_retry(&self.strategy))
+        matches!(&self.key, ColumnKey::Fixed(key) if !key.defines_reworded_retry(&self.strategy))
     }
 }
 

@@ -10,6 +10,8 @@ use retryscope_core::model::{SimDuration, Strategy};
 use super::Sets;
 use super::column::Column;
 
+/// The grid's columns, from left to right.
+///
 /// - `sets` says which presets to show.
 /// - `own` has the user's strategy twice: as opened, and as last edited.
 /// - `selected` is the strategy of the run on screen, which can be a preset or one of `own`.
@@ -24,8 +26,9 @@ pub(super) fn list_columns(
     let mut columns = preset_columns(sets, preset_timeout);
 
     if model_rewords {
-        // After a rewording, a `per-intent` key that is neither hashed nor pinned could stay the same or change. The
-        // outcome would be a guess, so leave such a strategy out.
+        // Some strategies say only that all attempts share a key (`per-intent`), and not whether that key is hashed or
+        // pinned. A reworded retry could then carry the old key or a new one. The outcome would be a guess, so leave
+        // those strategies out.
         columns.retain(|column| !column.is_ambiguous_under_rewording());
         // A rewording breaks a hashed key but not a pinned one. To show that, the grid needs a hashed key.
         if !columns.iter().chain(own).chain([selected]).any(Column::is_hashed) {
@@ -33,7 +36,7 @@ pub(super) fn list_columns(
         }
     }
 
-    // A strategy that is already listed keeps its position, so repeats in this loop add no column.
+    // Add the user's strategies. A strategy that already has a column does not get a second one.
     for column in own.iter().chain([selected]) {
         // The run on screen needs a cell, so its strategy is never left out or changed.
         if column == selected {
@@ -44,8 +47,9 @@ pub(super) fn list_columns(
             continue;
         }
 
-        // The user may have opened "naive retry" and then edited the timeout. The unedited version would appear as a
-        // second "naive retry" with the old timeout, so it takes the new timeout, and merges with the preset's column.
+        // If the user's strategy is just a preset, give it the same timeout as the other presets, so that it merges
+        // with that preset's column. Otherwise, opening "naive retry" and editing the timeout would leave an extra
+        // "naive retry" column with the old timeout.
         let column = if is_preset(sets, &column.strategy) {
             column.clone().with_timeout(preset_timeout)
         } else {
@@ -68,7 +72,7 @@ fn preset_columns(sets: &Sets, timeout: Option<SimDuration>) -> Vec<Column> {
     columns
 }
 
-/// `is_same_column` is equality, except that it takes `pinned-key` and `pinned-intent-key` as one strategy.
+/// Whether `strategy` is one of the presets in `sets`, with none of its settings changed.
 fn is_preset(sets: &Sets, strategy: &Strategy) -> bool {
     sets.strategies.iter().any(|preset| Policy::is_same_column(preset, strategy))
 }
@@ -80,8 +84,9 @@ fn replace_or_push(columns: &mut Vec<Column>, column: Column) {
     }
 }
 
-/// Finds the column with the same strategy. The recipe's two names, `pinned-key` and `pinned-intent-key`, count as one.
+/// Finds the column with the same strategy. The preset with a pinned key also matches under its other name:
+/// `pinned-key` and `pinned-intent-key` share a column if their timeouts are equal.
 fn position_of(columns: &[Column], column: &Column) -> Option<usize> {
     let same_strategy = columns.iter().position(|other| other.strategy == column.strategy);
-    same_strategy.or_else(|| columns.iter().position(|other| other.is_same_recipe(column)))
+    same_strategy.or_else(|| columns.iter().position(|other| other.is_same_pinned_preset(column)))
 }

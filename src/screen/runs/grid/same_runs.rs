@@ -1,8 +1,11 @@
 //! Tells whether an existing grid of runs can be reused in place of a new one.
 //!
-//! When a speaker presses `s`, the app needs the talk's 16 runs: `Grid::around_spec(spec)`, which varies the strategy
-//! (columns) and the fault (rows) of the talk's spec. A summary may be open already, but the speaker may have changed
-//! its contract or its timeout. Building a grid to compare with would simulate every cell, so this compares the inputs.
+//! A grid has a column for each strategy and a row for each fault. It lists the *presets*, which are built in, and then
+//! any custom strategy or fault from the user's own scenario.
+//!
+//! When a speaker presses `s`, the app needs the talk's 16 runs, which `Grid::around_spec(spec)` builds. A grid may be
+//! open already, but the speaker may have changed its contract or its timeout. Building a new grid to compare with
+//! would simulate every cell, so this module compares only the inputs.
 
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
@@ -14,7 +17,8 @@ use super::{Grid, Sets};
 impl Grid {
     /// Whether `Self::around_spec(spec)` would have the same runs as this grid.
     pub(crate) fn matches_grid_around(&self, spec: &RunSpec) -> bool {
-        let has_standard_presets = self.sets == Sets::default();
+        let presets = &self.sets;
+        let has_standard_presets = *presets == Sets::default();
         !self.has_recorded_run()
             && has_standard_presets
             && self.circumstances() == spec.circumstances()
@@ -23,13 +27,21 @@ impl Grid {
             && !self.has_custom_cells_besides(spec.base_scenario())
     }
 
-    /// Two grids with the same presets can still differ. After an edit, for example, the presets take the new timeout.
+    /// Whether each column has the kind of key and the timeout that a new grid around `spec` would give it.
+    ///
+    /// For example, if the user edits their scenario's timeout, the preset columns take that timeout too. A new grid
+    /// would give the presets their default timeouts.
     fn has_keys_and_timeouts_for(&self, spec: &RunSpec) -> bool {
-        // A new grid has had no edits.
-        let own_columns = [];
-        let preset_timeout = None;
-        let expected =
-            list_columns(&self.sets, &own_columns, &Column::of_spec(spec), self.has_rewording(), preset_timeout);
+        // A new grid has no columns from earlier edits, and does not override the timeout of the presets.
+        let columns_from_edits = [];
+        let timeout_override = None;
+        let expected = list_columns(
+            &self.sets,
+            &columns_from_edits,
+            &Column::of_spec(spec),
+            self.has_rewording(),
+            timeout_override,
+        );
 
         let has_same_keys = expected.iter().map(|column| &column.key).eq(&self.details.column_keys);
         let has_same_timeouts =
@@ -37,15 +49,20 @@ impl Grid {
         has_same_keys && has_same_timeouts
     }
 
-    /// A cell is the grid's `base` scenario, with the strategy of its column and the fault of its row.
+    /// Whether one of the cells is exactly `scenario`. A cell takes its strategy from its column, its fault from its
+    /// row, and all other settings from `self.base`.
     fn has_cell_for(&self, scenario: &Scenario) -> bool {
         let Scenario { strategy, fault, .. } = scenario;
+        if !self.strategies.contains(strategy) || !self.faults.contains(fault) {
+            return false;
+        }
+        // The column and the row exist. Their cell may still differ in another setting, such as the contract.
         let cell = Scenario { strategy: strategy.clone(), fault: fault.clone(), ..self.base.clone() };
-        let has_same_shared_settings = cell == *scenario;
-        has_same_shared_settings && self.strategies.contains(strategy) && self.faults.contains(fault)
+        cell == *scenario
     }
 
-    /// Whether the user's own scenarios have added a column or a row that a grid around `scenario` would lack.
+    /// Whether this grid has a custom column or row that a grid around `scenario` would lack. Custom columns and rows
+    /// come from `self.own`, which holds the user's scenario as opened and as last edited.
     fn has_custom_cells_besides(&self, scenario: &Scenario) -> bool {
         let presets = &self.sets;
         self.own.iter().any(|own| {

@@ -4,8 +4,16 @@
 //! the cell "pinned key, lost-ack" is the grid's base scenario with that column's strategy and key, that row's fault,
 //! and the circumstances of the whole grid. `spec.with(|parts| …)` returns a changed copy.
 //!
-//! The grid's public fields are released, and their types cannot hold a whole spec, so [`SpecDetails`] keeps the rest.
-//! A user of the library can change the public fields at any time. If the two disagree, the public field wins.
+//! The grid's public fields are released, and their types cannot hold a whole spec. [`SpecDetails`] keeps the rest:
+//!
+//! | Public field | Holds | Is completed by |
+//! |---|---|---|
+//! | `base` | The scenario that all cells share | `details.template` |
+//! | `own` | The user's scenario, as opened and as last edited | `details.own_specs` |
+//! | `strategies` | The strategy of each column | `details.column_keys` |
+//!
+//! A user of the library can change a public field at any time. If it then disagrees with the details, the public field
+//! wins.
 
 use retryscope_core::internal::spec::{Policy, RunSpec};
 use retryscope_core::model::Scenario;
@@ -16,9 +24,12 @@ use super::{Cell, Grid};
 
 #[derive(Clone, Debug)]
 pub(super) struct SpecDetails {
-    /// Each cell's spec starts as a copy of this, which supplies the keys of any further agents.
+    /// Each cell's spec starts as a copy of this. If the run has several agents, the copy supplies the keys of all but
+    /// the first.
     template: RunSpec,
-    own: OwnSpecs,
+    own_specs: OwnSpecs,
+    /// How each column makes its key. Most columns have a `Fixed` way, which is the same in every run. The preset
+    /// `pinned-key` has `PinnedPreset` instead, because each run decides which of its arguments are material.
     pub(super) column_keys: Vec<ColumnKey>,
 }
 
@@ -30,11 +41,11 @@ pub(super) struct OwnSpecs {
 }
 
 impl SpecDetails {
-    pub(super) fn new(selected: &RunSpec, own: OwnSpecs, column_keys: Vec<ColumnKey>) -> Self {
+    pub(super) fn new(selected: &RunSpec, own_specs: OwnSpecs, column_keys: Vec<ColumnKey>) -> Self {
         // A strategy's `drift` (the arguments that a retry changes) may be large. Each cell replaces the strategy
         // anyway, so drop it to make the copies cheap.
         let template = selected.with(|parts| parts.base_scenario.strategy.drift = None);
-        Self { template, own, column_keys }
+        Self { template, own_specs, column_keys }
     }
 }
 
@@ -51,8 +62,9 @@ impl Grid {
         }
         spec.with(|parts| {
             circumstances.add_to(parts);
-            // A rewording affects which arguments count as material, so the key must be pinned again.
-            if self.details.column_keys.get(cell.strategy) == Some(&ColumnKey::Recipe) {
+            // The circumstances may make the model reword an argument, such as the subject of an e-mail. That argument
+            // must then not be material. `pin_key` works out the material arguments again.
+            if self.details.column_keys.get(cell.strategy) == Some(&ColumnKey::PinnedPreset) {
                 parts.pin_key();
             }
         })
@@ -78,19 +90,20 @@ impl Grid {
             parts.circumstances.clear();
 
             match self.details.column_keys.get(cell.strategy) {
-                Some(ColumnKey::Recipe) => parts.pin_key(),
-                // Use the stored key only while it agrees with the public field `strategies`.
-                Some(ColumnKey::Given(key)) if key.to_key_policy() == parts.base_scenario.strategy.key => {
+                Some(ColumnKey::PinnedPreset) => parts.pin_key(),
+                Some(ColumnKey::Fixed(key)) if key.to_key_policy() == parts.base_scenario.strategy.key => {
                     parts.set_key(key.clone());
                 }
-                Some(ColumnKey::Given(_)) | None => parts.set_policy(Policy::of(parts.base_scenario.strategy.clone())),
+                // A user of the library has changed `strategies`, so the stored key is outdated or missing.
+                Some(ColumnKey::Fixed(_)) | None => parts.set_policy(Policy::of(parts.base_scenario.strategy.clone())),
             }
         })
     }
 
     /// A column's strategy, and the source of its key.
     pub(crate) fn policy(&self, strategy: usize) -> Policy {
-        self.spec_without_circumstances(Cell { strategy, ..self.chosen }).policy()
+        let any_cell_in_column = Cell { strategy, ..self.chosen };
+        self.spec_without_circumstances(any_cell_in_column).policy()
     }
 
     /// The cell that has exactly this run.
@@ -99,18 +112,19 @@ impl Grid {
         self.cells().filter(|cell| self.faults[cell.fault] == *fault).find(|cell| self.spec(*cell) == *spec)
     }
 
+    /// Combines the scenarios in the public field `own` with their stored keys and circumstances.
     pub(super) fn own_specs(&self) -> OwnSpecs {
         let [opened, edited] = &self.own;
         OwnSpecs {
-            opened: self.details.own.opened.with(|parts| parts.base_scenario = opened.clone()),
-            edited: self.details.own.edited.with(|parts| parts.base_scenario = edited.clone()),
+            opened: self.details.own_specs.opened.with(|parts| parts.base_scenario = opened.clone()),
+            edited: self.details.own_specs.edited.with(|parts| parts.base_scenario = edited.clone()),
         }
     }
 
-    /// Makes a reloaded file the scenario as opened.
+    /// Replaces the opened version of the user's scenario, after its file was reloaded. The edited version stays.
     pub(crate) fn replace_opened_scenario(&mut self, reloaded: RunSpec) {
         let [opened, _edited] = &mut self.own;
         *opened = reloaded.base_scenario().clone();
-        self.details.own.opened = reloaded;
+        self.details.own_specs.opened = reloaded;
     }
 }

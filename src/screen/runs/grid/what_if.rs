@@ -15,8 +15,9 @@ impl Grid {
         let mut builder = self.to_builder();
         builder.circumstances = self.circumstances_after(change);
         if let RunChange::Fault(fault) = change {
-            // A grid always has a row for the fault of the user's edited scenario, so this keeps the fault selectable.
-            builder.own.edited = builder.own.edited.with_fault(fault.clone());
+            // A grid has rows for the preset faults, and for the fault of the user's own scenario. Record the new fault
+            // as an edit of that scenario, so that its row stays even after the user moves to another row.
+            builder.own_specs.edited = builder.own_specs.edited.with_fault(fault.clone());
         }
         builder.build(&self.spec_without_circumstances_after(change))
     }
@@ -24,7 +25,6 @@ impl Grid {
     /// The current run's whole spec after a change. Unlike [`Self::after`], this builds no grid and simulates nothing.
     pub(crate) fn run_after(&self, change: &RunChange) -> RunSpec {
         let spec = self.spec_without_circumstances_after(change);
-        // The cell says whether the run has a pinned key, which must be set up again for a rewording.
         self.in_circumstances(&spec, self.chosen, &self.circumstances_after(change))
     }
 
@@ -38,7 +38,7 @@ impl Grid {
 
     fn circumstances_after(&self, change: &RunChange) -> Circumstances {
         let mut circumstances = self.circumstances.clone();
-        // A file's `expect` says how the original run ends, which may no longer be true.
+        // A scenario file can state the result that it expects. That result may no longer hold after the change.
         circumstances.clears_expectation = true;
         if let RunChange::Circumstance(added) = change {
             circumstances.choose(added.clone());

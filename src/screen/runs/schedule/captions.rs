@@ -33,7 +33,7 @@ pub(super) fn schedule(segments: &[Segment]) -> Vec<Caption> {
         let is_outdated = turning_points.peek().is_some_and(|next| next.start <= start);
         let has_time_to_be_read = start + READING_MIN <= duration;
         if !is_outdated && has_time_to_be_read {
-            captions.push(Caption { start, instant: segment.latest_instant });
+            captions.push(Caption { start, instant: segment.last_event_at });
         }
     }
     captions

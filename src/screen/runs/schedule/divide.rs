@@ -48,7 +48,7 @@ pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segme
         // A retry that is sent at the stop pauses before it arrives, so that the audience can compare its key with the
         // earlier one. If the stop has no events, the request was already in flight, and its key has been seen.
         if is_stop && instant.has_events && next.keyed_request_arrives {
-            hold_before_arrival(&mut movements, pace.comparison);
+            hold_before_arrival(&mut movements, pace.key_comparison_hold);
         }
         segments.extend(movements);
     }
@@ -62,7 +62,7 @@ pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segme
 fn hold_at(instant: &Instant, pace: &Pace, span: Span) -> Segment {
     let length = if has_unseen_events(instant, span) { instant.hold } else { Duration::ZERO };
     if instant.has_caption {
-        Segment::hold(SegmentKind::Caption, instant.at, length.max(pace.caption))
+        Segment::hold(SegmentKind::Caption, instant.at, length.max(pace.caption_hold))
     } else {
         Segment::hold(SegmentKind::Event, instant.at, length)
     }
@@ -71,7 +71,8 @@ fn hold_at(instant: &Instant, pace: &Pace, span: Span) -> Segment {
 /// Whether an instant has events that were not already on screen during the stop or the lead-in.
 fn has_unseen_events(instant: &Instant, span: Span) -> bool {
     match span.stop {
-        // With an event limit, a page stops between two events with the same time, such as a timeout and its retry.
+        // A stop normally shows all events of its instant. With an event limit, it falls between two of them, such as a
+        // timeout and its retry, so the later event is still unseen.
         Some(stop) if stop.at == instant.at => stop.event_limit.is_some(),
         _ => instant.at != span.start,
     }
@@ -83,20 +84,19 @@ fn has_unseen_events(instant: &Instant, span: Span) -> bool {
 /// (fast-forwarded) until 01:28, and arrives steadily. The first or last part is empty if no arrow leaves or arrives.
 fn movements(instant: &Instant, next: &Instant, pace: &Pace, latency: SimDuration) -> Vec<Segment> {
     let steady = |from: Time, to: Time| {
-        // One latency of simulated time plays for `pace.message`.
-        let length = scaled(pace.message, to.since(from).as_ms().into(), latency.as_ms().into());
-        Segment { from, to, ..Segment::hold(SegmentKind::Steady, instant.at, length) }
+        // One latency of simulated time plays for `pace.message_crossing`.
+        let length = scaled(pace.message_crossing, to.since(from).as_ms().into(), latency.as_ms().into());
+        Segment { kind: SegmentKind::Steady, last_event_at: instant.at, from, to, start: Duration::ZERO, length }
     };
     let has_arrows = pace.picture == Picture::Diagram;
     let wait_from = if has_arrows && instant.has_departure { instant.at + latency } else { instant.at };
     let wait_to = if has_arrows && next.has_arrival { next.at.back(latency) } else { next.at };
 
     let wait = steady(wait_from, wait_to.max(wait_from));
-    let wait_length_max = pace.wait;
-    if wait.length <= wait_length_max {
+    if wait.length <= pace.wait_max {
         return vec![steady(instant.at, next.at)];
     }
-    let hurried = Segment { kind: SegmentKind::Hurried, length: wait_length_max, ..wait };
+    let hurried = Segment { kind: SegmentKind::Hurried, length: pace.wait_max, ..wait };
     vec![steady(instant.at, wait_from), hurried, steady(wait_to, next.at)]
 }
 
@@ -110,8 +110,8 @@ fn hold_before_arrival(movements: &mut Vec<Segment>, length: Duration) {
     let near_end = last.from + SimDuration::ms(last.to.since(last.from).as_ms() * 3 / 4);
     movements.extend([
         Segment { to: near_end, length: last.length * 3 / 4, ..last },
-        // No event happens at `near_end`, so the hold keeps the movement's time of the latest event.
-        Segment { latest_instant: last.latest_instant, ..Segment::hold(SegmentKind::Event, near_end, length) },
+        // `Segment::hold` assumes an event at its time, but nothing happens at `near_end`.
+        Segment { last_event_at: last.last_event_at, ..Segment::hold(SegmentKind::Event, near_end, length) },
         Segment { from: near_end, length: last.length / 4, ..last },
     ]);
 }

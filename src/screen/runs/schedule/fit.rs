@@ -21,6 +21,8 @@ pub(super) fn fit_to_pace(segments: &mut [Segment], pace: &Pace) {
     let length_of = |kinds: &[SegmentKind]| -> Duration {
         segments.iter().filter(|segment| kinds.contains(&segment.kind)).map(|segment| segment.length).sum()
     };
+    // Some holds are never scaled: those at both ends of playback (`Lead`), and the one at which a lesson page waits
+    // for the speaker (`Stop`).
     let fixed = length_of(&[SegmentKind::Lead, SegmentKind::Stop]);
     let holding = length_of(&[SegmentKind::Event, SegmentKind::Caption]);
     let moving = length_of(&[SegmentKind::Steady, SegmentKind::Hurried]);

@@ -29,7 +29,8 @@ pub(super) struct Instant {
     pub(super) has_departure: bool,
     /// Whether a message arrives. Playback returns to normal speed just before, for the end of its arrow.
     pub(super) has_arrival: bool,
-    /// Whether a request with a key reaches the service.
+    /// Whether a request with a key reaches the service. Playback may pause just before, so that people can read the
+    /// key.
     pub(super) keyed_request_arrives: bool,
 }
 
@@ -48,7 +49,7 @@ pub(super) fn in_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Instant> 
         // A *step* is an action of the harness or of a person. It can happen at a time that has no event.
         for step in steps::all(run).iter().filter(|step| (span.start..=span.end).contains(&step.at)) {
             let is_decision = matches!(step.what, StepKind::PersonDecides { .. });
-            let hold = if is_decision { pace.turning_point } else { Duration::ZERO };
+            let hold = if is_decision { pace.turning_point_hold } else { Duration::ZERO };
             let has_caption = is_decision || matches!(step.what, StepKind::Blocks | StepKind::Refuses(_));
             instants.push(Instant { has_events: true, hold, has_caption, ..Instant::empty(step.at) });
         }
@@ -76,9 +77,9 @@ impl Instant {
     fn of_event(run: &Trace, event: &Event, pace: &Pace) -> Self {
         let is_duplicate = |index: usize| run.ledger().get(index).is_some_and(|effect| effect.nth > 1);
         let hold = match event.what {
-            EventKind::Committed { charge, .. } if is_duplicate(charge.index()) => pace.duplicate,
-            any_event!(Committed | Replayed) => pace.effect,
-            any_event!(TimedOut | LookupTimedOut | Reported) => pace.turning_point,
+            EventKind::Committed { charge, .. } if is_duplicate(charge.index()) => pace.duplicate_hold,
+            any_event!(Committed | Replayed) => pace.effect_hold,
+            any_event!(TimedOut | LookupTimedOut | Reported) => pace.turning_point_hold,
             _ => Duration::ZERO,
         };
         Self {
@@ -119,6 +120,7 @@ fn has_caption(event: &Event) -> bool {
         }
         // `Read` is the service answering a lookup, and `Stood` is a charge from before the run.
         any_event!(Arrived | ArrivedToNobody | Ended | Paused | Read | Stood) => false,
+        // `Began` is the service starting work on a request, and `Unheard` is a message that finds the service down.
         attempt_event!()
         | any_event!(NothingToRead | Remembered | Resending | HarnessCrashed | HarnessResumed)
         | any_event!(Committed | Replayed | Refused | Began | Held | Failed | ServiceCrashed | Unheard | ReadFailed) => {

@@ -7,15 +7,18 @@ use std::time::Duration;
 
 use retryscope_core::model::{SimDuration, Time};
 
-/// The speed at both ends of a hurried wait, relative to its average speed.
+/// The speed at both ends of a fast-forwarded wait, relative to its average speed.
 const EDGE_SPEED: f64 = 0.35;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Segment {
     pub(super) kind: SegmentKind,
-    /// The clock on screen rounds down, but never to before this time: after an event at 2.5 s, it must not show 2 s.
-    /// This is the time of the latest event or [`SegmentKind::Stop`] up to `from`, or else the start of playback.
-    pub(super) latest_instant: Time,
+    /// The time of the last event or [`SegmentKind::Stop`] at or before `from`. If there is none, it is the simulated
+    /// time at which playback starts.
+    ///
+    /// The clock on screen rounds down to whole seconds, but never below this time. For example, after an event at
+    /// 2.5 s, the clock must not go back to 2 s.
+    pub(super) last_event_at: Time,
     pub(super) from: Time,
     pub(super) to: Time,
     pub(super) start: Duration,
@@ -32,7 +35,7 @@ pub(super) enum SegmentKind {
     Event,
     /// The hold in which the caption of an event, such as a timeout or a retry, is read.
     Caption,
-    /// A movement at normal speed, at which one network latency takes the playing time `Pace::message`.
+    /// A movement at normal speed: a message that is on time crosses the stage in `Pace::message_crossing`.
     Steady,
     /// A wait that is fast-forwarded.
     Hurried,
@@ -41,14 +44,15 @@ pub(super) enum SegmentKind {
 impl Segment {
     /// A segment in which the clock stays at `at`. Its `start` is set later, by `fit_to_pace`.
     pub(super) const fn hold(kind: SegmentKind, at: Time, length: Duration) -> Self {
-        Self { kind, latest_instant: at, from: at, to: at, start: Duration::ZERO, length }
+        Self { kind, last_event_at: at, from: at, to: at, start: Duration::ZERO, length }
     }
 
     pub(super) fn end(&self) -> Duration {
         self.start + self.length
     }
 
-    /// The simulated time at a playing time within the segment. A movement reaches `to` only once it has ended.
+    /// The simulated time at a playing time within the segment. In a movement, the result stays at least 1 ms short of
+    /// `to`, because `to` belongs to the next segment.
     #[expect(
         clippy::cast_precision_loss,
         clippy::cast_possible_truncation,

@@ -1,7 +1,7 @@
 //! The released [`Action`] enum and the methods that take it, as adapters to `keys::Action`.
 //!
 //! *Released* means published in an earlier version, so other crates may use it and it cannot change. The program
-//! itself uses the *current* enum, `keys::Action`.
+//! itself uses the *internal* enum, `keys::Action`.
 
 use retryscope_core::trace::Trace;
 
@@ -101,22 +101,22 @@ pub enum Action {
     Suspend,
 }
 
-/// Generates the conversions in both directions from pairs of a released and a current variant.
+/// Generates the conversions in both directions from pairs of a released and an internal variant.
 macro_rules! conversions {
-    ($($released:ident $(($value:ident))? = $current:ident),* $(,)?) => {
+    ($($released:ident $(($value:ident))? = $internal:ident),* $(,)?) => {
         impl Action {
-            /// `None` if the current enum has no such action.
-            const fn to_current(self) -> Option<keys::Action> {
+            /// `None` if the internal enum has no such action.
+            const fn to_internal(self) -> Option<keys::Action> {
                 Some(match self {
-                    $(Self::$released $(($value))? => keys::Action::$current $(($value))?,)*
+                    $(Self::$released $(($value))? => keys::Action::$internal $(($value))?,)*
                     Self::Grain => keys::Action::MapResolution(StepDirection::Forward),
                     Self::Calls(_) | Self::Faults(_) | Self::Odds => return None,
                 })
             }
 
-            pub(super) const fn from_current(action: keys::Action) -> Option<Self> {
+            pub(super) const fn from_internal(action: keys::Action) -> Option<Self> {
                 match action {
-                    $(keys::Action::$current $(($value))? => Some(Self::$released $(($value))?),)*
+                    $(keys::Action::$internal $(($value))? => Some(Self::$released $(($value))?),)*
                     keys::Action::MapResolution(_) => Some(Self::Grain),
                     _ => None,
                 }
@@ -126,21 +126,38 @@ macro_rules! conversions {
 }
 
 conversions! {
-    Tick(step) = StepClock, Event(step) = JumpToEvent, Start = Start, End = End, Play = Play, Speed(step) = Speed,
-    Nth(index) = Nth, Fault(step) = Fault, Future = Future, Summary = Summary, Theme = Theme, Blank = Blank,
-    Help = Help, Close = Close, Move(direction) = Move, Open = Open, Contract(step) = Contract,
-    ContractOwn = ResetContract, EveryStrategy = EveryStrategy, EveryFault = EveryFault, Cases = Incidents,
-    Details = Details, Why = Why, WhatIf = WhatIf, Compare = Compare, Lesson = Lesson, Lock = LockKeyboard,
-    PageForward = PageForward, PageBack = PageBack, Chapter(step) = Chapter, FirstPage = FirstPage, Hand(step) = CountHand,
-    Room = HandsOrVotes, Join = ShowJoinAddress, Count = SwitchVotingRound, Notes = Notes, Big = LargeType,
-    Kiosk = Autoplay, Evidence = SearchAndMap, Tab(step) = Tab, Across(step) = XAxis, Upward(step) = YAxis,
-    Export = Save, Edit = Edit, Remove = Remove, Undo = Undo, Redo = Redo, Challenges = Challenges, Advise = Advise,
-    Hint = Hint, Judge = Check, Fresh = ResetLedger, Quit = Quit, Interrupt = Interrupt, Suspend = Suspend,
+    // Renamed variants.
+    Tick(step) = StepClock,
+    Event(step) = JumpToEvent,
+    ContractOwn = ResetContract,
+    Cases = Incidents,
+    Lock = LockKeyboard,
+    Hand(step) = CountHand,
+    Room = HandsOrVotes,
+    Join = ShowJoinAddress,
+    Count = SwitchVotingRound,
+    Big = LargeType,
+    Kiosk = Autoplay,
+    Evidence = SearchAndMap,
+    Across(step) = XAxis,
+    Upward(step) = YAxis,
+    Export = Save,
+    Judge = Check,
+    Fresh = ResetLedger,
+
+    // Variants with the same name in both enums.
+    Start = Start, End = End, Play = Play, Speed(step) = Speed, Nth(index) = Nth, Fault(step) = Fault, Future = Future,
+    Summary = Summary, Theme = Theme, Blank = Blank, Help = Help, Close = Close, Move(direction) = Move, Open = Open,
+    Contract(step) = Contract, EveryStrategy = EveryStrategy, EveryFault = EveryFault, Details = Details, Why = Why,
+    WhatIf = WhatIf, Compare = Compare, Lesson = Lesson, PageForward = PageForward, PageBack = PageBack,
+    Chapter(step) = Chapter, FirstPage = FirstPage, Notes = Notes, Tab(step) = Tab, Edit = Edit, Remove = Remove,
+    Undo = Undo, Redo = Redo, Challenges = Challenges, Advise = Advise, Hint = Hint, Quit = Quit, Interrupt = Interrupt,
+    Suspend = Suspend,
 }
 
 impl Action {
     pub const fn control_flow(self) -> ControlFlow {
-        match self.to_current() {
+        match self.to_internal() {
             Some(action) => action.control_flow(),
             None => ControlFlow::Continue,
         }
@@ -148,12 +165,12 @@ impl Action {
 
     /// Whether it works while the lesson is locked against accidental key presses.
     pub const fn works_while_locked(self) -> bool {
-        matches!(self.to_current(), Some(action) if action.works_while_locked())
+        matches!(self.to_internal(), Some(action) if action.works_while_locked())
     }
 
     /// Moves the selection in a list of length `len`. Returns whether the action is a movement.
     pub fn move_selection(self, index: &mut usize, len: usize) -> bool {
-        self.to_current().is_some_and(|action| action.move_selection(index, len))
+        self.to_internal().is_some_and(|action| action.move_selection(index, len))
     }
 }
 
@@ -168,8 +185,9 @@ impl App {
         let Some(action) = action else { return self.apply(None) };
 
         let is_searching = self.context() == Context::Search && self.overlay.is_none();
-        let current = match action {
-            // These change a setting of the search directly, which leaves no current action to apply.
+        let map_has_fine_cells = self.evidence.heat.fine;
+        let internal = match action {
+            // These change a setting of the search directly, which leaves no internal action to apply.
             Action::Calls(_) | Action::Faults(_) | Action::Fault(_) if is_searching => {
                 self.evidence.search.act(action);
                 None
@@ -177,10 +195,10 @@ impl App {
             // The editor now changes its section with `Tab`.
             Action::Chapter(step) if self.screen == Screen::Edit => Some(keys::Action::Tab(step)),
             // `Grain` toggles, but `MapResolution` has a direction. A map with fine cells goes back to coarse ones.
-            Action::Grain if self.evidence.heat.fine => Some(keys::Action::MapResolution(StepDirection::Back)),
-            _ => action.to_current(),
+            Action::Grain if map_has_fine_cells => Some(keys::Action::MapResolution(StepDirection::Back)),
+            _ => action.to_internal(),
         };
-        let flow = self.apply(current);
+        let flow = self.apply(internal);
 
         // Callers expect `WhatIf` to show the faults of one message. The screen opens on its list of questions, so go
         // on to the next tab.
@@ -211,6 +229,6 @@ impl Search {
 impl WhatIf {
     /// Moves the selection. Returns whether the action was handled.
     pub fn choose(&mut self, trace: &Trace, action: Action) -> bool {
-        action.to_current().is_some_and(|action| self.move_selection(trace, action))
+        action.to_internal().is_some_and(|action| self.move_selection(trace, action))
     }
 }

@@ -1,6 +1,6 @@
 //! The released [`KeyContext`] enum, as an adapter to `keys::Context`.
 //!
-//! *Released* means published in an earlier version, so it cannot change. The program itself uses the *current* enum.
+//! *Released* means published in an earlier version, so it cannot change. The program itself uses the *internal* enum.
 
 use crate::app::App;
 use crate::keys::Context;
@@ -57,22 +57,22 @@ pub enum KeyContext {
     Anywhere,
 }
 
-/// Generates the conversions in both directions from pairs of a released and a current variant.
+/// Generates the conversions in both directions from pairs of a released and an internal variant.
 macro_rules! conversions {
-    ($($released:ident = $current:ident),* $(,)?) => {
+    ($($released:ident = $internal:ident),* $(,)?) => {
         impl KeyContext {
-            pub(super) const fn to_current(self) -> Context {
+            pub(super) const fn to_internal(self) -> Context {
                 match self {
-                    $(Self::$released => Context::$current,)*
+                    $(Self::$released => Context::$internal,)*
                     // These tabs of the Search and Map screen were removed. They get the keys that all its tabs
                     // share.
                     Self::Policies | Self::Odds => Context::SearchAndMap,
                 }
             }
 
-            pub(super) const fn from_current(context: Context) -> Option<Self> {
+            pub(super) const fn from_internal(context: Context) -> Option<Self> {
                 match context {
-                    $(Context::$current => Some(Self::$released),)*
+                    $(Context::$internal => Some(Self::$released),)*
                     _ => None,
                 }
             }
@@ -96,7 +96,7 @@ impl App {
             // The newer screens of a challenge count as the nearest released context.
             Context::GameOver => KeyContext::Ladder,
             Context::FixIt | Context::FixSolved => KeyContext::Edit,
-            context => KeyContext::from_current(context).unwrap_or(KeyContext::Anywhere),
+            context => KeyContext::from_internal(context).unwrap_or(KeyContext::Anywhere),
         }
     }
 }

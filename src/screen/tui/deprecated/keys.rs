@@ -56,7 +56,7 @@ static PADDED_TABLE: PaddedTable = {
         let mut contexts = binding.contexts;
         while let [context, later_contexts @ ..] = contexts {
             if let (Some(action), Some(context)) =
-                (Action::from_current(binding.action), KeyContext::from_current(*context))
+                (Action::from_internal(binding.action), KeyContext::from_internal(*context))
             {
                 // This is `&[context]`, but with a static lifetime.
                 let places = std::slice::from_ref(&KeyContext::VARIANTS[context as usize]);
@@ -74,19 +74,19 @@ static PADDED_TABLE: PaddedTable = {
 /// The bindings that apply in a context, in display order. They include those of wider scopes, such as `Anywhere`.
 #[deprecated(note = "key bindings are private; `?` lists them on each screen")]
 pub fn at(context: KeyContext) -> impl Iterator<Item = &'static Binding> {
-    let scopes = context.to_current().scopes().filter_map(KeyContext::from_current);
+    let scopes = context.to_internal().scopes().filter_map(KeyContext::from_internal);
     scopes.flat_map(|scope| TABLE.iter().filter(move |binding| binding.places == [scope]))
 }
 
 #[deprecated(note = "pass the key to `App::key`")]
 pub fn action(context: KeyContext, event: &KeyEvent) -> Option<Action> {
-    keys::action(context.to_current(), event).and_then(Action::from_current)
+    keys::action(context.to_internal(), event).and_then(Action::from_internal)
 }
 
 /// A hint for an unbound key, naming a screen on which it does work.
 #[deprecated(note = "`App::key` shows this hint")]
 pub fn unbound_key_hint(context: KeyContext, event: &KeyEvent) -> Option<String> {
-    keys::unbound_key_hint(context.to_current(), event)
+    keys::unbound_key_hint(context.to_internal(), event)
 }
 
 #[deprecated(note = "`App::key` shows this hint")]

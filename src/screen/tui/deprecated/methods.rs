@@ -179,7 +179,8 @@ impl Runtime {
 impl Challenges {
     #[deprecated(note = "a challenge is played as a game, and has no fault picker")]
     pub fn fault_picker(&self) -> Option<&WhatIf> {
-        self.open.as_ref()?.placing.as_ref()
+        let picker = &self.open.as_ref()?.placing;
+        picker.as_ref()
     }
 
     /// Opens or closes the picker. It stays closed in a `Mend` challenge, in which the player fixes the agent instead.

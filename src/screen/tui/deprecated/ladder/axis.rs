@@ -128,16 +128,17 @@ impl Axis {
             return (0..len).collect();
         }
 
-        let bucket_ends = (bucket_dots..total_dots).step_by(bucket_dots).map(|boundary| {
+        // For each bucket, the index of the first item that comes after it.
+        let end_indices = (bucket_dots..total_dots).step_by(bucket_dots).map(|boundary| {
             let last_instant = self.time(boundary as u64).back(SimDuration::ms(1));
             count_until(last_instant).min(len)
         });
         let mut indices = vec![0];
-        let mut bucket_start = 1;
-        for bucket_end in bucket_ends.chain([len]) {
-            let first_kept = bucket_end.saturating_sub(ITEMS_PER_BUCKET).max(bucket_start);
-            indices.extend(first_kept..bucket_end);
-            bucket_start = bucket_start.max(bucket_end);
+        let mut start_index = 1;
+        for end_index in end_indices.chain([len]) {
+            let first_kept = end_index.saturating_sub(ITEMS_PER_BUCKET).max(start_index);
+            indices.extend(first_kept..end_index);
+            start_index = start_index.max(end_index);
         }
         indices
     }

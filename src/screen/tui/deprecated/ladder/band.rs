@@ -39,20 +39,31 @@ pub struct Band {
     cells: Vec<Cell>,
 }
 
-/// If messages cross in a cell, a request sets the colour, or else the later message.
+/// One character of the band. If several lines cross in it, a strong line takes priority for the colour. Among lines of
+/// equal strength, the last one drawn sets the colour.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Cell {
     /// The Braille dots, as in U+2800.
     pub dots: u8,
-    /// The dots that belong to an original request.
+    /// The dots that belong to a strong line.
     pub strong: u8,
-    /// The ASCII fallback.
+    /// The character to draw if the terminal has only ASCII, such as `/`.
     pub slope: &'static str,
+    /// The colour. `None` in an empty cell.
     pub role: Option<StyleRole>,
     /// The earliest time at which a message passes.
     pub at: Time,
     /// The marker at the end of a lost message.
     pub end: Option<Glyph>,
+}
+
+/// The properties that decide how a line looks.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Shape {
+    start_x: u64,
+    columns: u64,
+    role: StyleRole,
+    is_outbound: bool,
 }
 
 impl Band {
@@ -66,8 +77,13 @@ impl Band {
         for message in visible_messages(trace, axis, until).filter(|message| only.is_none_or(|only| only == message.id))
         {
             let line = Line::of(message, trace, axis, rows);
-            // Skip a line that would look the same as the previous line of its kind.
-            let shape = (line.start_x, line.width / CELL_WIDTH, line.role, message.is_outbound());
+            // Skip a line that would look the same as the previous line of the same strength.
+            let shape = Shape {
+                start_x: line.start_x,
+                columns: line.width / CELL_WIDTH,
+                role: line.role,
+                is_outbound: message.is_outbound(),
+            };
             let previous_shape = if line.is_strong() { &mut previous_strong_shape } else { &mut previous_other_shape };
             if *previous_shape != Some(shape) {
                 *previous_shape = Some(shape);
@@ -108,23 +124,27 @@ impl Band {
         let Some(cell) = self.cell(x, y) else { return };
         let [left_bits, right_bits] = BRAILLE;
         let column_bits = if x.is_multiple_of(CELL_WIDTH) { left_bits } else { right_bits };
-        let own_dot = column_bits[usize::try_from(y % CELL_HEIGHT).unwrap_or(0)];
+        let dot_at_point = column_bits[usize::try_from(y % CELL_HEIGHT).unwrap_or(0)];
         // One point of a vertical line can stand for the cell's whole column of dots.
-        let drawn_dots = if fills_cell_height { column_bits.iter().sum() } else { own_dot };
+        let drawn_dots = if fills_cell_height { column_bits.iter().sum() } else { dot_at_point };
 
-        // The point is the first in its cell if no other dot is set. A strong line counts only strong dots.
-        let earlier_dots = if line.is_strong() { cell.strong } else { cell.dots };
-        let is_first = earlier_dots & !own_dot == 0;
+        let before = *cell;
         cell.dots |= drawn_dots;
         if line.is_strong() {
             cell.strong |= drawn_dots;
-        } else if cell.strong != 0 {
-            // The cell keeps the time, slope and colour of the strong line that crosses it.
+        } else if before.strong != 0 {
+            // A strong line has already set the cell's time, slope and colour, and takes priority.
             return;
         }
 
-        cell.at = if is_first { at } else { cell.at.min(at) };
-        if is_first || cell.role != Some(line.role) {
+        // Did a line of the same strength already pass through this cell, at any dot other than (x, y)?
+        let dots_of_same_strength = if line.is_strong() { before.strong } else { before.dots };
+        let other_dots = dots_of_same_strength & !dot_at_point;
+        let is_first_point = other_dots == 0;
+
+        cell.at = if is_first_point { at } else { before.at.min(at) };
+        // The first point sets the slope. A later point replaces the slope only if it also changes the colour.
+        if is_first_point || before.role != Some(line.role) {
             cell.slope = line.ascii_symbol(y % CELL_HEIGHT);
         }
         cell.role = Some(line.role);

@@ -8,7 +8,7 @@
 //! Scales are tried from the largest down. At each, the folds start as narrow as their labels allow and are widened
 //! until the intervals are in order. The first scale at which they fit wins. An axis without folds is always in order.
 //!
-//! Every width is in fractions of a column, [`UNITS_PER_COLUMN`] to one, unless its name says columns.
+//! Every width is in *units*, unless its name says columns. A column has [`UNITS_PER_COLUMN`] units.
 
 use retryscope_core::model::SimDuration;
 

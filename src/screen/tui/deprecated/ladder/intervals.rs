@@ -141,12 +141,12 @@ fn gaps_between_endpoints(drawn: &[Interval], end: Time) -> Vec<Interval> {
     instants.windows(2).map(|pair| Interval { from: pair[0], until: pair[1] }).collect()
 }
 
+/// A duration just below the median: about 55 % of the gaps are longer. The exact share is a heuristic.
 fn typical_duration(gaps: &[Interval]) -> SimDuration {
     let mut durations: Vec<SimDuration> = gaps.iter().map(|gap| gap.duration()).collect();
     durations.sort_unstable_by_key(|duration| std::cmp::Reverse(*duration));
-    // The longest comes first, so an index past the middle is below the median. The exact fraction is a heuristic.
-    let just_below_median = durations.len() * 11 / 20;
-    durations.get(just_below_median).copied().unwrap_or(SimDuration::ms(1))
+    let longer_gap_count = durations.len() * 55 / 100;
+    durations.get(longer_gap_count).copied().unwrap_or(SimDuration::ms(1))
 }
 
 fn is_long(gap: Interval, typical_gap: SimDuration) -> bool {

@@ -8,8 +8,7 @@
 //! ledger   ---ch_1=============ch_2===========
 //! ```
 //!
-//! Each lane shows the run up to the time `until`. In a long run, [`Axis::thinned`] picks a few items for each column,
-//! and returns their indices. It takes the number of items, and a closure that counts those up to a given time.
+//! Each lane shows the run up to the time `until`.
 
 mod placement;
 
@@ -71,8 +70,13 @@ pub struct Lane {
     pub marks: Vec<Mark>,
 }
 
-/// [`Axis::thinned`] keeps a few items from each bucket of the axis. This makes a bucket one column wide.
-const DOTS_PER_COLUMN: usize = 2;
+/// Picks which of a lane's items to draw, and returns their indices. A long run has more items than fit, so only a few
+/// are kept for each column. `count_until` must return the number of items up to a given time.
+fn indices_to_draw(axis: &Axis, item_count: usize, count_until: impl Fn(Time) -> usize) -> Vec<usize> {
+    // The axis measures widths in the dots of a Braille character, which is two dots wide.
+    const DOTS_PER_COLUMN: usize = 2;
+    axis.thinned(item_count, DOTS_PER_COLUMN, count_until)
+}
 
 impl Lane {
     /// Adds the visible part of a stretch.
@@ -134,22 +138,22 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
     let mut lane = Lane { until, ..Lane::default() };
     let role = if agent.index() == 0 { StyleRole::Request } else { StyleRole::Other };
     let actions = trace.agent_actions(agent, until);
-    let shown: Vec<Action> = axis
-        .thinned(actions.len(), DOTS_PER_COLUMN, |at| trace.agent_actions(agent, at).len())
+    let shown: Vec<Action> = indices_to_draw(axis, actions.len(), |at| trace.agent_actions(agent, at).len())
         .into_iter()
         .map(|n| actions[n])
         .collect();
 
+    // A later stretch is drawn on top of an earlier one. Attempts thus cover backoffs, and lookups cover attempts.
     for event in shown.iter().filter_map(|action| action.event(trace)) {
         lane.add_agent_event(event);
     }
-    for action in &shown {
-        if let ActionSubject::Attempt(index) = action.done {
+    for &Action { done: subject, .. } in &shown {
+        if let ActionSubject::Attempt(index) = subject {
             lane.add_attempt(&snapshot.attempt(index), role);
         }
     }
-    for action in &shown {
-        if let ActionSubject::Lookup(index) = action.done {
+    for &Action { done: subject, .. } in &shown {
+        if let ActionSubject::Lookup(index) = subject {
             lane.add_lookup(&snapshot.lookup(index));
         }
     }
@@ -173,15 +177,17 @@ pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
     let mut marks = Vec::new();
 
     let actions = trace.service_actions(until);
-    for index in axis.thinned(actions.len(), DOTS_PER_COLUMN, |at| trace.service_actions(at).len()) {
+    for index in indices_to_draw(axis, actions.len(), |at| trace.service_actions(at).len()) {
         let Some(event) = actions[index].event(trace) else { continue };
         let word = |word: String, role| Mark::word(event.at, word, role);
         let symbol = |glyph, role| Mark::symbol(event.at, glyph, role);
         marks.push(match event.what {
+            // The service starts to process a request.
             EventKind::Began { until: work_end, .. } => {
                 lane.add_stretch(event.at, work_end, Glyph::Working, StyleRole::Response);
                 continue;
             }
+            // A request waits, because another request with the same key is in progress.
             EventKind::Held { until: held_until, .. } => {
                 lane.add_stretch(event.at, held_until.unwrap_or(until), Glyph::Working, StyleRole::Late);
                 continue;
@@ -211,7 +217,7 @@ pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
         lane.add_stretch(Time::ZERO + outage.from, Time::ZERO + outage.until, Glyph::Down, StyleRole::Lost);
     }
     let expiries = trace.expiries(until);
-    let indices = axis.thinned(expiries.len(), DOTS_PER_COLUMN, |at| trace.expiries(at).len()).into_iter();
+    let indices = indices_to_draw(axis, expiries.len(), |at| trace.expiries(at).len()).into_iter();
     marks.extend(indices.map(|index| expiries[index]).map(|(at, _)| Mark::symbol(at, Glyph::Expired, StyleRole::Late)));
     lane.marks = place_marks(axis, marks);
     lane
@@ -224,7 +230,7 @@ fn ledger_stretches(trace: &Trace, axis: &Axis, until: Time) -> Vec<Stretch> {
     let mut stretches = vec![Stretch { from: Time::ZERO, until: lane_end, glyph: baseline, role: StyleRole::Dim }];
 
     let statuses = trace.ledger_statuses(until);
-    for index in axis.thinned(statuses.len(), DOTS_PER_COLUMN, |at| trace.ledger_statuses(at).len()) {
+    for index in indices_to_draw(axis, statuses.len(), |at| trace.ledger_statuses(at).len()) {
         let (from, status) = statuses[index];
         if status.empty {
             continue;
@@ -242,7 +248,7 @@ pub fn belief(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
     let beliefs = trace.beliefs(agent, until);
     let effect = trace.task_of(agent).effect();
     let mut lane = Lane { until, ..Lane::default() };
-    for index in axis.thinned(beliefs.len(), DOTS_PER_COLUMN, |at| trace.beliefs(agent, at).len()) {
+    for index in indices_to_draw(axis, beliefs.len(), |at| trace.beliefs(agent, at).len()) {
         let (from, (belief, is_wrong)) = beliefs[index];
         let (role, glyph) = if is_wrong { (StyleRole::Bad, Glyph::Failed) } else { belief_style(belief) };
         let next_change = beliefs.get(index + 1).map(|(at, _)| *at);
@@ -257,7 +263,8 @@ pub fn belief(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
         };
         let labels = [format!("{word}{detail}"), word.to_owned()];
 
-        // A label needs a blank column before the next label. After the last label, that column may be off the axis.
+        // Use the longest label that leaves a blank column before the next label. The last label needs no blank column,
+        // so pretend that its successor starts one column beyond the axis.
         let column = axis.column(from);
         let next_column = next_change.map_or(axis.columns + 1, |at| axis.column(at));
         let free_columns = usize::from(next_column.saturating_sub(column));

@@ -1,4 +1,4 @@
-//! The messages of the band, the strip between the agent and the service on a horizontal timeline, and their styles.
+//! Chooses and styles the messages on a horizontal timeline. They are drawn between the agent and the service.
 
 use retryscope_core::model::Time;
 use retryscope_core::trace::{Message, MessageId, Notice, Payload, Response, Trace};
@@ -14,8 +14,7 @@ pub fn role(trace: &Trace, message: &Message) -> StyleRole {
     }
     let Some(arrives_at) = message.arrives_at() else { return StyleRole::Lost };
 
-    // `is_on_time` tolerates a small delay in a recorded run. But it is false for a simulated message that is early,
-    // so compare with the latency too.
+    // A message that is not on time can also be early. To count as late, it must be slower than usual too.
     let is_slower_than_usual = arrives_at - message.sent_at > trace.scenario().network.latency;
     let is_late = is_slower_than_usual && !trace.is_on_time(message);
     let is_from_first_agent = message.agent.index() == 0;
@@ -31,13 +30,18 @@ pub fn role(trace: &Trace, message: &Message) -> StyleRole {
     }
 }
 
-/// The messages sent by `until`, in order. A long run keeps only a few for each dot (half a column) of the axis. Lost
-/// and delayed messages are then also sampled separately, so that the ordinary messages do not crowd them out.
+/// The messages to draw, of those that were sent by `until`, in order.
+///
+/// A long run has too many messages to draw, so [`Axis::thinned`] takes a sample. It divides the axis into buckets, and
+/// returns the indices of a few items from each bucket. Its arguments are the number of items, the width of a bucket,
+/// and a function that counts the items up to a given time.
 pub(super) fn visible_messages<'a>(trace: &'a Trace, axis: &Axis, until: Time) -> impl Iterator<Item = &'a Message> {
+    // A dot is half a column.
     const BUCKET_DOTS: usize = 1;
     let sent_count = trace.sent_until(until);
     let mut indices = axis.thinned(sent_count, BUCKET_DOTS, |at| trace.sent_until(at));
     if indices.len() < sent_count {
+        // The sample may have missed the lost and delayed messages, so add a second sample of only those.
         let faulty = trace.irregular_messages();
         let count_faulty_until = |at| faulty.partition_point(|id| trace.message(*id).sent_at <= at);
         let sample = axis.thinned(count_faulty_until(until), BUCKET_DOTS, count_faulty_until);

@@ -90,7 +90,6 @@ impl Line {
     /// Walks from the sender to the receiver. A *step* is the vertical distance from the sender, in dots.
     fn for_each_steep_point(&self, axis: &Axis, end: Time, mut visit: impl FnMut(Point)) {
         let mut x = self.start_x;
-        // Once `x` has reached `end_x`, the rest of the line is vertical, which saves calls to `axis.dot`.
         let end_x = axis.dot(end);
         for cell_index in 0..=self.bottom_y / CELL_HEIGHT {
             let first_step = cell_index * CELL_HEIGHT;
@@ -110,6 +109,7 @@ impl Line {
                 if at > end {
                     break;
                 }
+                // Once `x` has reached `end_x`, the rest of the line is vertical.
                 if x != end_x {
                     x = axis.dot(at);
                 }

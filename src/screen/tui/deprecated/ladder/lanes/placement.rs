@@ -12,7 +12,8 @@ use crate::theme::Glyph;
 
 /// How far a mark may move right: the width of a charge's id and a gap.
 const SHIFT_MAX: u16 = 5;
-/// A longer word, such as `ch_1`, is followed by a blank column. An attempt's number, such as `12`, is not.
+/// The longest word that the next mark may touch, such as the attempt number `12`. A longer word, such as `ch_1`, is
+/// followed by a blank column.
 const UNSPACED_WORD_MAX: usize = 2;
 
 /// Gives each mark its column. A mark that would overlap the previous mark moves right, by at most [`SHIFT_MAX`].
@@ -28,7 +29,10 @@ pub(super) fn place_marks(axis: &Axis, mut marks: Vec<Mark>) -> Vec<Mark> {
     drop_overlapping_words(marks)
 }
 
-/// A mark that cannot move as far as `first_free` does not move at all, and so still overlaps the previous mark.
+/// The column in which a mark starts. `first_free` is the first column that is clear of the previous mark.
+///
+/// A mark normally starts in the column of its time. If that column is taken, the mark moves right to `first_free`. If
+/// `first_free` is too far away, the mark stays in the column of its time, and overlaps the previous mark.
 fn start_column(axis: &Axis, mark: &Mark, first_free: u16) -> u16 {
     let lane_width = axis.columns;
     let rightmost_start = lane_width.saturating_sub(mark.width());
@@ -43,8 +47,15 @@ fn start_column(axis: &Axis, mark: &Mark, first_free: u16) -> u16 {
 
 /// Removes each word that runs into a later mark, working from right to left. The mark's glyph stays, if it has one.
 ///
-/// Once a word is removed, the lane is *crowded*, and each word further left also needs a blank column after it.
-/// For example, attempts 3 and 4 may normally touch, as `34`, but a crowded lane drops the `3`.
+/// Once a word has been removed, the lane counts as *crowded*. From there leftwards, even a short word stays only if a
+/// blank column follows it. That keeps the remaining attempt numbers apart:
+///
+/// ```text
+/// before   1234567   and an 8 in the same column as the 7
+/// after    1 3 5 8
+/// ```
+///
+/// The first mark, such as attempt 1, always stays whole.
 fn drop_overlapping_words(marks: Vec<Mark>) -> Vec<Mark> {
     let Some(first) = marks.first().cloned() else { return marks };
 
@@ -64,8 +75,8 @@ fn drop_overlapping_words(marks: Vec<Mark>) -> Vec<Mark> {
     }
     kept.reverse();
 
-    // The first mark, such as attempt 1, always stays whole. Drop whatever the loop has left of it, and every mark in
-    // its way, and then put the original back.
+    // The loop favours later marks, so it may have removed the word of the first mark. Clear the columns that the first
+    // mark needs, and put it back whole.
     if is_crowded {
         kept.retain(|mark| is_clear_of(mark, &first));
         kept.insert(0, first);
