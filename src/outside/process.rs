@@ -26,7 +26,7 @@ impl fmt::Display for StartError {
         match self {
             Self::NoCommand => f.write_str("there is no command"),
             Self::Spawn { program, source } => {
-                // For example, "pyton cannot be started: there is no such program".
+                // The reason reads "there is no such program" or "permission denied: cannot run it", for example.
                 write!(f, "{program} cannot be started: {}", reason(source, "program", "run it"))
             }
             Self::Pipes(error) => write!(f, "cannot read the command's output: {}", cause(error)),
@@ -61,6 +61,7 @@ impl Process {
 
     /// Leaves the descendants running after the process has exited. On Windows they still end with this program.
     pub(crate) fn leave_running(self) {
+        // Skip the drop, which would kill the descendants.
         std::mem::forget(self);
     }
 

@@ -24,14 +24,14 @@ pub(super) const REPLAYS: usize = 3;
 ///
 /// If the service makes each retry wait, only the first [`DISCONNECT_WAITS_MAX`] times are tried. That is why the list
 /// starts with two times that are far apart.
-pub(super) const HANG_UPS_RETRIED_AT_ONCE: [Percent; 5] = [10, 70, 0, 40, 90];
+pub(super) const HANG_UP_PERCENTS_RETRIED_AT_ONCE: [Percent; 5] = [10, 70, 0, 40, 90];
 /// An immediate retry may be told to wait by `Retry-After`. After this many waits, `disconnect` skips such retries.
 pub(super) const DISCONNECT_WAITS_MAX: usize = 2;
 /// The times at which `disconnect` hangs up, and retries only after the handler has ended. They are closer together
 /// towards 100 %, because handlers commit near their end.
-pub(super) const HANG_UPS_RETRIED_LATER: [Percent; 8] = [0, 20, 40, 55, 70, 80, 90, 96];
+pub(super) const HANG_UP_PERCENTS_RETRIED_LATER: [Percent; 8] = [0, 20, 40, 55, 70, 80, 90, 96];
 /// All hang-ups of `disconnect`: the two lists above, and one in the middle of the request body.
-const DISCONNECTS: usize = HANG_UPS_RETRIED_AT_ONCE.len() + HANG_UPS_RETRIED_LATER.len() + 1;
+const DISCONNECTS: usize = HANG_UP_PERCENTS_RETRIED_AT_ONCE.len() + HANG_UP_PERCENTS_RETRIED_LATER.len() + 1;
 
 /// The bursts of copies, and the retries after them, that tell the causes of a duplicate apart.
 pub(super) const DIAGNOSIS_BURSTS: usize = 2;

@@ -26,8 +26,8 @@ use crate::evidence::{Fingerprint, fields};
 /// Bounds the memory that one response takes.
 const FIELDS_MAX: usize = 5_000;
 const NAME_CHARS_MAX: usize = 64;
-/// The separate operations that it takes to find a distinguishing field. With only two, a clock that ticked would look
-/// like one.
+/// How many separate operations the probe needs to find the distinguishing fields. With only two operations, a clock
+/// that happened to tick between them would look like an order number.
 pub(super) const OPERATIONS_TO_LEARN_FROM: usize = 3;
 
 /// A fingerprint of each word of a response, by JSON pointer and position in the value.
@@ -55,8 +55,8 @@ impl Fields {
         }
         match value {
             Value::Object(object) => {
-                // An equal timestamp or trace id is weak evidence of an equal result, and must not outweigh a different
-                // id. So skip the fields that are named like one.
+                // Skip timestamps and trace ids, such as `created_at`. Two separate orders may have the same timestamp,
+                // which must not make them look like one order.
                 let is_weak_evidence =
                     |name: &str| name.ends_with("_at") || name.ends_with("At") || fields::is_volatile(name);
                 for (name, field) in object.iter().filter(|(name, _)| !is_weak_evidence(name)) {
@@ -103,6 +103,18 @@ pub(super) enum Relation {
     Unclear,
 }
 
+/// How the distinguishing fields of two responses compare.
+enum FieldMatch {
+    /// For example, both have the `order_number` 7.
+    Agree,
+    /// For example, they have the `order_number` 7 and 8.
+    Differ,
+    /// Some fields agree, and others differ.
+    Mixed,
+    /// No distinguishing field is present in both responses.
+    Absent,
+}
+
 /// The roles of the fields in one service's responses.
 #[derive(Debug, Default)]
 pub(super) struct Comparison {
@@ -145,7 +157,7 @@ impl Comparison {
         Self { distinguishing, changed_by_retry, has_unique_object_ids, retry_changes_object_id }
     }
 
-    /// Whether each operation gets an object id of its own. An id that the request supplied does not qualify.
+    /// Whether each operation gets an object id of its own.
     pub(super) const fn has_unique_object_ids(&self) -> bool {
         self.has_unique_object_ids
     }
@@ -154,40 +166,64 @@ impl Comparison {
         self.has_unique_object_ids || !self.distinguishing.is_empty()
     }
 
-    /// The first rule that applies decides.
+    /// Whether two responses describe the same result.
     pub(super) fn relation(&self, one: &Reply, other: &Reply) -> Relation {
-        // 1. `{"id": 7}` and `{"id": 8}` are two results. The exception is a service that wraps its results, as in
-        //    `{"id": "msg_2", "order": {"id": 7}}`, because its outer `id` only numbers the response.
+        // `{"id": 7}` and `{"id": 8}` are two results. The exception is a service that wraps its results, as in `{"id":
+        // "msg_2", "order": {"id": 7}}`, because its outer `id` only numbers the response.
         let wraps_results = self.distinguishing.iter().any(|path| path.ends_with(ID_PATH) && path != ID_PATH);
         if !wraps_results && one.fields.differs_at(&other.fields, ID_PATH) {
             return Relation::Different;
         }
 
-        // 2. The distinguishing fields agree, as when both responses have the `order_number` 7.
+        let shares_unique_id = self.has_unique_object_ids && one.names_same_object(other);
+        let object_ids_differ = one.names_other_object(other);
+        match self.compare_distinguishing_fields(one, other) {
+            FieldMatch::Agree => Relation::Same,
+            // Separate orders never shared an object id, so a shared id outweighs the fields that differ.
+            FieldMatch::Differ => {
+                if shares_unique_id {
+                    Relation::Same
+                } else {
+                    Relation::Different
+                }
+            }
+            // The object id breaks the tie, provided that a retry keeps that id.
+            FieldMatch::Mixed => {
+                if self.retry_changes_object_id {
+                    Relation::Unclear
+                } else if shares_unique_id {
+                    Relation::Same
+                } else if object_ids_differ {
+                    Relation::Different
+                } else {
+                    Relation::Unclear
+                }
+            }
+            // The object id is the only clue.
+            FieldMatch::Absent => {
+                // A retry can get a new object id for two reasons. If it kept a distinguishing field, the id merely
+                // numbers the response. If it kept none, the service may ignore keys, and each id is then a new order.
+                let id_numbers_responses = self.retry_changes_object_id && !self.distinguishing.is_empty();
+                if shares_unique_id {
+                    Relation::Same
+                } else if object_ids_differ && !id_numbers_responses {
+                    Relation::Different
+                } else {
+                    Relation::Unclear
+                }
+            }
+        }
+    }
+
+    fn compare_distinguishing_fields(&self, one: &Reply, other: &Reply) -> FieldMatch {
         let some_agree = self.distinguishing.iter().any(|path| one.fields.agrees_at(&other.fields, path));
         let some_differ = self.distinguishing.iter().any(|path| one.fields.differs_at(&other.fields, path));
-        if some_agree && !some_differ {
-            return Relation::Same;
+        match (some_agree, some_differ) {
+            (true, false) => FieldMatch::Agree,
+            (false, true) => FieldMatch::Differ,
+            (true, true) => FieldMatch::Mixed,
+            (false, false) => FieldMatch::Absent,
         }
-
-        // 3. Those fields contradict each other. An object id that changes even on a retry cannot break the tie.
-        if some_agree && some_differ && self.retry_changes_object_id {
-            return Relation::Unclear;
-        }
-
-        // 4. Separate orders never shared an object id, so an equal one outweighs any fields that differ.
-        if self.has_unique_object_ids && one.names_same_object(other) {
-            return Relation::Same;
-        }
-
-        // 5. The distinguishing fields differ, as with the `order_number` 7 and 8.
-        if some_differ && !some_agree {
-            return Relation::Different;
-        }
-
-        // 6. The object ids differ. If they do so even on a retry, that counts only for lack of a better clue.
-        let trusts_object_id = !self.retry_changes_object_id || self.distinguishing.is_empty();
-        if trusts_object_id && one.names_other_object(other) { Relation::Different } else { Relation::Unclear }
     }
 
     /// Whether two responses are equal, apart from the fields that a retry was seen to change.

@@ -81,6 +81,7 @@ impl Report {
             contract.recorded = KeyRecording::After;
         } else if self.interruption_led_to(Defect::LostWrite) {
             contract.recorded = KeyRecording::Before;
+            // A retry that finds a key without its effect is told that the operation succeeded.
             contract.unfinished = UnfinishedKey::Success;
         } else if self.interruption_led_to(Defect::StuckKey) {
             contract.recorded = KeyRecording::Before;

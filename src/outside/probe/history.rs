@@ -31,7 +31,7 @@ pub(super) enum Action {
         after: Percent,
     },
     /// Sends `--other-data` under the operation's key.
-    ChangeBody,
+    SendOtherBody,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -147,7 +147,7 @@ impl Planner {
     /// A change while the handler runs and one after it, each followed by a retry.
     fn changed_bodies(&mut self, bodies: Bodies) {
         let change = match bodies {
-            Bodies::SomeChanged => Action::ChangeBody,
+            Bodies::SomeChanged => Action::SendOtherBody,
             Bodies::Unchanged => Action::Send,
         };
         self.push(Action::Send);
@@ -169,7 +169,7 @@ pub(super) fn reductions(steps: &[Step], suspect: Option<usize>) -> Vec<Vec<Step
     // Put the suspect first, so that it is the first to run alone and the last to be left out.
     operations.sort_by_key(|operation| Some(*operation) != suspect);
 
-    // Try each operation alone, then only the first steps, and then the plan without each operation.
+    // Try each operation alone, then only each operation's first step, and then the plan without each operation.
     let mut candidates: Vec<Vec<Step>> = Vec::new();
     for &kept in &operations {
         candidates.push(steps.iter().copied().filter(|step| step.operation == kept).collect());
@@ -212,8 +212,8 @@ mod tests {
             assert_eq!(steps, plan(seed, Bodies::SomeChanged));
             assert_eq!(operations(&steps).len(), OPERATIONS);
             assert!(steps.len() <= OPERATIONS * STEPS_PER_OPERATION_MAX);
-            assert!(steps.iter().any(|step| step.action == Action::ChangeBody));
-            assert!(plan(seed, Bodies::Unchanged).iter().all(|step| step.action != Action::ChangeBody));
+            assert!(steps.iter().any(|step| step.action == Action::SendOtherBody));
+            assert!(plan(seed, Bodies::Unchanged).iter().all(|step| step.action != Action::SendOtherBody));
         }
     }
 
@@ -222,12 +222,12 @@ mod tests {
         // Fails if a changed body follows a request of its operation.
         let fails = |steps: &[Step]| {
             let follows = |index: usize| steps[..index].iter().any(|step| step.operation == steps[index].operation);
-            (0..steps.len()).any(|index| steps[index].action == Action::ChangeBody && follows(index))
+            (0..steps.len()).any(|index| steps[index].action == Action::SendOtherBody && follows(index))
         };
         let mut steps = plan(1, Bodies::SomeChanged);
         while let Some(shorter) = reductions(&steps, None).into_iter().find(|candidate| fails(candidate)) {
             steps = shorter;
         }
-        assert_eq!(steps.iter().map(|step| step.action).collect::<Vec<_>>(), [Action::Send, Action::ChangeBody]);
+        assert_eq!(steps.iter().map(|step| step.action).collect::<Vec<_>>(), [Action::Send, Action::SendOtherBody]);
     }
 }

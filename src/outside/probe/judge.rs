@@ -7,6 +7,9 @@
 //! A *trial* is one experiment of a check, such as a request and its retry. The *count* is the service's number of
 //! effects, read through an option such as `--count`. Some checks reuse a key for a changed request, such as another
 //! payload. A *control* sends that request under a fresh key, to show that the service accepts it at all.
+//!
+//! A retry should get a *final answer*: the result, or a refusal such as "409, already done". A key is *stuck* if its
+//! retries never get one, as with an endless "409, in progress".
 
 mod advice;
 mod after_error;
@@ -93,18 +96,22 @@ fn fail(defect: Defect, summary: impl Into<String>) -> Finding {
     Finding { defect: Some(defect), ..Finding::new(Status::Fail, summary) }
 }
 
-/// `Err` means "decided early", and not "failed". For example, `self.ensure_no_duplicate()?` skips the later rules if
-/// it finds a duplicate. A whole check returns `RuleResult<Finding>`, which means the same in `Ok` and in `Err`.
+/// Lets a rule end the judging of a trial early. For example, `self.ensure_no_duplicate()?` returns a duplicate as
+/// `Err`, and so skips the later rules.
+///
+/// A method that judges a whole trial returns `RuleResult<Finding>`. Its finding is reported whether it comes in `Ok`
+/// or in `Err`.
 type RuleResult<T = ()> = Result<T, Finding>;
 
 /// The result of a check, as the report shows it.
 pub(super) fn finding_of(check: Check, observations: &Observations) -> Finding {
     let worst = finding_despite_unreliable_count(check, observations);
-    // A failure stands even if the count has turned out to be unreliable. Any other finding then becomes unknown,
-    // because the user asked for a count.
+    // A failure stands even if the count has turned out to be unreliable.
     if worst.status == Status::Fail {
         return worst;
     }
+    // A user who asked for a count would take a pass to mean that the count had confirmed it. So if the count is
+    // unreliable, report that instead.
     match observations.counting {
         Counting::NeverRose => unknown(COUNT_NEVER_ROSE),
         Counting::StoppedRising => unknown(SUCCESS_NOT_COUNTED),
@@ -123,8 +130,9 @@ pub(super) fn fails_without_count(check: Check, observations: &Observations) -> 
     judge_trials(check, observations, |_| None).status == Status::Fail
 }
 
-/// Finds a key with wrong responses in a trial of the `history` check, which uses several keys. The first key used is
-/// number 0.
+/// Finds a key that was duplicated or is stuck, in a trial of the `history` check, which uses several keys.
+///
+/// Returns the key's position in the order of first use, starting at 0.
 pub(super) fn suspect_key_position(trial: &Trial, observations: &Observations) -> Option<usize> {
     let judge = Judge { observations, comparison: &observations.comparison(), trial, effects: None };
     let operations = trial.by_key();
@@ -137,7 +145,7 @@ pub(super) fn suspect_key_position(trial: &Trial, observations: &Observations) -
         return None;
     }
 
-    // The last retry got no answer, so its key is stuck.
+    // The last retry got no final answer, so its key is stuck.
     operations.iter().position(|operation| operation.first().key == trial.last().key)
 }
 
@@ -147,9 +155,9 @@ fn judge_trials(check: Check, observations: &Observations, effects_of: impl Fn(&
     let mut worst = Finding::new(Status::Skipped, "not run");
     for (index, trial) in trials.iter().enumerate().filter(|(_, trial)| trial.first().role != Role::Control) {
         let judge = Judge { observations, comparison, trial, effects: effects_of(trial) };
-        // In the checks that have a control, it directly follows the trial that it belongs to.
-        let control = trials.get(index + 1);
-        let (Ok(finding) | Err(finding)) = judge.decide(check, control);
+        // If a trial has a control, that is the next trial. Checks without a control ignore this argument.
+        let next_trial = trials.get(index + 1);
+        let (Ok(finding) | Err(finding)) = judge.decide(check, next_trial);
         if finding.status > worst.status {
             worst = Finding { trial_index: index, ..finding };
         }
@@ -171,8 +179,10 @@ impl Judge<'_> {
     fn decide(&self, check: Check, control: Option<&Trial>) -> RuleResult<Finding> {
         self.ensure_trial_was_carried_out()?;
         match check {
-            // Only a duplicate needs explaining, and it always comes as `Err`.
-            Check::Replay => self.replay().map_err(|finding| self.explain_replay(finding)),
+            Check::Replay => {
+                let (Ok(finding) | Err(finding)) = self.replay();
+                Ok(self.explain_replay(finding))
+            }
             Check::Concurrent => self.concurrent(),
             Check::Disconnect => self.disconnect(),
             Check::ReorderedJson => self.reordered_json(),
@@ -220,13 +230,16 @@ impl Judge<'_> {
         }
     }
 
+    /// The finding if a request with an unused key got no success, which leaves the trial nothing to test.
     fn new_operation_failed_finding(&self) -> Finding {
         let status = self.trial.first().describe_status();
         unknown(format!("a new operation got {status}; if payloads must differ, put {{{{unique}}}} in --data"))
     }
 
-    /// Whether `reply` provably describes the same operation as `original`. The fields that identify a result must
-    /// agree, and so must the id or the whole content, because any new id or number could belong to a second effect.
+    /// Whether `reply` provably describes the same operation as `original`.
+    ///
+    /// `Relation::Same` is only a good guess. It can hold for "order 7, payment 1" and "order 7, payment 2", although
+    /// the new number could belong to a second effect. Proof also takes an equal id field, or equal content.
     fn proves_same_operation(&self, reply: &Reply, original: &Reply) -> bool {
         self.comparison.relation(reply, original) == Relation::Same
             && (reply.names_same_object(original) || reply.has_same_content(original))

@@ -229,6 +229,7 @@ mod tests {
     #[test]
     fn the_key_is_set_and_removed_in_bodies() {
         let cases = [
+            // `--key`, the body, the body with the key K, and the body without a key.
             (None, r#"{ "a": 1.10 }"#, r#"{ "a": 1.10 }"#, r#"{ "a": 1.10 }"#),
             (None, r#"{"a":{"idempotencyKey":""}}"#, r#"{"a":{"idempotencyKey":"K"}}"#, r#"{"a":{}}"#),
             (Some("meta.ref"), "{}", r#"{"meta":{"ref":"K"}}"#, r#"{"meta":{}}"#),

@@ -56,7 +56,7 @@ impl Observations {
         self.trials.values().flatten().chain(&self.auxiliary).chain(&self.diagnosis).chain(&self.staggered)
     }
 
-    /// How long after a request its handler should have ended: half as long again as a usual response takes.
+    /// How long after a request its handler should have ended: 1.5 times the usual response time.
     pub(super) fn handler_time_allowed(&self) -> Duration {
         self.latency * 3 / 2
     }
@@ -97,8 +97,8 @@ impl Observations {
     pub(super) fn comparison(&self) -> Comparison {
         let repeated: Vec<_> = self.trials_of(Check::Replay).iter().flat_map(|trial| self.results(trial)).collect();
 
-        // The calibration checks normally supply enough separate operations. But a service may refuse one of `new-key`
-        // for its repeated payload, so take any that are lacking from later checks.
+        // The calibration checks normally supply enough separate operations. But the `new-key` check sends one payload
+        // twice, and a service may refuse the second request. Results of later checks then fill the gap.
         let later =
             [Check::Concurrent, Check::VolatileHeaders, Check::ReorderedJson].map(|check| self.trials_of(check));
         let later_results = later.into_iter().flatten().filter_map(|trial| self.results(trial).next());
@@ -112,8 +112,8 @@ impl Observations {
         trial.successes().filter(|reply| self.usual_success().is_none_or(|usual| !is_interim(reply, usual)))
     }
 
-    /// Whether a retry got a final answer: the result, or the refusal that this service gives to every repeat of a
-    /// completed request.
+    /// Whether a retry got a *final answer*, after which further retries are pointless. That is either the result, or
+    /// this service's usual way of saying "already done".
     pub(super) fn got_final_answer(&self, retry: &Exchange) -> bool {
         let Some(reply) = retry.reply() else { return false };
         let Some(replay_trial) = self.trials_of(Check::Replay).first() else { return false };
@@ -122,14 +122,17 @@ impl Observations {
             return !is_interim(reply, usual_success);
         }
 
-        // The last retry of `replay` shows how the service refuses such a repeat, such as "409, order 1 exists". A
-        // similar refusal is final too, unless only one of the two looks temporary, as with a `Retry-After` header.
-        // Both look temporary if they quote an order that is "processing".
+        // The `replay` check retried a completed request. If its last retry was refused for good, that response is how
+        // this service says "already done".
         let Some(usual_retry_response) = replay_trial.last().reply() else { return false };
-        is_final_refusal(usual_retry_response, usual_success)
-            && reply.resembles(usual_retry_response)
-            && reply.is_temporary_error() == usual_retry_response.is_temporary_error()
+        is_lasting_refusal(usual_retry_response, usual_success) && matches_usual_refusal(reply, usual_retry_response)
     }
+}
+
+/// Suppose that the usual refusal is "409, order 1 exists". Then "409, order 2 exists" matches it. The same response
+/// with an added `Retry-After` header does not match, because it asks the client to come back.
+fn matches_usual_refusal(reply: &Reply, usual_refusal: &Reply) -> bool {
+    reply.resembles(usual_refusal) && reply.is_temporary_error() == usual_refusal.is_temporary_error()
 }
 
 /// Whether the successful `reply` only says that the result is not ready, such as a 202 from a service whose `usual`
@@ -148,7 +151,7 @@ pub(super) fn is_interim(reply: &Reply, usual: &Reply) -> bool {
 }
 
 /// Whether `reply` refuses a repeat of `original` for good, and not because the key is still locked.
-pub(super) fn is_final_refusal(reply: &Reply, original: &Reply) -> bool {
+pub(super) fn is_lasting_refusal(reply: &Reply, original: &Reply) -> bool {
     if !reply.is_refusal() {
         return false;
     }
@@ -156,8 +159,8 @@ pub(super) fn is_final_refusal(reply: &Reply, original: &Reply) -> bool {
         return true;
     }
 
-    // A 409 that contains the stored order looks temporary if that order is "processing". It is final all the same,
-    // unless it asks the client to come back.
+    // A word such as "processing" makes an error look temporary. But a 409 may contain the stored order, and the word
+    // may only be that order's status. Such a refusal is lasting, unless it has a `Retry-After` header.
     let has_result = reply.has_same_content(original) || reply.names_same_object(original);
     has_result && reply.retry_after.is_none()
 }

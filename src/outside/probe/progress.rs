@@ -28,9 +28,9 @@ pub struct Progress {
 #[derive(Clone, Copy)]
 pub(super) struct Pace {
     /// The time from a request to its response.
-    pub(super) response: Duration,
+    pub(super) response_time: Duration,
     /// The time that it takes to count one trial's effects, including the wait for late ones.
-    pub(super) count: Duration,
+    pub(super) counting_time: Duration,
 }
 
 #[derive(Clone, Copy)]
@@ -69,7 +69,7 @@ impl<'a> Tracker<'a> {
                 target.checks().skip(number).map(|check| estimated_time(check, target, pace)).sum();
             Estimate {
                 check_ends_at: Instant::now() + estimated_time(check, target, pace),
-                time_after_check: later_checks + pace.response + FINAL_IDLE_TIME,
+                time_after_check: later_checks + pace.response_time + FINAL_IDLE_TIME,
             }
         });
         let progress = Progress { check, number, total: target.checks().count(), remaining: None };
@@ -91,5 +91,5 @@ fn estimated_time(check: Check, target: &Target, pace: Pace) -> Duration {
         Some(retention) if check == Check::Retention => std_duration(retention),
         _ => Duration::ZERO,
     };
-    pace.response * cost.round_trips + pace.count * cost.waits_for_count + wait
+    pace.response_time * cost.round_trips + pace.counting_time * cost.waits_for_count + wait
 }

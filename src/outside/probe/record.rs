@@ -132,10 +132,11 @@ fn build_trace(check: Check, finding: &Finding, trial: &Trial, observations: &Ob
     let tasks_missing = usize::from(finding.defect == Some(Defect::WrongReplay));
     builder.trace.observe(Observed {
         ledger_known: observations.effects(trial).is_some() && trial.problem.is_none(),
-        // The service's contract is unknown.
+        // The probe does not know what the service promises to do with keys.
         promise_known: false,
         tasks_missing,
         notes: vec![Text::new(&format!("{check}: {}: {}.", finding.status, finding.summary)), Text::new(ESTIMATES)],
+        // The remaining fields say that nothing else was hidden from the probe.
         ..Observed::whole(Text::new("probe"))
     });
     builder.trace
@@ -225,7 +226,7 @@ impl<'a> Builder<'a> {
         let task = TaskId::from_index(to_u32(task_index));
         let nth = Some(self.effects_per_task[task_index].count);
         let request = self.requests[&index];
-        // `earlier` would mark an effect that is only known from a replay.
+        // `earlier` is false, because the effect was made during this trial and not before it.
         self.record(EventKind::Committed { charge, request, key, task, nth, earlier: false });
     }
 

@@ -38,6 +38,7 @@ impl Redactor {
         if let Some(command) = &options.count_command {
             declared.add(command);
         }
+        // A strict masker also hides doubtful values, such as any field with `auth` in its name.
         Self { masker: Masker::strict(declared) }
     }
 
@@ -65,6 +66,7 @@ impl Redactor {
     }
 
     fn mask(&self, visit: impl FnMut(&mut Pass<'_>)) {
+        // Masking needs a mutable masker. Each text is masked independently, so a throwaway copy will do.
         self.masker.clone().mask(visit);
     }
 }

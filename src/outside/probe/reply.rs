@@ -38,8 +38,10 @@ pub(super) struct Reply {
     pub(super) is_marked_replay: bool,
     /// Whether the body has words such as "in progress".
     pub(super) says_in_progress: bool,
-    /// Whether it may mean that the first request is still running, and holds the key. That is all that a 409 means in
-    /// the IETF `Idempotency-Key` draft. So this holds for a 409 or a tool's response, unless it reports completion.
+    /// Whether it may mean that the first request is still running, and holds the key.
+    ///
+    /// This is true for a 409 or a tool's response, unless the body says that the operation has completed. The IETF
+    /// `Idempotency-Key` draft uses 409 only for a request that is still running.
     pub(super) may_mean_in_progress: bool,
     pub(super) retry_after: Option<Duration>,
     /// The `Location` header without its query, masked for display.
@@ -62,6 +64,7 @@ impl Reply {
         let is_tool_result = request.framing != Framing::NotMcp && response.status().is_success();
         let message = if is_tool_result { find_response(response.headers(), response.body()) } else { None };
 
+        // Reports show the body as it came. Comparisons use its comparable form, as text or parsed.
         let body = body_text(response, message.as_ref());
         let shown_body = body.as_deref().unwrap_or("(undecodable body)");
         let comparable_body = body.as_deref().map(comparable);
@@ -145,14 +148,19 @@ impl Reply {
     }
 
     /// Whether the body contains the other's body, as an envelope around a stored response does.
-    pub(super) fn quotes(&self, other: &Self) -> bool {
+    pub(super) fn contains_body_of(&self, other: &Self) -> bool {
         !other.unmasked_excerpt.is_empty() && self.unmasked_excerpt.contains(&other.unmasked_excerpt)
     }
 
     /// Whether it has an id or a `Location`.
     pub(super) fn names_object(&self) -> bool {
-        // A response with neither matches no response, not even itself.
-        self.names_same_object(self)
+        // `evidence` keeps both private, and offers only comparisons. So compare the response with itself.
+        self.has_same_kind_of_id_as(self)
+    }
+
+    /// Whether both responses have an id, or both have a `Location`. The values may differ.
+    pub(super) fn has_same_kind_of_id_as(&self, other: &Self) -> bool {
+        self.evidence.same_object(&other.evidence).is_some()
     }
 
     pub(super) fn names_same_object(&self, other: &Self) -> bool {
@@ -169,8 +177,11 @@ impl Reply {
         self.evidence.is_distinct_from(&other.evidence)
     }
 
-    /// Whether this is the same kind of response, possibly about another object, like "409, order 1 exists" and
-    /// "409, order 2 exists". Other words make another kind, unless the responses have different ids or locations.
+    /// Whether this is the same kind of response, possibly about another object, like "409, order 1 exists" and "409,
+    /// order 2 exists".
+    ///
+    /// The status and the kind of failure must match. The wording must match too, unless the responses name different
+    /// objects.
     pub(super) fn resembles(&self, other: &Self) -> bool {
         self.status == other.status
             && self.failure == other.failure

@@ -1,6 +1,7 @@
 //! The result of a probe, and the parts that its output formats share.
 //!
-//! A *trial* is one experiment of a check, such as a request and its retry. A *finding* is the check's result.
+//! A *check* tests one property of a service. For example, `replay` tests that a retry gets the first response again. A
+//! *trial* is one experiment of a check, such as a request and its retry. A *finding* is the check's result.
 
 mod json;
 mod junit;
@@ -114,6 +115,7 @@ impl Report {
     }
 
     fn totals(&self) -> String {
+        // List the most severe status first.
         let present = Status::VARIANTS.iter().rev().filter(|status| self.count_checks_with(**status) > 0);
         let counts: Vec<_> = present.map(|status| format!("{} {status}", self.count_checks_with(*status))).collect();
         format!("{}. Sent {} of at most {} write requests.", counts.join(", "), self.requests_sent(), self.requests_max)

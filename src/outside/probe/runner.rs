@@ -32,7 +32,7 @@ use super::{Check, Error};
 
 /// The pause between two looks at something that the probe waits for, such as the count of effects.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(25);
-/// How long simultaneous copies wait for each other to connect, before allowing for the service's latency.
+/// Simultaneous copies wait for each other to connect for this long, plus one response time of the service.
 const BARRIER_WAIT: Duration = Duration::from_millis(200);
 /// The time between the connections of simultaneous copies. Connecting all at once would overflow a small listen
 /// backlog, and the copies that overflowed would not be released with the others.
@@ -104,7 +104,7 @@ impl<'a> Runner<'a> {
         requests + kept_for_final_test <= self.requests_left
     }
 
-    /// Sends a request without hanging up, and again after a pause while the service answers 429.
+    /// Sends a request and waits for its response. While the service answers 429, pauses and sends it again.
     pub(super) async fn send(&mut self, role: Role, request: &Request) {
         let mut pause = first_doubling_pause(self.lock_wait(), RATE_LIMIT_RESENDS);
         for resends_left in (0..=RATE_LIMIT_RESENDS).rev() {
@@ -127,8 +127,8 @@ impl<'a> Runner<'a> {
         self.send_batch(vec![Scheduled { role, request: request.clone(), delivery, delay: Duration::ZERO }]).await;
     }
 
-    /// Sends copies on separate connections, which wait for each other before their first or last byte, as `release`
-    /// says.
+    /// Sends copies of a request on separate connections, so that they arrive together. Each connection holds back its
+    /// data until all are ready. `release` says whether it holds back the whole request or only the last byte.
     pub(super) async fn send_copies(&mut self, copies: Vec<Request>, release: Release) {
         let barrier = Arc::new(Barrier::new(copies.len()));
         let delivery = Delivery::Together { release, barrier, patience: BARRIER_WAIT + self.observations.latency };

@@ -74,7 +74,8 @@ impl Target {
 
     pub(super) fn describe(&self, template: &Template) -> String {
         let url = template.endpoint.url().map(|url| origin(url) + &self.redactor.text(url.path()));
-        match (template.framing.tool(), url) {
+        let mcp_tool = template.framing.tool();
+        match (mcp_tool, url) {
             (Some(tool), Some(url)) => format!("tool {tool} at {url}"),
             (Some(tool), None) => format!("tool {tool} over stdio"),
             (None, url) => format!("{} {}", template.method, url.unwrap_or_default()),

@@ -86,7 +86,7 @@ pub(super) enum Peer {
 /// Whether and how the body of a request is an MCP call.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum Framing {
-    /// An HTTP body that is not an MCP call.
+    /// The body of an ordinary HTTP request, such as `POST /orders`.
     NotMcp,
     /// A whole `tools/call` message, written by the user.
     JsonRpc { new_id_per_attempt: bool },
@@ -248,7 +248,8 @@ impl Request {
     }
 }
 
-/// Fills each placeholder with a value of the same length, so that an error's position is the one in the user's text.
+/// Fills each placeholder with a value of the same length. A JSON syntax error then has the same line and column as in
+/// the user's text.
 pub(super) fn fill_keeping_positions(text: &str) -> String {
     text.replace(UNIQUE, &"1".repeat(UNIQUE.len())).replace(UUID, &"a".repeat(UUID.len()))
 }

@@ -72,7 +72,8 @@ pub(super) enum Outgoing {
 
 impl Outgoing {
     pub(super) async fn send(self, delivery: Delivery, limit: Duration) -> Transfer {
-        // The senders update this in place, so that it survives a timeout, which drops their future.
+        // `send` overwrites this with the time at which the request really leaves. A return value would be lost in a
+        // timeout, which drops the future.
         let mut sent = Instant::now();
         let sending = async {
             match self {

@@ -158,14 +158,14 @@ impl Exchange {
     }
 }
 
-/// One experiment: first requests under new keys, and their repeats. A finished trial has at least one exchange.
+/// One experiment: requests with new keys, and their repeats. A finished trial has at least one exchange.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Trial {
     pub(super) exchanges: Vec<Exchange>,
     /// Requests that got 429 and were sent again. They are not among the exchanges.
     pub(super) resends_after_429: usize,
     /// The increase of the count as `--other-user` sees it.
-    pub(super) counted_as_other_user: Option<u64>,
+    pub(super) other_users_count_increase: Option<u64>,
     /// Why the trial could not be carried out as planned.
     pub(super) problem: Option<String>,
 }

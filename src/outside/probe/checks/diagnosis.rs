@@ -61,15 +61,18 @@ impl Runner<'_> {
         }
     }
 
-    /// If some simultaneous copies ran and others were refused, sends two copies in turn while a request runs.
-    /// If the first copy is refused and the second runs, the refusal has freed the key.
+    /// Finds out why some simultaneous copies ran although others were refused.
+    ///
+    /// Sends a request, and then two copies in turn while that request is running. If the first copy is refused and the
+    /// second runs, the refusal has freed the key.
     pub(super) async fn diagnose_race(&mut self) {
         for _ in 0..STAGGERED_TRIALS_MAX {
             if !judge::needs_staggered_trial(&self.observations) || !self.can_afford(STAGGERED_START_PERCENTS.len()) {
                 return;
             }
             let request = self.target.template.new_request();
-            // The three requests are identical, so even the first is recorded as a copy.
+            // The request and its two copies are identical, so all three get `Role::Copy`. Each starts after a
+            // percentage of the service's response time.
             let schedule = |percent| Scheduled {
                 role: Role::Copy,
                 request: request.clone(),

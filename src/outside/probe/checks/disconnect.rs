@@ -13,7 +13,7 @@ use tokio::time::sleep;
 
 use super::STORE_WAIT;
 use crate::probe::Check;
-use crate::probe::catalog::{DISCONNECT_WAITS_MAX, HANG_UPS_RETRIED_AT_ONCE, HANG_UPS_RETRIED_LATER};
+use crate::probe::catalog::{DISCONNECT_WAITS_MAX, HANG_UP_PERCENTS_RETRIED_AT_ONCE, HANG_UP_PERCENTS_RETRIED_LATER};
 use crate::probe::runner::{POLL_INTERVAL, Runner};
 use crate::probe::transport::Delivery;
 use crate::probe::trial::{Role, Trial};
@@ -21,10 +21,10 @@ use crate::probe::trial::{Role, Trial};
 /// The plan for one trial of `disconnect`: when to hang up, and when to retry.
 #[derive(Clone, Copy)]
 enum HangUp {
-    /// Hang up `after` sending the whole request, and retry while its handler may still be running.
-    ThenRetryAtOnce { after: Duration },
-    /// Hang up `after` sending the whole request, and retry once its handler should have ended.
-    ThenRetryLater { after: Duration },
+    /// Send the whole request, wait for `delay`, and hang up. Retry while its handler may still be running.
+    ThenRetryAtOnce { delay: Duration },
+    /// Send the whole request, wait for `delay`, and hang up. Retry once its handler should have ended.
+    ThenRetryLater { delay: Duration },
     /// Hang up after half of the body, and retry once the service has had time to deal with that half.
     MidBody,
 }
@@ -68,8 +68,9 @@ impl Runner<'_> {
     fn planned_hang_ups(&self) -> Vec<HangUp> {
         let latency = self.observations.latency;
         let at_once =
-            HANG_UPS_RETRIED_AT_ONCE.map(|percent| HangUp::ThenRetryAtOnce { after: latency * percent / 100 });
-        let later = HANG_UPS_RETRIED_LATER.map(|percent| HangUp::ThenRetryLater { after: latency * percent / 100 });
+            HANG_UP_PERCENTS_RETRIED_AT_ONCE.map(|percent| HangUp::ThenRetryAtOnce { delay: latency * percent / 100 });
+        let later =
+            HANG_UP_PERCENTS_RETRIED_LATER.map(|percent| HangUp::ThenRetryLater { delay: latency * percent / 100 });
         let mid_body = self.target.template.can_truncate().then_some(HangUp::MidBody);
         at_once.into_iter().chain(later).chain(mid_body).collect()
     }
@@ -79,13 +80,13 @@ impl Runner<'_> {
         let request = self.target.template.new_request();
 
         match hang_up {
-            HangUp::ThenRetryAtOnce { after } => {
-                self.send_once(Role::Abandoned, &request, Delivery::Abandon(after)).await;
+            HangUp::ThenRetryAtOnce { delay } => {
+                self.send_once(Role::Abandoned, &request, Delivery::Abandon(delay)).await;
                 // Long enough for the service to notice the hang-up, and short enough to overlap its handler.
                 sleep((latency / 8).min(Duration::from_millis(5))).await;
             }
-            HangUp::ThenRetryLater { after } => {
-                self.send_once(Role::Abandoned, &request, Delivery::Abandon(after)).await;
+            HangUp::ThenRetryLater { delay } => {
+                self.send_once(Role::Abandoned, &request, Delivery::Abandon(delay)).await;
                 // If the handler is allowed 300 ms, then 220 ms are left after a hang-up at 80 ms.
                 let handler_time_left =
                     self.observations.handler_time_allowed().saturating_sub(self.trial.first().duration());

@@ -1,7 +1,14 @@
 //! Sends the requests of the `history` check.
 //!
 //! A *history* interleaves the requests of several operations, each under its own key: send A, hang up on B, retry A,
-//! retry B. A *trial* holds the requests and responses of one such run.
+//! retry B. A step may also send the *other body*, which the user gave as `--other-data`, under an operation's key.
+//! `self.trial` collects the requests and their responses.
+//!
+//! The times of the steps are percentages of the service's response time. If a response takes 200 ms, then steps at 40
+//! and at 90 are sent 100 ms apart.
+//!
+//! At the end, the probe retries each operation until it gets a *final answer*: the result, or a refusal such as "409,
+//! already done". A key is *stuck* if no such answer comes, as with an endless "409, in progress".
 
 mod shrink;
 
@@ -25,12 +32,15 @@ impl<'a> Runner<'a> {
     }
 
     fn planned_history(&self) -> Vec<Step> {
-        let bodies = if self.refused_other_data().is_some() { Bodies::SomeChanged } else { Bodies::Unchanged };
+        let bodies = if self.other_body_template().is_some() { Bodies::SomeChanged } else { Bodies::Unchanged };
         history::plan(self.observations.seed, bodies)
     }
 
-    /// The request with `--other-data`, if `changed-body` has shown that the service refuses it under a used key.
-    fn refused_other_data(&self) -> Option<&'a Template> {
+    /// The template for requests with the other body. `None` if the history must not send that body.
+    ///
+    /// A history expects one effect for each key, so it relies on the service to refuse a second body under a used key.
+    /// The earlier `changed-body` check must have shown that the service does so.
+    fn other_body_template(&self) -> Option<&'a Template> {
         let trial = self.observations.trials_of(Check::ChangedBody).first()?;
         let is_refused = trial.last().role == Role::OtherBody && trial.last().is_refused();
         if !is_refused || self.has_failed_or_is_unknown(Check::ChangedBody) {
@@ -42,10 +52,12 @@ impl<'a> Runner<'a> {
     /// Sends each step at its time, and then retries each operation to see that its key is not stuck.
     async fn run_history(&mut self, steps: &[Step]) {
         let original = &self.target.template;
-        let changed = self.refused_other_data().unwrap_or(original);
+        let other_body = self.other_body_template().unwrap_or(original);
         let operations: [_; OPERATIONS] = std::array::from_fn(|_| original.new_operation());
         let handler_time = self.observations.latency.max(HANDLER_TIME_MIN);
 
+        // A plan starts at a random time, such as 40. There is no need to wait that long for its first step.
+        let start: Percent = steps.first().map_or(0, |step| step.at);
         let batch = steps.iter().map(|step| {
             let (role, template, delivery) = match step.action {
                 // `assign_roles` corrects this role afterwards.
@@ -53,21 +65,22 @@ impl<'a> Runner<'a> {
                 Action::HangUp { after } => {
                     (Role::Abandoned, original, Delivery::Abandon(percent_of(handler_time, after)))
                 }
-                Action::ChangeBody => (Role::OtherBody, changed, Delivery::Whole),
+                Action::SendOtherBody => (Role::OtherBody, other_body, Delivery::Whole),
             };
             let request = template.request(&operations[step.operation]);
-            Scheduled { role, request, delivery, delay: percent_of(handler_time, step.at - steps[0].at) }
+            Scheduled { role, request, delivery, delay: percent_of(handler_time, step.at - start) }
         });
         self.send_batch(batch.collect()).await;
         assign_roles(&mut self.trial.exchanges);
 
-        // An abandoned handler may still be running.
+        // The service may still be handling a request on which the probe hung up. Wait for it, and count the effects so
+        // far. Otherwise they would be credited to the retries below.
         sleep(handler_time).await;
         self.count_now().await;
 
         let used_operations = history::operations(steps);
         for operation in used_operations.iter().map(|index| &operations[*index]) {
-            let template = if self.changed_body_claimed_key(operation) { changed } else { original };
+            let template = if self.other_body_claimed_key(operation) { other_body } else { original };
             self.retry_until_final(&template.request(operation)).await;
             if !self.observations.got_final_answer(self.trial.last()) {
                 // The key is stuck, which ends the history.
@@ -78,8 +91,9 @@ impl<'a> Runner<'a> {
         self.finish_trial(Check::History, used_operations.len() as u64).await;
     }
 
-    /// Whether the changed body claimed the key first, which makes it the operation's payload.
-    fn changed_body_claimed_key(&self, operation: &Operation) -> bool {
+    /// Whether the first success under this key was a request with the other body. The service then regards the other
+    /// body as the real one, so a retry must send that body too.
+    fn other_body_claimed_key(&self, operation: &Operation) -> bool {
         let with_key = self.trial.exchanges.iter().filter(|exchange| exchange.key == operation.key);
         let mut successes = with_key.filter(|exchange| exchange.success().is_some());
         successes.next().is_some_and(|first| first.role == Role::OtherBody)

@@ -14,7 +14,7 @@ use tokio::time::sleep;
 
 use super::STORE_WAIT;
 use crate::probe::catalog::{COPIES, REPLAYS, ROUNDS, SECOND_INSTANCE_ROUNDS};
-use crate::probe::observations::{is_final_refusal, is_interim};
+use crate::probe::observations::{is_interim, is_lasting_refusal};
 use crate::probe::reorder::reorder;
 use crate::probe::reply::Reply;
 use crate::probe::runner::Runner;
@@ -24,9 +24,8 @@ use crate::probe::transport::Release;
 use crate::probe::trial::{Exchange, Role};
 use crate::probe::{Check, Error};
 
-/// A race ends after this many rounds if the service has answered 429 by then, because each further round would use up
-/// a whole period of its rate limit. A 429 that first comes in a later round does not shorten the race.
-const RATE_LIMITED_ROUNDS: usize = 4;
+/// The round before which a race looks, once, at whether the service has a rate limit.
+const RATE_LIMIT_CHECKPOINT_ROUND: usize = 4;
 
 impl Runner<'_> {
     /// Sends the probe's very first request, measures its latency and how much it raises the count, and retries it.
@@ -40,24 +39,25 @@ impl Runner<'_> {
 
         self.observations.latency = first.duration();
         self.calibrate_count().await;
-        // A redirect may lead to the result or to a login page. Only a counted effect shows which.
+        // A redirect may lead to the new order or to a login page. Accept it only if the request had an effect. After
+        // `calibrate_count`, `is_counting` is true only if the user gave a count and this request raised it.
         if matches!(original.status, Some(301 | 302)) && !self.is_counting() {
             return Err(Error::FirstRequest { response: first.ending.to_string() });
         }
 
-        // The other checks learn from this trial which responses are final. Until it is stored, none counts as final,
-        // so these retries need their own conditions for stopping.
+        // This check discovers how the service responds to a repeat, so `retry_until_final_or` cannot recognise a final
+        // response yet. The closures tell it when to stop.
         for replay in 0..REPLAYS {
             if replay == 0 {
                 // A refusal may come from a lock that expires, so the first retry holds out for the result.
                 self.retry_until_final_or(&request, |retry| got_result(retry, original)).await;
             } else {
-                self.retry_until_final_or(&request, |retry| got_result_or_final_refusal(retry, original)).await;
+                self.retry_until_final_or(&request, |retry| got_result_or_lasting_refusal(retry, original)).await;
             }
             self.count_until_effects_reach(1).await;
 
             let has_duplicate = self.effects().is_some_and(|effects| effects > 1);
-            if has_duplicate || !got_result_or_final_refusal(self.trial.last(), original) {
+            if has_duplicate || !got_result_or_lasting_refusal(self.trial.last(), original) {
                 break;
             }
         }
@@ -76,7 +76,9 @@ impl Runner<'_> {
     /// Half of the copies and the retry go to `second_instance`. To test a single instance, pass the main template.
     async fn race(&mut self, check: Check, rounds: usize, second_instance: &Template) {
         for round in 0..rounds {
-            if self.rate_limited_responses > 0 && round == RATE_LIMITED_ROUNDS {
+            // If the service has responded with 429, each further round would use up a whole period of its rate limit.
+            // Make do with the rounds so far.
+            if self.rate_limited_responses > 0 && round == RATE_LIMIT_CHECKPOINT_ROUND {
                 return;
             }
 
@@ -88,20 +90,27 @@ impl Runner<'_> {
             let copies = [&request, &second_request].into_iter().cycle().take(COPIES).cloned().collect();
             self.send_copies(copies, release).await;
 
-            // The latency so far may include the service's warm-up. One of these successes ran the handler, so the
-            // handler takes no longer than the slowest of them. Lower the estimate to that.
-            let successes = self.trial.exchanges.iter().filter(|copy| copy.success().is_some());
-            if let Some(slowest) = successes.map(Exchange::duration).max() {
-                self.observations.latency = self.observations.latency.min(slowest);
-            }
+            self.lower_latency_estimate();
             self.count_now().await;
 
-            // A refused copy may have released the lock or overwritten the stored response.
+            // When a faulty service refuses a copy, it also frees the key or overwrites the stored response. One more
+            // retry reveals that mistake.
             self.retry_until_final(&second_request).await;
             self.finish_trial_expecting_one_effect(check).await;
             if self.has_failed_or_is_unknown(check) {
                 return;
             }
+        }
+    }
+
+    /// Corrects the service's response time after a round of copies.
+    ///
+    /// Suppose that the very first request took 900 ms, because the service was warming up. If every successful copy
+    /// took at most 40 ms, use 40 ms. The faster copies are no guide, because they may have been mere replays.
+    fn lower_latency_estimate(&mut self) {
+        let successes = self.trial.exchanges.iter().filter(|copy| copy.success().is_some());
+        if let Some(slowest) = successes.map(Exchange::duration).max() {
+            self.observations.latency = self.observations.latency.min(slowest);
         }
     }
 
@@ -145,7 +154,9 @@ impl Runner<'_> {
         }
     }
 
-    /// Sends `--failing-data`, and retries it. The same error again ends the retries, unless the key is locked.
+    /// Sends `--failing-data`, a body that makes the service's handler fail, and retries it.
+    ///
+    /// The retries stop when the same error comes back. They go on while the service says that the key is still locked.
     pub(super) async fn after_error(&mut self) {
         let request = self.target.variants[&Check::AfterError].new_request();
         self.send(Role::First, &request).await;
@@ -179,6 +190,7 @@ fn got_result(retry: &Exchange, original: &Reply) -> bool {
     reply.has_same_content(original) || (reply.is_success() && !is_interim(reply, original))
 }
 
-fn got_result_or_final_refusal(retry: &Exchange, original: &Reply) -> bool {
-    got_result(retry, original) || retry.reply().is_some_and(|reply| is_final_refusal(reply, original))
+/// A refusal is *lasting* if it does not ask the client to come back later.
+fn got_result_or_lasting_refusal(retry: &Exchange, original: &Reply) -> bool {
+    got_result(retry, original) || retry.reply().is_some_and(|reply| is_lasting_refusal(reply, original))
 }

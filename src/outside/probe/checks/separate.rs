@@ -57,6 +57,8 @@ impl Runner<'_> {
         }
         sleep(STORE_WAIT).await;
 
+        // Another user's effects may be hidden from the main count, so they are counted separately, before and after
+        // each trial. For a variant with another body or URL, these extra counts are `None`.
         let other_user_before = self.other_user_count(role).await;
         // A changed body should be refused, so it is sent once. Another user or URL may have to wait for a lock.
         let is_final = |exchange: &Exchange| role == Role::OtherBody || !exchange.is_temporary_error();
@@ -84,7 +86,7 @@ impl Runner<'_> {
         other_user_before: Option<u64>,
     ) -> Option<u64> {
         self.count_until_effects_reach(expected_effects).await;
-        self.trial.counted_as_other_user = match (other_user_before, self.other_user_count(role).await) {
+        self.trial.other_users_count_increase = match (other_user_before, self.other_user_count(role).await) {
             (Some(before), Some(after)) => after.checked_sub(before),
             _ => None,
         };
@@ -97,6 +99,7 @@ impl Runner<'_> {
             // Either the service dropped the write, or the count has stopped rising.
             self.verify_count_rises().await;
         }
+        // The steps above may have added effects, so the next trial needs a fresh count to start from.
         self.other_user_count(role).await
     }
 }

@@ -18,7 +18,7 @@ pub(in crate::probe) enum Defect {
     WrongReplay,
     /// A success had no effect.
     LostWrite,
-    /// An error had an effect.
+    /// The service responded with an error, but made the write all the same.
     RefusedWrite,
 }
 

@@ -27,12 +27,13 @@ impl Judge<'_> {
             return Ok(fail(Defect::Duplicate, "the failed request and its retry both wrote"));
         }
 
+        // The retry should fail again or get a *final answer*, which is a success or a refusal such as "already done".
         let failed_again = has_failed_again(first, retry);
         if !failed_again && !self.retry_got_final_answer() {
             return Ok(self.stuck_key_finding());
         }
 
-        // The retry failed again, succeeded, or was refused as "already done". The last two both claim an effect.
+        // A success and an "already done" both claim that there is an effect, so the count must show one.
         let is_refused_as_done = !failed_again && retry.success().is_none();
         Ok(match self.effects {
             Some(0) if is_refused_as_done => self.stuck_key_finding(),
@@ -60,6 +61,7 @@ impl Judge<'_> {
 
         // A stored error blocks every later attempt under the same key.
         let is_error_replayed = retry.success().is_none() && retry.is_marked_replay();
+        // A 503 (Service Unavailable) is temporary by definition, even if it does not ask the client to come back.
         let is_error_temporary = first.is_temporary_error() || first.status() == Some(503);
         if is_error_replayed && self.effects == Some(0) {
             return warn("the error had no effect but is replayed, so no retry can succeed");
@@ -81,7 +83,8 @@ fn has_failed_again(first: &Exchange, retry: &Exchange) -> bool {
     }
 
     let has_same_status = retry.status() == first.status() && !matches!(retry.ending, Ending::TimedOut);
-    // Another 5xx counts as a failure of the handler too, except for 503 (Service Unavailable).
+    // A different 5xx counts as a failure of the handler too. A 503 does not, because it only says that the service is
+    // unavailable for now.
     let is_server_error = retry.status().is_some_and(|status| status >= 500 && status != 503);
     (has_same_status || is_server_error) && !retry.is_locked_after(first)
 }
@@ -91,6 +94,7 @@ fn got_other_error(first: &Exchange, retry: &Exchange) -> bool {
     !reply.is_success() && !reply.is_marked_replay && !reply.resembles(error)
 }
 
+/// Whether the HTTP status, or the error of an MCP tool, says that the request itself was unacceptable.
 fn is_rejected_as_invalid(request: &Exchange) -> bool {
     matches!(request.status(), Some(400 | 401 | 403 | 404 | 413 | 415 | 422))
         || request.reply().is_some_and(|error| error.is_tool_result && error.proves_no_effect())

@@ -1,6 +1,7 @@
 //! Finds the mistake in the service (the [`Cause`]) behind the symptom that each failed check saw (the [`Defect`]).
 //!
-//! For example, a duplicate in the `disconnect` check suggests that a hang-up releases the key. Two tests follow:
+//! For example, a duplicate in the `disconnect` check suggests that a hang-up releases the key. That guess is checked
+//! in two ways:
 //!
 //! 1. `underlying` looks for a simpler check that failed alike. If even the plain retry of `replay` made a duplicate,
 //!    the hang-up is not to blame, and both checks get the cause of `replay`.
@@ -33,7 +34,7 @@ pub(in crate::probe) fn causes(
 /// Whether this defect would appear in any check: even a plain retry has it, or each worker has its own key store.
 pub(in crate::probe) fn has_general_cause(defect: Defect, observations: &Observations) -> bool {
     finding_of(Check::Replay, observations).defect == Some(defect)
-        || (defect == Defect::Duplicate && classify_repeats(observations) == Some(Repeats::OnePerWorker))
+        || (defect == Defect::Duplicate && classify_repeats(observations) == Some(Repeats::OneRunsPerWorker))
 }
 
 /// Whether a plain retry and all simultaneous copies ran the handler, which leaves nothing to diagnose.
@@ -44,8 +45,11 @@ pub(in crate::probe) fn ignores_keys(observations: &Observations) -> bool {
         && observations.trials_of(Check::Concurrent).iter().any(has_run_all)
 }
 
-/// Suppose that of three simultaneous copies, A and C ran and B was refused. Either A and C claimed the key at once, or
-/// the refusal of B freed it: `Cause::ClaimOrRefusal`. A *staggered* trial sends the copies in turn, to show which.
+/// Whether the probe should send copies one after another, in a *staggered* trial, to explain a race.
+///
+/// Suppose that of three simultaneous copies, A and C ran and B was refused. Perhaps A and C claimed the key at once.
+/// Or the service unlocks the key after every response, so that refusing B freed it for C. `Cause::ClaimOrRefusal`
+/// means that both are still possible.
 pub(in crate::probe) fn needs_staggered_trial(observations: &Observations) -> bool {
     let finding = finding_of(Check::Concurrent, observations);
     let is_unexplained_race = finding.defect == Some(Defect::Duplicate) && finding.cause.is_none();
@@ -66,7 +70,7 @@ struct Diagnosis<'a> {
 impl Diagnosis<'_> {
     fn cause(&self, check: Check, defect: Defect) -> Cause {
         // If each worker has its own key store, any check can get a duplicate by reaching a second worker.
-        if defect == Defect::Duplicate && self.repeats == Some(Repeats::OnePerWorker) {
+        if defect == Defect::Duplicate && self.repeats == Some(Repeats::OneRunsPerWorker) {
             return Cause::SeparateStores;
         }
         if let Some(source) = self.underlying_check(check, defect)

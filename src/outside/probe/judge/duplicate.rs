@@ -11,9 +11,9 @@
 //! | No count | "Created order 7" | "Created order 8" | A duplicate |
 //! | No count | `{"id": 7}` | `{"id": 7}` | None |
 //!
-//! `self.comparison` says whether two results are the `Same`, `Different` or `Unclear`. It has learned from the probe's
-//! very first request and its retries to disregard the parts of a response that change on a retry, such as the name of
-//! the server.
+//! `self.comparison` says whether two results are the `Same`, `Different` or `Unclear`. It disregards the parts of a
+//! response that change on a retry, such as the name of the server. It has learned those parts from the probe's very
+//! first request and its retries.
 
 use super::{Defect, Judge, RuleResult, fail};
 use crate::evidence;

@@ -1,10 +1,17 @@
 //! The audit of a history: one effect for each key, and the original result for each retry.
 //!
-//! A *history* is one trial that interleaves the requests of several *operations*, each under a key of its own. For
-//! example, it sends A, abandons B, retries A and retries B. That must give two effects, and A's first result twice.
+//! A *history* is one experiment, or *trial*, that interleaves the requests of several *operations*, each under a key
+//! of its own. For example, it sends A, hangs up on B, retries A and retries B. That must give two effects, and the
+//! retry of A must get the same result as A.
 //!
-//! A retry's *final answer* is the result, or this service's refusal of every completed repeat, such as "409, already
-//! done". A rule returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
+//! Besides ordinary requests and retries, a history has three kinds of *disturbance*:
+//!
+//! - A *hang-up* (`Role::Abandoned`): the probe does not wait for the response.
+//! - A *changed body* (`Role::OtherBody`): it sends another payload under a used key.
+//! - A *copy* (`Role::Copy`): it repeats a request that is still running.
+//!
+//! `self.effects` is the number of effects of the whole history, or `None` if they were not counted reliably. A rule
+//! returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
 
 use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, RuleResult, fail, pass, unknown, warn};
 use crate::probe::comparison::Relation;
@@ -21,8 +28,10 @@ impl Judge<'_> {
         }
     }
 
-    /// A judge for the responses of one key. Effects are counted only for the whole history, so if there is a count,
-    /// the operation is assumed to have had exactly one.
+    /// A judge for the requests of one operation.
+    ///
+    /// The count does not say which operation had which effects. If there is a count, the new judge assumes one effect,
+    /// so it can find fault only with the responses, as when they have two different ids.
     pub(super) fn narrowed_to<'a>(&'a self, operation: &'a Trial) -> Judge<'a> {
         Judge { trial: operation, effects: self.effects.map(|_| 1), ..*self }
     }
@@ -46,7 +55,8 @@ impl Judge<'_> {
         operations.iter().try_for_each(|operation| self.narrowed_to(operation).ensure_no_duplicate())
     }
 
-    /// A history ends at the first key that gets no answer, so only the last key can be stuck.
+    /// A retry should get a *final answer*: the result, or a refusal such as "409, already done". Otherwise its key is
+    /// *stuck*. The probe stops at the first stuck key, so only the last request needs to be looked at.
     fn ensure_no_key_is_stuck(&self, operations: &[Trial]) -> RuleResult {
         if self.retry_got_final_answer() {
             return Ok(());
@@ -78,7 +88,8 @@ impl Judge<'_> {
         for operation in operations {
             let judge = self.narrowed_to(operation);
             judge.ensure_retry_has_id()?;
-            // An abandoned request has no response to compare. Without a count, `harmless_history` warns of that.
+            // After a hang-up, there is no response to compare, so only a count can prove a single effect. If there is
+            // no count, `harmless_history` gives a warning.
             if !operation.has_role(Role::Abandoned) {
                 judge.ensure_one_effect_is_proven()?;
             }
@@ -124,23 +135,25 @@ impl Judge<'_> {
         false
     }
 
-    /// The probe has cut the history to the shortest that it saw fail, so whatever remains in it is suspect.
+    /// Guesses which mistake in the service made the history fail.
     ///
-    /// - Several keys are blamed if there is no changed body, hang-up or simultaneous copy.
-    /// - With one key, a changed body or a hang-up is blamed, unless both remain.
-    /// - Simultaneous copies are blamed if nothing else remains.
+    /// The probe has already shortened the history, by removing steps for as long as it still failed. So a disturbance
+    /// that is left is probably needed for the failure.
     fn history_cause(&self, defect: Defect, operation_count: usize) -> Cause {
         let has_changed_body = self.trial.has_role(Role::OtherBody);
         let has_hang_up = self.trial.has_role(Role::Abandoned);
         let has_copies = self.trial.has_role(Role::Copy);
 
         if operation_count > 1 {
+            // The cause could be the disturbance, or the use of several keys.
             if has_changed_body || has_hang_up || has_copies {
                 return Cause::Unidentified;
             }
+            // Only ordinary requests are left, so the keys interfere with each other.
             return if defect == Defect::Duplicate { Cause::KeysEvicted } else { Cause::SharedState };
         }
         if has_changed_body {
+            // Blame the refusal of the changed body, unless a hang-up could be the cause as well.
             return if has_hang_up { Cause::Unidentified } else { Cause::RefusalFreesOrOverwritesKey };
         }
 

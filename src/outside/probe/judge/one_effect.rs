@@ -45,9 +45,11 @@ impl Judge<'_> {
         says_in_progress || says_already_done || self.resembles_changed_body_refusal(error)
     }
 
-    /// Whether the service refused like this when `changed-body` sent another payload under a used key.
+    /// Whether the service refused like this in the probe's `changed-body` check, which sends another payload under a
+    /// used key.
     pub(super) fn resembles_changed_body_refusal(&self, reply: &Reply) -> bool {
-        let usual = self.observations.trials_of(Check::ChangedBody).first().and_then(|trial| trial.last().reply());
-        reply.is_refusal() && usual.is_some_and(|usual| reply.resembles(usual))
+        let known_refusal =
+            self.observations.trials_of(Check::ChangedBody).first().and_then(|trial| trial.last().reply());
+        reply.is_refusal() && known_refusal.is_some_and(|known_refusal| reply.resembles(known_refusal))
     }
 }

@@ -6,11 +6,16 @@
 //! | `reordered_json` | retries with `{"b": 2, "a": 1}` for `{"a": 1, "b": 2}`. |
 //! | `second_instance` | retries at another instance of the service. |
 //! | `concurrent` | sends *copies* of it at the same moment, and then retries. |
-//! | `disconnect` | hangs up, and then retries. |
+//! | `disconnect` | hangs up in the middle of the body or after it, and then retries. |
 //!
-//! `self.trial` has the requests of one such experiment. `self.effects` is their number of effects, or `None` without a
-//! reliable `--count`. The last retry must get a *final answer*: either the result, "201, order 7", or the service's
-//! usual refusal, "409, already done". If it still gets "409, in progress", the key is *stuck*.
+//! One such experiment is a *trial*, and `self.trial` has its requests. `self.effects` is their number of effects, as
+//! measured by the user's `--count` request. It is `None` without a reliable count.
+//!
+//! The last retry must get a *final answer*: either the result, "201, order 7", or the service's usual refusal, "409,
+//! already done". If it still gets "409, in progress", the key is *stuck*.
+//!
+//! A check may have several trials. Each is judged separately, and the user sees only the most severe finding. A pass
+//! is thus shown only if every trial passed, so its message speaks for the whole check.
 //!
 //! A rule such as `ensure_no_duplicate` returns its finding as `Err`, so that `?` skips the later rules. The user sees
 //! a finding in the same way whether it is `Ok` or `Err`.
@@ -23,21 +28,26 @@ use crate::probe::reply::Reply;
 use crate::probe::trial::{Ending, Exchange, Role, Trial};
 
 impl Judge<'_> {
-    /// Returns `Ok` only for a pass. `occasion` is for the messages, such as "after the restart".
+    /// `occasion` is for the messages, such as "after the restart".
     pub(super) fn later_retry(&self, occasion: &str) -> RuleResult<Finding> {
+        self.ensure_retry_was_recognised(occasion)?;
+        Ok(pass(format!("1 effect for a retry {occasion}")))
+    }
+
+    fn ensure_retry_was_recognised(&self, occasion: &str) -> RuleResult {
         self.require_first_success()?;
         self.ensure_no_duplicate()?;
         self.ensure_retry_got_final_answer(occasion)?;
         self.ensure_one_effect_is_proven()?;
 
-        // The retry should get the order's id. But a service may answer every retry with a bare `{"ok": true}`, and the
-        // restart is then not to blame. So require the id only if the plain retries of the `replay` check got one.
+        // The retry should get the order's id. But some services answer every retry with a bare `{"ok": true}`,
+        // whatever the occasion. So require the id only if the ordinary retries of the `replay` check got an id.
         let mut replay_trials = self.observations.trials_of(Check::Replay).iter();
         let plain_retry_has_id = replay_trials.all(|trial| Judge { trial, ..*self }.ensure_retry_has_id().is_ok());
         if plain_retry_has_id {
             self.ensure_retry_has_id()?;
         }
-        Ok(pass(format!("1 effect for a retry {occasion}")))
+        Ok(())
     }
 
     pub(super) fn reordered_json(&self) -> RuleResult<Finding> {
@@ -61,6 +71,7 @@ impl Judge<'_> {
         }
 
         self.ensure_no_duplicate()?;
+        // The probe always sends the control after this trial, so `None` is not expected.
         let control = control.ok_or_else(|| self.new_operation_failed_finding())?;
         if control.first().success().is_none() {
             return Ok(unknown(format!(
@@ -72,15 +83,17 @@ impl Judge<'_> {
             return Ok(unknown("the count does not cover --second-url; both instances must share their data"));
         }
 
-        self.later_retry("at the second instance")?;
+        self.ensure_retry_was_recognised("at the second instance")?;
         Ok(pass("1 effect for a retry and for simultaneous copies across both instances"))
     }
 
     /// Judges one round of simultaneous copies, and the retry that follows them.
     pub(super) fn concurrent(&self) -> RuleResult<Finding> {
         self.ensure_no_duplicate().map_err(|finding| self.blame_freed_key_if_one_copy_ran(finding))?;
-        let original =
-            self.observations.results(self.trial).next().ok_or_else(|| self.new_operation_failed_finding())?;
+        let Some(original) = self.observations.results(self.trial).next() else {
+            // No request got a result, so the service did not even accept the order.
+            return Err(self.new_operation_failed_finding());
+        };
         if !self.retry_got_final_answer() {
             return Ok(self.stuck_key_finding());
         }
@@ -107,6 +120,7 @@ impl Judge<'_> {
         if let Some(copy) = admitted.iter().find(|copy| copy.success().is_none() && !copy.is_refused_with(409)) {
             return warn(format!("1 effect, but a simultaneous copy got {} instead of 409", copy.describe_status()));
         }
+        // A bare `{"ok": true}` lacks the result only if this service normally gives each order its own id.
         let all_have_result =
             self.trial.successes().all(|reply| self.comparison.relation(reply, original) == Relation::Same);
         if self.comparison.has_unique_object_ids() && !all_have_result {
@@ -144,9 +158,10 @@ impl Judge<'_> {
             return Ok(warn(format!("1 effect, but from an incomplete body; the full retry got {status}")));
         }
 
-        // The rules for a hang-up apply too. They return a stuck key or a lost write as `Ok`, and the incomplete body
-        // is then to blame. `with_cause` leaves a pass or a warning as it is.
-        Ok(self.hang_up()?.with_cause(Cause::IncompleteBody))
+        // The rules for a hang-up apply too. If they find a defect, such as a stuck key, the incomplete body is to
+        // blame. `with_cause` leaves a finding without a defect as it is.
+        let (Ok(finding) | Err(finding)) = self.hang_up();
+        Ok(finding.with_cause(Cause::IncompleteBody))
     }
 
     fn truncated_request_took_effect(&self) -> bool {
@@ -156,7 +171,8 @@ impl Judge<'_> {
             // Without a reliable count, only a replay shows that the truncated request ran.
             None => got_replayed_success,
             Some(0) => false,
-            // The effect is not the retry's if it was counted before the retry, or the retry failed or was a replay.
+            // One of the two requests had an effect. It was the truncated request if the count rose before the retry.
+            // The same follows if the retry wrote nothing, because it failed or got a replay.
             Some(_) => self.trial.first().raised_count() || retry.success().is_none() || got_replayed_success,
         }
     }

@@ -20,8 +20,8 @@ impl Judge<'_> {
     pub(super) fn replay(&self) -> RuleResult<Finding> {
         let original = self.require_first_success()?;
         self.ensure_no_duplicate()?;
-        // "409, already done" is a final answer, but "409, in progress" is not. The text goes into a message such as
-        // "the retry of a completed request got 500".
+        // "409, already done" is a final answer, but "409, in progress" is not. The string argument goes into a message
+        // such as "the retry of a completed request got 500".
         self.ensure_retry_got_final_answer("of a completed request")?;
         if let Some(refusal) = self.trial.last().reply().filter(|reply| reply.is_refusal()) {
             return Ok(self.refused_retry(refusal, original));
@@ -78,11 +78,11 @@ impl Judge<'_> {
         }
 
         // The `concurrent` check sends simultaneous copies, and so shows how this service responds while a key is
-        // locked. If a copy got "409, in progress", then a 409 in other words means something else. If no copy got such
-        // a response, a lock remains possible.
+        // locked. If a copy got "409, in progress", then a differently worded 409 means something else.
         let copies = self.observations.trials_of(Check::Concurrent).iter().flat_map(|trial| &trial.exchanges);
         let mut lock_responses =
             copies.filter_map(Exchange::reply).filter(|reply| reply.is_refusal() && reply.is_temporary_error());
+        // If no copy met a lock, `all` is true, and a lock remains possible.
         lock_responses.all(|lock_response| lock_response.resembles(refusal))
     }
 

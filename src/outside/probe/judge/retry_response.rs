@@ -10,16 +10,21 @@ use super::{Defect, Finding, Judge, RuleResult, fail, unknown, warn};
 use crate::probe::reply::Reply;
 
 impl Judge<'_> {
-    /// If the service gives each result an id, a successful last retry must have one too, unlike a bare `{"ok": true}`.
+    /// If the service normally gives each result an id, a successful last retry must have an id too. A bare
+    /// `{"ok": true}` breaks this rule. A `Location` header counts as an id.
     pub(super) fn ensure_retry_has_id(&self) -> RuleResult {
+        if !self.comparison.has_unique_object_ids() {
+            return Ok(());
+        }
         let Some(retry) = self.trial.last().success() else { return Ok(()) };
-        // Compare with the first result that has an id. If none has, the rule still applies, because the service's
-        // other operations may show that there should be one.
-        let Some(first) = self.observations.results(self.trial).next() else { return Ok(()) };
-        let original = self.observations.results(self.trial).find(|reply| reply.names_object()).unwrap_or(first);
+        let trial_has_result = self.observations.results(self.trial).next().is_some();
+        if !trial_has_result {
+            return Ok(());
+        }
 
-        let has_comparable_id = retry.evidence.same_object(&original.evidence).is_some();
-        if !has_comparable_id && self.comparison.has_unique_object_ids() {
+        let first_with_id = self.observations.results(self.trial).find(|result| result.names_object());
+        let retry_has_id = first_with_id.is_some_and(|original| retry.has_same_kind_of_id_as(original));
+        if !retry_has_id {
             return Err(fail(Defect::OtherResult, "1 effect, but the retry's response lost the id of the result"));
         }
         Ok(())
@@ -27,7 +32,8 @@ impl Judge<'_> {
 
     /// Warns about harmless differences between a replay and the original response.
     pub(super) fn ensure_same_response(&self, reply: &Reply, original: &Reply) -> RuleResult {
-        // `location` is masked for display, so compare the fingerprints of the real headers.
+        // `Reply::location` has its secrets masked, which can make two different headers look equal. So compare the
+        // fingerprints, which are hashes of the unmasked headers.
         let deviation =
             if original.location_fingerprint.is_some() && reply.location_fingerprint != original.location_fingerprint {
                 "lost the original Location header".to_owned()
@@ -70,6 +76,7 @@ impl Judge<'_> {
         }
     }
 
+    /// The finding for a key whose retries never got a final answer.
     pub(super) fn stuck_key_finding(&self) -> Finding {
         let retry = self.trial.last();
         let waited = retry.ended.saturating_sub(self.trial.first().ended);

@@ -7,7 +7,7 @@
 //! `self.effects` is the number of effects in the whole trial: normally 2 if both requests ran, and 1 if the second was
 //! replayed or refused. It is `None` without a reliable `--count`, and the responses alone must then decide.
 //!
-//! In `RuleResult<Finding>`, `Ok` and `Err` hold the trial's result. `Err` only lets a helper end the check with `?`.
+//! Both variants of `RuleResult<Finding>` hold a `Finding`. `Err` only lets a helper end the check early with `?`.
 
 mod handling;
 mod missing_key;
@@ -15,6 +15,7 @@ mod missing_key;
 use self::handling::Handling;
 use super::{Defect, Finding, Judge, NEEDS_COUNT, RuleResult, SUCCESS_NOT_COUNTED, fail, pass, unknown, warn};
 use crate::probe::observations::Counting;
+use crate::probe::reply::Reply;
 use crate::probe::trial::Trial;
 
 const TOO_MANY_EFFECTS: &str = "2 requests had more than 2 effects; stop other writers, or raise --settle";
@@ -33,13 +34,6 @@ impl Judge<'_> {
         // The ids differ or, without ids, only the numbers in the bodies do, as in "order 1" and "order 2".
         let are_results_distinct = reply.has_other_id_or_numbers(original);
 
-        // The `replay` check may have sent this payload already. A service that deduplicates by payload then writes
-        // nothing here. The count stops rising and is considered unreliable, so the evidence of a replay is that both
-        // responses have one id. A 202 (Accepted) is no such evidence, because it only says that the work was queued.
-        let is_replay_by_payload = self.observations.counting == Counting::StoppedRising
-            && reply.status != Some(202)
-            && reply.names_same_object(original);
-
         // With a URL such as `/orders/{{uuid}}`, each operation also has a path of its own.
         let keys = if self.observations.has_unique_paths { "2 keys and paths" } else { "2 keys" };
         Ok(match self.effects {
@@ -49,10 +43,24 @@ impl Judge<'_> {
             Some(_) if are_results_distinct => unknown(SUCCESS_NOT_COUNTED),
             Some(_) => fail(Defect::WrongReplay, NEW_KEY_REPLAYED),
             // Without a reliable count, the responses decide.
-            None if reply.is_marked_replay || is_replay_by_payload => fail(Defect::WrongReplay, NEW_KEY_REPLAYED),
+            None if reply.is_marked_replay || self.both_got_earlier_order(original, reply) => {
+                fail(Defect::WrongReplay, NEW_KEY_REPLAYED)
+            }
             None if are_results_distinct => pass(format!("2 different results for one payload under {keys}")),
             None => unknown(NEEDS_COUNT),
         })
+    }
+
+    /// Detects a service that recognises repeats by their payload, and ignores the key.
+    ///
+    /// An earlier check may have ordered with this payload already. Such a service then answers both new keys with that
+    /// earlier order. The probe sees a count that has stopped rising, and two responses with the same id.
+    fn both_got_earlier_order(&self, original: &Reply, reply: &Reply) -> bool {
+        // A 202 (Accepted) only says that the work was queued, so its effect may be yet to come.
+        if reply.status == Some(202) {
+            return false;
+        }
+        self.observations.counting == Counting::StoppedRising && reply.names_same_object(original)
     }
 
     /// The check sends two payloads under one key, and expects the second to be refused with 422.
@@ -87,7 +95,8 @@ impl Judge<'_> {
     }
 
     /// The check reuses a key as another user or at another endpoint, and expects a new operation or a refusal.
-    /// Judges `user-scope` or `route-scope`. `part` is "user" or "endpoint", and `option` is the flag that changes it.
+    ///
+    /// `part` and `option` are for the messages, such as "user" and "--other-user".
     pub(super) fn scope(&self, part: &str, option: &str, control: Option<&Trial>) -> RuleResult<Finding> {
         let status = self.trial.last().describe_status();
         let original = self.require_first_success()?;

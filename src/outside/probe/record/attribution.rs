@@ -13,8 +13,8 @@ const EFFECTS_MAX: u64 = 1_000;
 /// How well a request explains an effect, best first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum WriterRank {
-    /// Of the requests with one key, the first on which the probe hung up. The probe never saw its result, so a later
-    /// replay of that result looks like a `NewResult`, and must be outranked.
+    /// The probe hung up on this request, and on no earlier request with its key. The probe never saw the result, so a
+    /// later replay of that result looks new. That is why this rank comes before `NewResult`.
     FirstAbandoned,
     NewResult,
     Unclear,
@@ -40,6 +40,7 @@ pub(super) fn attribute_effects(trial: &Trial, counting: Counting) -> Vec<u64> {
         writers.sort_by_key(|&index| writer_rank(&exchanges[index], &exchanges[..index]));
         start = end + 1;
 
+        // If each order writes two rows, `increase_per_effect` is 2, and an increase of 4 is two effects.
         let new_effects = increase.div_ceil(increase_per_effect).min(EFFECTS_MAX);
         for _ in 0..new_effects {
             // Prefer a request whose task has no effect yet, then the request with the fewest effects. In a tie, the

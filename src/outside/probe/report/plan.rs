@@ -33,6 +33,7 @@ fn text_lines(target: &Target) -> Vec<String> {
 
     lines.push(table_row("check", "at most", "requests (a retry is repeated while its key is locked)"));
     lines.extend(Check::all().map(|check| table_row(check, requests_max(check, target), &summary(check, target))));
+    // The reserve is for requests that belong to no single check, such as testing `--count` or rerunning a failure.
     lines.push(table_row(
         "(reserve)",
         RESERVE_REQUESTS,

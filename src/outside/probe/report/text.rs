@@ -58,7 +58,8 @@ fn advice_for_clients(report: &Report) -> Option<String> {
     (!report.causes.is_empty()).then_some(advice)
 }
 
-/// Details once for each cause of failure, and once for each distinct summary of an unknown check.
+/// The details to print. Failed checks with the same cause share one entry. Checks whose result is unknown share an
+/// entry if they have the same summary.
 fn explanations(report: &Report) -> Vec<(Check, Vec<String>)> {
     let mut explanations = Vec::new();
     for (_, checks) in report.grouped_causes() {

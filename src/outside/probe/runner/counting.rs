@@ -1,9 +1,10 @@
 //! Counts a service's effects, and attributes them to the probe's trials.
 //!
-//! A *trial* is one experiment of a check, such as a request and its retry. The *count* is a number that the probe
-//! reads from the service, as with `--count "GET /orders"`. Each increase is attributed to the trial in progress. The
-//! *lag* is the time from a response until its effect shows in the count. Once the count has stayed still for the
-//! *quiet time*, no further effect is expected.
+//! - A *trial* is one experiment of a check, such as a request and its retry.
+//! - The *count* is a number that the probe reads from the service, as with `--count "GET /orders"`. Each increase is
+//!   attributed to the trial in progress.
+//! - The *lag* is the time from a response until its effect shows in the count.
+//! - The *quiet time* is how long the count must stay still before no further effect is expected.
 //!
 //! For example, the very first request raises the count from 10 to 13, so one effect is 3 rows. If a later
 //! trial raises the count from 13 to 19, it has two effects, which is a duplicate.
@@ -222,10 +223,10 @@ impl Runner<'_> {
         } else {
             Duration::ZERO
         };
-        Some(Pace { response: self.observations.latency, count: counting_time })
+        Some(Pace { response_time: self.observations.latency, counting_time })
     }
 
-    /// How long the count must stay still before no further effect is expected.
+    /// The user can set the quiet time with `--settle`. Otherwise it is estimated from the longest lag so far.
     fn quiet_time(&self) -> Duration {
         self.target.options.settle.map_or(POLL_INTERVAL + 2 * self.meter.longest_lag, std_duration)
     }

@@ -49,7 +49,8 @@ fn problem(body: &str, syntax: Syntax, base: &Template, options: &Options) -> Op
     if let Some(error) = syntax_error
         && looks_like_json(body)
     {
-        // A key field cannot be found in invalid JSON, so also look for its name in the text.
+        // In invalid JSON, every field is unreachable. So the first test is true whenever `--data` has a key field. If
+        // `--data` is itself invalid, no key field was found in it, so also look for the key's name in the text.
         let key_belongs_in_body = unreachable_key_field.is_some() || mentions_key(body, options);
         if key_belongs_in_body {
             return Some(format!("invalid JSON: {error}. The probe must parse this body to put the key into it"));

@@ -26,10 +26,9 @@ pub(super) fn base_template(options: &Options) -> Result<Template, Error> {
     let default_body = if options.tool.is_some() { "{}" } else { "" };
     let body = options.data.as_deref().unwrap_or(default_body).to_owned();
 
-    // A body with placeholders may not parse, so look for the key in a sample. An `Operation` has a value for each
-    // placeholder.
-    let sample = Operation::new();
-    let sample_body = sample.fill(&body);
+    // A body with placeholders may not parse. So fill them in, and look for the key in the resulting sample.
+    let placeholder_values = Operation::new();
+    let sample_body = placeholder_values.fill(&body);
     let query = endpoint.url().and_then(Uri::query).unwrap_or_default();
     let mut headers = parse_headers("--header", &options.headers)?;
     let (key_location, framing) = if let Some(tool) = &options.tool {
@@ -49,7 +48,7 @@ pub(super) fn base_template(options: &Options) -> Result<Template, Error> {
     };
     add_default_headers(&mut headers, &framing, &body);
 
-    let key_pattern = key_pattern(&key_location.sample_keys(&headers, query, &sample_body), &sample)?;
+    let key_pattern = key_pattern(&key_location.sample_keys(&headers, query, &sample_body), &placeholder_values)?;
     let template = Template { endpoint, peer: Peer::Main, framing, method, headers, body, key_location, key_pattern };
     bodies::validate(&template, options)?;
     Ok(template)
@@ -106,14 +105,15 @@ fn add_default_headers(headers: &mut HeaderMap, framing: &Framing, body: &str) {
 
 /// The form of generated keys, such as `order-{{unique}}` if the user wrote that as the key. A fixed key such as `abc`
 /// cannot serve more than one operation, so UUIDs replace it.
-fn key_pattern(sample_keys: &[String], sample: &Operation) -> Result<String, Error> {
-    // A key from the body was read after `sample` had filled it in, so put its placeholders back.
-    let mut patterns = sample_keys.iter().map(|value| sample.unfill(value));
-    let has_placeholder = |pattern: &String| sample.fill(pattern) != *pattern;
+fn key_pattern(sample_keys: &[String], placeholder_values: &Operation) -> Result<String, Error> {
+    // A key from the body was read after its placeholders had been filled in, so put them back.
+    let mut patterns = sample_keys.iter().map(|value| placeholder_values.unfill(value));
+    let has_placeholder = |pattern: &String| placeholder_values.fill(pattern) != *pattern;
     let pattern = patterns.find(has_placeholder).unwrap_or_else(|| "{{uuid}}".to_owned());
 
     // The key may go into a header, a form and a query, and is escaped for none of them.
-    if !sample.fill(&pattern).bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._~:/@".contains(&byte)) {
+    if !placeholder_values.fill(&pattern).bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._~:/@".contains(&byte))
+    {
         return Err(Error::invalid("--key", "a key with a placeholder may only contain letters, digits and -._~:/@"));
     }
     Ok(pattern)

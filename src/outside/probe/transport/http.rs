@@ -31,8 +31,10 @@ pub(in crate::probe) struct Outgoing {
 }
 
 impl Outgoing {
-    /// Sets `sent` to the time of the last write.
-    pub(super) async fn send(&self, delivery: Delivery, sent: &mut Instant) -> Result<Completion, ClientError> {
+    /// Sends the request, and reads the response unless `delivery` says to hang up.
+    ///
+    /// The time of the last write goes into `sent_at`, so that the caller has it even if a timeout drops this future.
+    pub(super) async fn send(&self, delivery: Delivery, sent_at: &mut Instant) -> Result<Completion, ClientError> {
         let bytes = serialize(&self.http);
         let held_back_length = match delivery {
             Delivery::Whole | Delivery::Abandon(_) => 0,
@@ -44,12 +46,12 @@ impl Outgoing {
         let (first_part, held_back) = bytes.split_at(bytes.len() - held_back_length);
 
         let mut stream = connect(&self.client, &delivery).await?;
-        *sent = write(&mut stream, first_part).await;
+        *sent_at = write(&mut stream, first_part).await;
         match delivery {
             Delivery::Whole => {}
             Delivery::Together { barrier, patience, .. } => {
                 _ = timeout(patience, barrier.wait()).await;
-                *sent = write(&mut stream, held_back).await;
+                *sent_at = write(&mut stream, held_back).await;
             }
             Delivery::Abandon(wait) | Delivery::Truncate(wait) => {
                 sleep(wait).await;
@@ -71,8 +73,11 @@ impl Outgoing {
         }
     }
 
-    /// Lets hyper parse the response. It only accepts one after it has written a request, so it writes a placeholder
-    /// into an in-memory pipe, and the service's bytes are then copied into that pipe.
+    /// Lets hyper parse the response.
+    ///
+    /// hyper reads a response only after it has written a request, but the real request has already been sent. So hyper
+    /// gets an in-memory pipe, and writes a placeholder request into it. The service's response is then copied into the
+    /// pipe.
     async fn read_response(&self, mut stream: Box<dyn Stream>) -> Result<Response<Bytes>, ClientError> {
         let (parser_end, mut service_end) = duplex(64 * 1024);
         let copy = async move {
@@ -111,15 +116,18 @@ async fn write(stream: &mut Box<dyn Stream>, bytes: &[u8]) -> Instant {
     began
 }
 
-/// Opens a connection. Simultaneous copies can fill the server's listen backlog, and TCP would then wait a second
-/// before it tries again. The other copies wait at the barrier for at most `patience`, so a copy starts over after 1.5
-/// times that.
+/// Opens a connection. A simultaneous copy gets a second try if its first try hangs.
+///
+/// The copies can fill the server's listen backlog. A copy that does not fit would wait a whole second for TCP to try
+/// again. But the connected copies wait only for the time `patience`, and are then sent without it, which lets the
+/// backlog drain. So shortly after that time, the late copy connects afresh.
 async fn connect(client: &Client, delivery: &Delivery) -> Result<Box<dyn Stream>, ClientError> {
     if let Delivery::Together { patience, .. } = delivery
         && let Ok(connected) = timeout(*patience * 3 / 2, client.connect()).await
     {
         return connected;
     }
+    // This is the only try of an ordinary request, or the second try of a late copy.
     client.connect().await
 }
 

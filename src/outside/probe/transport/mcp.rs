@@ -88,24 +88,27 @@ impl Transport {
         message: client::Request,
         cancellation: Option<client::Request>,
     ) -> Result<Outgoing, TransportError> {
-        let Endpoint::Http(http_client) = &base.endpoint else {
-            let server = match &mut self.server {
-                Some(server) => server,
-                not_started @ None => {
-                    not_started.insert(stdio::Server::start(&self.command).map_err(TransportError::Start)?)
-                }
-            };
-            return Ok(Outgoing::Stdio(server.prepare(message, cancellation)));
-        };
-
-        let request = http_request(base, message);
-        let cancellation = cancellation.map(|notification| http_request(base, notification));
-        Ok(Outgoing::Http(Box::new(http::Outgoing {
-            client: http_client.clone(),
-            http: request,
-            is_mcp: true,
-            cancellation,
-        })))
+        match &base.endpoint {
+            Endpoint::Stdio => {
+                let server = match &mut self.server {
+                    Some(server) => server,
+                    not_started @ None => {
+                        not_started.insert(stdio::Server::start(&self.command).map_err(TransportError::Start)?)
+                    }
+                };
+                Ok(Outgoing::Stdio(server.prepare(message, cancellation)))
+            }
+            Endpoint::Http(http_client) => {
+                let request = http_request(base, message);
+                let cancellation = cancellation.map(|notification| http_request(base, notification));
+                Ok(Outgoing::Http(Box::new(http::Outgoing {
+                    client: http_client.clone(),
+                    http: request,
+                    is_mcp: true,
+                    cancellation,
+                })))
+            }
+        }
     }
 }
 

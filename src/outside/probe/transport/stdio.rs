@@ -75,7 +75,8 @@ async fn dispatch(mut lines: Receiver<Line>, input: WeakSender<String>, pending:
     while let Some(line) = lines.recv().await {
         let message = match line {
             Ok(text) => Message::parse(text),
-            // The line was too long or not UTF-8. Fail the request that waits for it.
+            // The line was too long or not UTF-8. The reader has made an error response for it, with the line's id if
+            // that could be recovered. Fail the request that has this id.
             Err(error_response) => {
                 pending.fail(&error_response["id"]);
                 continue;
@@ -128,7 +129,8 @@ impl Outgoing {
 
         let Some(request) = request else { return Ok(Completion::NotAwaited) };
         // Stdio has no connection to cut, so either kind of hang-up is a cancellation.
-        if let (Delivery::Abandon(wait) | Delivery::Truncate(wait), Some(cancellation)) = (delivery, self.cancellation)
+        if let Delivery::Abandon(wait) | Delivery::Truncate(wait) = delivery
+            && let Some(cancellation) = self.cancellation
         {
             sleep(wait).await;
             write(&self.input, cancellation).await?;

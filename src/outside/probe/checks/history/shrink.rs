@@ -13,7 +13,7 @@ use crate::probe::judge::{self, Defect};
 use crate::probe::runner::Runner;
 use crate::probe::trial::{Role, Trial};
 
-/// The time for shrinking, to which [`SHRINK_LATENCIES`] response times are added.
+/// Shrinking may take 4 s plus 20 of the service's response times.
 const SHRINK_TIME: Duration = Duration::from_secs(4);
 const SHRINK_LATENCIES: u32 = 20;
 /// How often a duplicated operation is run alone. A busy machine can reorder its requests, and so hide the duplicate.
@@ -39,7 +39,7 @@ impl Runner<'_> {
         let budget = SHRINK_TIME + SHRINK_LATENCIES * self.observations.latency;
         let deadline = Instant::now() + if is_only_in_history { budget } else { budget / 2 };
         let failed_trial = &self.observations.trials_of(Check::History)[0];
-        let mut latest_trial_time = failed_trial.last().ended.saturating_sub(failed_trial.first().sent);
+        let trial_time = failed_trial.last().ended.saturating_sub(failed_trial.first().sent);
 
         let mut steps = self.planned_history();
         let suspect = self.suspect_operation(failed_trial, &steps);
@@ -51,8 +51,20 @@ impl Runner<'_> {
             steps = suspect_steps;
         }
 
-        // Try the shorter plans in turn. Whenever a plan fails too, go on with the shorter versions of that plan.
-        let mut candidates = history::reductions(&steps, suspect).into_iter();
+        self.try_shorter_plans(&steps, suspect, defect, deadline, trial_time).await;
+    }
+
+    /// Tries shorter versions of `steps` in turn. Whenever a plan fails too, goes on with the shorter versions of that
+    /// plan. Stops if another trial as long as the latest would miss the deadline.
+    async fn try_shorter_plans(
+        &mut self,
+        steps: &[Step],
+        suspect: Option<usize>,
+        defect: Defect,
+        deadline: Instant,
+        mut latest_trial_time: Duration,
+    ) {
+        let mut candidates = history::reductions(steps, suspect).into_iter();
         while let Some(candidate) = candidates.next() {
             let start = Instant::now();
             if start + latest_trial_time > deadline || !self.can_afford_history(&candidate) {

@@ -1,6 +1,7 @@
 //! Interprets the two extra experiments, or *trials*, that the probe makes after it has found a duplicate.
 //!
-//! A request *runs* if the service executes its handler. The *count* of effects shows that, or else a new result does.
+//! A request *runs* if the service executes its handler. The probe knows that a request ran if the service's *count* of
+//! effects rises. Without a count, it looks for a new result, such as a new order ID.
 //!
 //! - The *diagnosis* trial completes a request. It repeats that request as simultaneous *copies*, and then as *retries*
 //!   one after another. If the results have the order IDs 1, 2, 1, 2, 1, then two workers each have their own key
@@ -14,21 +15,24 @@ use crate::probe::observations::Observations;
 use crate::probe::reply::Reply;
 use crate::probe::trial::{Exchange, Role, Trial};
 
-/// Which repeats of a completed request run. The examples are the order IDs that the requests get, written as "first
-/// request; copies; retries".
+/// How the service treated the repeats in the diagnosis trial. The table has examples of the order IDs that they get,
+/// after the first request has got order 1.
+///
+/// | Variant              | Copies   | Retries | Explanation                                                |
+/// |----------------------|----------|---------|------------------------------------------------------------|
+/// | `NoneRuns`           | 1, 1     | 1, 1, 1 | The service recognises every repeat.                       |
+/// | `OneRunsPerWorker`   | 2, 1     | 2, 1, 2 | Each worker has its own key store.                         |
+/// | `FewRunThenStop`     | 2, 2     | 2, 2, 2 | A new result replaces the first. At most one retry runs.   |
+/// | `SomeKeepRunning`    | 1, 1     | 2, 2, 3 | Several retries run, as when each replay deletes the key.  |
+/// | `AllRunUnlessLocked` | 2, a 409 | 3, 4, 5 | The key is locked during a request, but not kept after it. |
+/// | `AllRun`             | 2, 3     | 4, 5, 6 | The service ignores the key.                               |
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Repeats {
-    /// 1; 1, 1; 1, 1, 1.
     NoneRuns,
-    /// 1; 2, 1; 2, 1, 2: several results exist side by side, because each worker has its own key store.
-    OnePerWorker,
-    /// 1; 2, 2; 2, 2, 2: a new result replaces the first. Copies may run, but at most one retry does.
+    OneRunsPerWorker,
     FewRunThenStop,
-    /// 1; 1, 1; 2, 2, 3: several retries run, but not all, as when each replay deletes the key.
     SomeKeepRunning,
-    /// All retries run, but a copy gets 409 while another is running.
     AllRunUnlessLocked,
-    /// 1; 2, 3; 4, 5, 6, as when the key is ignored.
     AllRun,
 }
 
@@ -55,10 +59,10 @@ pub(super) fn classify_repeats(observations: &Observations) -> Option<Repeats> {
         Repeats::NoneRuns
     } else if retries_that_ran == 0 {
         // Only copies ran. They either replaced the stored result, or reached workers that did not know the key yet.
-        if no_repeat_got_first_result(trial, &comparison) { Repeats::FewRunThenStop } else { Repeats::OnePerWorker }
+        if no_repeat_got_first_result(trial, &comparison) { Repeats::FewRunThenStop } else { Repeats::OneRunsPerWorker }
     } else if retries_that_ran < retries_sent && replays_older_result(trial, &comparison) {
         // The results 1, 2, 1 show that two stored results exist at once.
-        Repeats::OnePerWorker
+        Repeats::OneRunsPerWorker
     } else if retries_that_ran == 1 {
         Repeats::FewRunThenStop
     } else if retries_that_ran < retries_sent {
@@ -102,15 +106,17 @@ fn any_result_differs_from_first(trial: &Trial, comparison: &Comparison) -> bool
         .is_some_and(|first| trial.successes().any(|reply| are_probably_different(comparison, reply, first)))
 }
 
-/// Rules out a key store for each worker, because some repeats would then reach the worker that has the first result.
+/// Whether every repeat got a different result from the first request.
+///
+/// If each worker had its own key store, some repeats would reach the first request's worker, and get its result.
 fn no_repeat_got_first_result(trial: &Trial, comparison: &Comparison) -> bool {
     let Some((first, repeats)) = trial.exchanges.split_first() else { return false };
-    // A replay may differ in a field that changes anyway, so an unclear difference is not enough.
+    // Even a replay may differ a little from the original, so `Relation::Unclear` does not count as another result.
     let is_certainly_other_result = |repeat: &Exchange| {
         let results = repeat.success().zip(first.success());
         results.is_some_and(|(reply, original)| comparison.relation(reply, original) == Relation::Different)
     };
-    // A copy may also be refused while another one runs.
+    // A copy that was told to come back later got no result at all, so it did not get the first result either.
     repeats
         .iter()
         .all(|repeat| is_certainly_other_result(repeat) || (repeat.role == Role::Copy && repeat.is_temporary_error()))
@@ -146,8 +152,11 @@ fn are_probably_different(comparison: &Comparison, one: &Reply, other: &Reply) -
     }
 }
 
-/// The cause of a duplicate among simultaneous copies. Either two copies both found the key free (`ClaimNotAtomic`), or
-/// refusing one copy freed the key for the next (`RefusalFreesOrOverwritesKey`). `ClaimOrRefusal` leaves that open.
+/// The cause of a duplicate among simultaneous copies:
+///
+/// - `ClaimNotAtomic`: two copies both found the key free.
+/// - `RefusalFreesOrOverwritesKey`: refusing one copy freed the key for the next.
+/// - `ClaimOrRefusal`: the evidence fits either cause.
 pub(super) fn race_cause(race: &Trial, observations: &Observations) -> Cause {
     // If no copy was refused, no refusal can have freed the key.
     if !race.with_role(Role::Copy).any(was_turned_away) {
@@ -173,8 +182,8 @@ fn staggered_cause(trial: &Trial, observations: &Observations) -> Option<Cause> 
         return None;
     }
     if was_turned_away(second_copy) {
-        // The key is still held, which rules out the refusal as the cause. That holds only while the original is
-        // running, because the original stores the key again when it ends.
+        // The key was still taken after the first refusal, so that refusal did not free it. But the original request
+        // stores the key again when it ends. So this is proof only if the original was still running.
         let original_was_running = second_copy.ended < original.ended;
         return original_was_running.then_some(Cause::ClaimNotAtomic);
     }

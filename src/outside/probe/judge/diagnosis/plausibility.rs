@@ -6,6 +6,15 @@
 //!
 //! For example, a retry after a restart makes a duplicate, which suggests keys that are held in memory. But if ordinary
 //! repeats run again too, the restart is not to blame.
+//!
+//! The rules below mention these patterns of [`Repeats`]:
+//!
+//! | Pattern | Order IDs | Meaning |
+//! |---|---|---|
+//! | `NoneRuns` | 1, 1, 1, 1 | The service recognises every repeat. |
+//! | `OneRunsPerWorker` | 1, 2, 1, 2 | The service has several worker processes, and each knows only its own keys. |
+//! | `FewRunThenStop` | 1, 2, 2, 2 | An early repeat runs, and the later ones are recognised. |
+//! | `SomeKeepRunning` | 1, 1, 2, 2, 3 | Some repeats are recognised, but others keep running. |
 
 use super::Diagnosis;
 use super::experiments::Repeats;
@@ -33,12 +42,13 @@ impl Diagnosis<'_> {
             Cause::VolatileFingerprint | Cause::RawFingerprint => retry_got_response,
             // A second or restarted instance that does not know the key would run the retry, and not refuse it.
             Cause::LocalKeys => matches!(defect, Defect::Duplicate | Defect::OtherResult),
-            // A service that stored only part of its response gives the retry another result, or an error. An error
-            // counts only in `replay`: after a wait or a restart, it may just as well come from an expired login.
+            // If a service stored only part of its response, the retry gets another result or an error. The error is
+            // evidence only in the `replay` check, which retries at once. In a check that waits or restarts the
+            // service, an expired login could have caused the error.
             Cause::ResponseIncomplete => {
                 defect == Defect::OtherResult || (check == Check::Replay && retry_got_response)
             }
-            // A service that finds repeats by payload would never replay the order of a book to a request for a lamp.
+            // A service that recognises repeats by their payload would never replay a response for another payload.
             Cause::KeyedByPayload => !self.replays_despite_new_key_and_payload(),
             // The other causes need no particular response.
             _ => true,
@@ -57,14 +67,14 @@ impl Diagnosis<'_> {
 impl Repeats {
     fn rule_out(self, cause: Cause, defect: Defect) -> bool {
         match cause {
-            // If the key were ignored, every repeat would run. `FewRunThenStop` means order IDs such as 1, 2, 2, 2.
+            // If the key were ignored, every repeat would run.
             Cause::KeyIgnored => matches!(self, Self::NoneRuns | Self::FewRunThenStop | Self::SomeKeepRunning),
             // If a replay deleted the key, the next repeat would run and store it again. So every second one would run.
             Cause::ReplayDeletesKey => self != Self::SomeKeepRunning,
-            // If the handler ran behind each replay, the repeats would have had effects.
+            // If the service ran the handler even when it replays a response, the repeats would have had effects.
             Cause::HandlerRunsOnReplay => self == Self::NoneRuns,
-            // These blame something special, such as a race, a hang-up or a restart. That explains no duplicate
-            // if ordinary repeats run again too, even at a worker that has already seen the key.
+            // These causes blame a special event, such as a race, a hang-up or a restart. If the service fails to
+            // recognise even ordinary repeats, it makes duplicates without any such event.
             Cause::ClaimNotAtomic
             | Cause::ClaimOrRefusal
             | Cause::GapInLock
@@ -75,7 +85,8 @@ impl Repeats {
             | Cause::RawFingerprint
             | Cause::LocalKeys
             | Cause::RefusalFreesOrOverwritesKey => {
-                defect == Defect::Duplicate && !matches!(self, Self::NoneRuns | Self::OnePerWorker)
+                let workers_recognise_repeats = matches!(self, Self::NoneRuns | Self::OneRunsPerWorker);
+                defect == Defect::Duplicate && !workers_recognise_repeats
             }
             _ => false,
         }

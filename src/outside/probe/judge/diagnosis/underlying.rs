@@ -40,6 +40,7 @@ impl Diagnosis<'_> {
     fn simpler_check_explaining_history(&self, defect: Defect) -> Option<Check> {
         let (simpler_check, matching_cause) = match self.suggested_cause(Check::History, defect) {
             Cause::KeysEvicted => (Check::Retention, Cause::ShortRetention),
+            // For example, a 409 to one retry releases the key that the first request still holds.
             Cause::RefusalFreesOrOverwritesKey => (Check::Concurrent, Cause::RefusalFreesOrOverwritesKey),
             // Operations under different keys disturb each other, and the simpler checks use one key at a time.
             Cause::SharedState => return None,

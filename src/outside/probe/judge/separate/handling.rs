@@ -5,6 +5,7 @@
 //! his request under a fresh key, which shows how the service responds when it does carry it out.
 //!
 //! `self.effects` counts the effects of Ann's and Bob's requests under K. It is `None` without a reliable `--count`.
+//! A service may hide Bob's orders from Ann, so the probe also reads the *other user's count*, with Bob's credentials.
 
 use crate::probe::Check;
 use crate::probe::comparison::Relation;
@@ -86,7 +87,7 @@ impl Judge<'_> {
 
         // If each user has their own ids, both Ann and Bob can get order 1. So the content must match too.
         let has_original_content =
-            self.comparison.is_equal_ignoring_retry_changes(reply, original) || reply.quotes(original);
+            self.comparison.is_equal_ignoring_retry_changes(reply, original) || reply.contains_body_of(original);
         let has_same_id = self.comparison.relation(reply, original) == Relation::Same;
         if !has_original_content || !has_same_id {
             return false;
@@ -133,8 +134,6 @@ fn has_other_words(reply: &Reply, original: &Reply) -> bool {
     !reply.has_same_content(original) && !is_renumbered
 }
 
-/// Whether the count rose when read with the other user's credentials. `user-scope` takes this second count because
-/// a service may hide Bob's orders from Ann.
 fn raised_other_users_count(trial: &Trial) -> bool {
-    trial.counted_as_other_user.is_some_and(|increase| increase > 0)
+    trial.other_users_count_increase.is_some_and(|increase| increase > 0)
 }

@@ -27,12 +27,12 @@ const SECOND_WAS_LOST: &str =
 impl Judge<'_> {
     /// Only the book was sent. It should get a success, or a 400 without an effect.
     pub(in crate::probe::judge) fn missing_key(&self) -> Finding {
-        let request = self.trial.first();
-        let status = request.describe_status();
+        let book = self.trial.first();
+        let status = book.describe_status();
         if self.counted_more_than(1) {
             return unknown("1 request had several effects; stop other writers, or raise --settle");
         }
-        if request.success().is_some() {
+        if book.success().is_some() {
             return match self.effects {
                 Some(0) => unknown(SUCCESS_NOT_COUNTED),
                 _ => pass("a key is optional; a lost second write is not tested without --other-data"),
@@ -44,7 +44,7 @@ impl Judge<'_> {
         } else if !self.observations.accepts_new_operations() {
             // The service also refused new orders that had a key, so this refusal says nothing about the missing one.
             self.new_operation_failed_finding()
-        } else if request.is_refused_with(400) {
+        } else if book.is_refused_with(400) {
             pass(format!("a key is required: a request without one gets {status}"))
         } else {
             warn(format!("a key is required, but a request without one got {status} instead of 400"))
@@ -56,19 +56,19 @@ impl Judge<'_> {
     /// `control` sends the lamp again under a new key, to show whether it is valid at all. `Err` is a finding too, so
     /// that `?` can return it early.
     pub(in crate::probe::judge) fn two_missing_keys(&self, control: Option<&Trial>) -> RuleResult<Finding> {
-        // An earlier run of the probe may have stored the key "" already, so that even the book gets a replay. So the
-        // book must succeed, but need not have an effect.
-        let original = self.trial.first().success().ok_or_else(|| self.new_operation_failed_finding())?;
-        let second = self.trial.last();
+        // Do not require an effect of the book yet. A faulty service may still have the key "" from an earlier run of
+        // the probe. Even the book then gets a replay, and the rules below must still find the lost lamp.
+        let book_reply = self.trial.first().success().ok_or_else(|| self.new_operation_failed_finding())?;
+        let lamp = self.trial.last();
         if self.counted_more_than(2) {
             return Ok(unknown(TOO_MANY_EFFECTS));
         }
-        if self.effects == Some(2) && second.success().is_some() {
+        if self.effects == Some(2) && lamp.success().is_some() {
             return Ok(pass(BOTH_KEYLESS_RAN));
         }
 
-        let status = second.describe_status();
-        let is_other_data_invalid = second.is_refused() && control.is_some_and(|control| control.first().is_refused());
+        let status = lamp.describe_status();
+        let is_other_data_invalid = lamp.is_refused() && control.is_some_and(|control| control.first().is_refused());
         if is_other_data_invalid && matches!(self.effects, None | Some(1)) {
             return Ok(pass(format!(
                 "a key is optional; two different requests without one were not tested: --other-data got {status}, \
@@ -76,42 +76,43 @@ impl Judge<'_> {
             )));
         }
 
-        Ok(match self.handling_of_second(original, "--other-data", control)? {
+        Ok(match self.handling_of_second(book_reply, "--other-data", control)? {
             Handling::Executed if self.effects == Some(0) => unknown(SUCCESS_NOT_COUNTED),
             Handling::Executed => pass(BOTH_KEYLESS_RAN),
-            Handling::Replayed => self.judge_apparent_replay(original),
-            Handling::Refused | Handling::Failed => self.judge_unsuccessful_second(),
+            Handling::Replayed => self.judge_apparent_replay(book_reply),
+            Handling::Refused | Handling::Failed => self.judge_unsuccessful_lamp(),
         })
     }
 
-    /// The lamp's response looks like a replay: a header says so, or it repeats the book's `original` response, or it
-    /// is a success without a second effect. That usually means that the lamp was lost.
-    fn judge_apparent_replay(&self, original: &Reply) -> Finding {
-        let second = self.trial.last();
+    /// The lamp seems to have got a replay. For example, a header says so, or the lamp succeeded but fewer than two
+    /// effects were counted. That usually means that the lamp was lost, but there are two innocent explanations.
+    fn judge_apparent_replay(&self, book_reply: &Reply) -> Finding {
+        let lamp = self.trial.last();
 
-        // An earlier check ordered the lamp too, and a service that deduplicates by payload replays that order. So the
-        // lamp is not lost if the response names another order than the book's.
-        let has_own_result =
-            second.success().is_some_and(|reply| self.comparison.relation(reply, original) == Relation::Different);
-        // Nor is the lamp lost if the count rose after its request. The missing effect is then the book's.
-        if has_own_result || second.raised_count() {
+        // 1. The book got order 7, and the lamp got order 3. An earlier check ordered a lamp too, and a service that
+        //    recognises repeats by their payload replays that order.
+        let lamp_has_own_order =
+            lamp.success().is_some_and(|reply| self.comparison.relation(reply, book_reply) == Relation::Different);
+        // 2. The count rose after the lamp's request, so the lamp was carried out.
+        let lamp_had_effect = lamp.raised_count();
+        if lamp_has_own_order || lamp_had_effect {
             return match self.effects {
                 None => pass("a key is optional: two requests without one got their own results"),
-                // With a count, a pass takes two successes and two effects, and `two_missing_keys` has found fewer.
+                // The lamp was not lost, but the count has not confirmed two successful orders either.
                 Some(_) => unknown(SUCCESS_NOT_COUNTED),
             };
         }
 
-        if second.success().is_some() {
+        if lamp.success().is_some() {
             fail(Defect::WrongReplay, SECOND_WAS_LOST)
         } else {
             // For example, the lamp got a 409 that quotes the book's order.
-            self.judge_unsuccessful_second()
+            self.judge_unsuccessful_lamp()
         }
     }
 
     /// The book got a success, and the lamp an error.
-    fn judge_unsuccessful_second(&self) -> Finding {
+    fn judge_unsuccessful_lamp(&self) -> Finding {
         if self.effects == Some(0) {
             return unknown(SUCCESS_NOT_COUNTED);
         }
