@@ -2,7 +2,7 @@
 //!
 //! 1. `input` finds the JSON entries in a file.
 //! 2. `readers`, `spans` and `transcript` turn those entries into calls.
-//! 3. `evidence::history` groups the calls into tasks.
+//! 3. `crate::evidence::history` groups the calls into tasks.
 //! 4. `count` counts each task's effects, and a task that needs attention becomes a [`Finding`].
 //! 5. `run` turns a task into a run for the screen, and `propose` finds a scenario that explains it.
 //!

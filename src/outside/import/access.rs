@@ -28,8 +28,8 @@ impl Access {
         let words = words::split(name);
         let parts = words.split(|word| words::list_contains("or and then", word)).map(phrase::classify);
 
-        // The most harmful part decides, so `get_or_create` creates. A name reads only if all its parts are known to
-        // read, so `find_and_ban` is unknown.
+        // The most harmful part decides, so `get_or_create` creates. To count as a read, a name must consist entirely
+        // of known reads, so `find_and_ban` is unknown.
         let most_harmful = parts.clone().flatten().max()?;
         if most_harmful == Self::Read && parts.clone().any(|part| part.is_none()) {
             return None;
@@ -102,7 +102,7 @@ pub(super) fn starts_with_write(words: &[String]) -> bool {
     words.first().is_some_and(|first| is_in_any_list(&[CREATE_VERBS, CREATE_NOUNS, CHANGE_VERBS, CHANGE_NOUNS], first))
 }
 
-/// Classifies a script or a project's task. `None` unless it is named like one that creates something.
+/// Classifies a script by its name, such as `send_invoices.py`. `None` unless the name suggests creating something.
 pub(super) fn of_script(name: &str) -> Option<Access> {
     const EXTENSION_BYTES_MAX: usize = 4;
     let stem = match name.rsplit_once('.') {
@@ -137,14 +137,17 @@ mod tests {
             ("slack_list_orders", Some(Access::Read)),
             ("get_merge_request", Some(Access::Read)),
             ("check_refund_status", Some(Access::Read)),
+            // A word that can write, such as `deposit`, beside a word that can read.
             ("refund_balance", Some(Access::MayWrite)),
             ("deposit_check", Some(Access::MayWrite)),
             ("book_test_drive", Some(Access::MayWrite)),
             ("verify_transfer", Some(Access::MayWrite)),
             ("search_delete", Some(Access::MayWrite)),
+            // The first word is not a known write, and the last word may be only a noun.
             ("withdraw_balance", None),
             ("cash_check", None),
             ("share_list", None),
+            // Other combinations and positions of words.
             ("tasks_list", Some(Access::Read)),
             ("find_and_ban", None),
             ("refund_lookup", Some(Access::Read)),

@@ -109,8 +109,9 @@ pub struct ImportedRun {
 }
 
 impl Analysis {
-    /// The run of the finding at `index`. Without findings, index 0 is the task with the most calls, if there is one.
-    /// If any task calls a tool, only such tasks are considered.
+    /// The run of the finding at `index`.
+    ///
+    /// If there are no findings, index 0 gives the task with the most calls, preferring tasks that call a tool.
     pub fn run(&self, index: usize) -> Option<ImportedRun> {
         let task = self.tasks.get(index)?;
         let file = &self.files[task.file];

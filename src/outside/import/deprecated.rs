@@ -40,6 +40,7 @@ fn importer(selection: &Asked) -> Importer {
 
 /// The task of the worst finding, or else the one with the most calls.
 fn first_task(analysis: &Analysis) -> Result<Task, String> {
+    // `analysis.tasks` already has that task first.
     let mut task = Task::from(analysis.tasks.first().ok_or(NO_CALL)?);
     task.notes.extend(analysis.warnings.iter().map(ToString::to_string));
     if analysis.summary.tasks > 1 {

@@ -1,12 +1,13 @@
 //! Credits a service's own calls to the request that it was handling. Some services write nothing themselves.
 //!
-//! For example, a shop handles `POST /orders` by calling a payment service. The charge there is the effect of that
-//! *delivery*: the arrival of the order at the shop.
+//! A *delivery* is one arrival of a request at a service. For example, `POST /orders` arrives at a shop, which is the
+//! *outer* delivery. The shop then makes a *downstream* call to a payment service. The charge at the payment service
+//! counts as the effect of the order.
 
 use super::task::{Call, Delivery, Task};
 use crate::evidence::{Outcome, Source};
 
-/// What one call adds to the delivery during which it was made.
+/// What one downstream call adds to its outer delivery.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Contribution {
     Nothing,
@@ -19,7 +20,8 @@ pub(super) enum Contribution {
     Uncertain,
 }
 
-/// One contribution for each call of a downstream task, such as the charge. Its effects must have been counted.
+/// One contribution for each call of a downstream task, such as the charge. The task's effects must have been counted.
+/// The deliveries in this task are the arrivals at the payment service.
 pub(super) fn contributions(task: &Task) -> Vec<Contribution> {
     let is_safe_to_repeat = task.is_safe_to_repeat();
     let mut has_effect = task.effects() > 0;
@@ -47,9 +49,9 @@ pub(super) fn contributions(task: &Task) -> Vec<Contribution> {
     contributions
 }
 
-/// The downstream service's side decides if the log has it. Otherwise the response that the caller saw decides.
 fn may_have_unlogged_effect(call: &Call) -> bool {
     if call.deliveries.is_empty() {
+        // The log lacks the payment service's side, so the only evidence is the response that the shop received.
         call.client_view().outcome != Outcome::Rejected
     } else {
         call.deliveries.iter().any(|delivery| delivery.uncertain_effects > 0)
@@ -57,32 +59,38 @@ fn may_have_unlogged_effect(call: &Call) -> bool {
 }
 
 impl Contribution {
-    /// Adds this to the delivery during which the call was made, unless the log shows that delivery's own writes.
-    pub(super) fn credit(self, delivery: &mut Delivery) {
-        if delivery.write_kind.is_some() || delivery.has_explicit_effects {
+    /// Adds the result of the charge to the delivery of the order.
+    pub(super) fn credit(self, outer_delivery: &mut Delivery) {
+        let log_shows_own_effects = outer_delivery.write_kind.is_some() || outer_delivery.has_explicit_effects;
+        if log_shows_own_effects {
             return;
         }
-        let has_failed = delivery.status.is_some_and(|status| status >= 400);
+
+        let has_failed = matches!(outer_delivery.status, Some(400..));
         match self {
             Self::Nothing => {}
-            Self::Effect { at, source } if !has_failed => {
-                // All downstream effects of one delivery count as one, with the latest time and the best evidence.
-                let latest_at = delivery.effect_times.first().map_or(at, |earlier| at.max(*earlier));
-                delivery.effect_times = vec![latest_at];
-                delivery.uncertain_effects = 0;
-                if delivery.source != Some(Source::Observed) {
-                    delivery.source = Some(source);
+            Self::Replay => outer_delivery.is_replayed_downstream = true,
+            Self::Uncertain => credit_uncertain_effect(outer_delivery),
+            // If the order failed, even a certain charge may have been only a part of the work.
+            Self::Effect { .. } if has_failed => credit_uncertain_effect(outer_delivery),
+            Self::Effect { at, source } => {
+                // All downstream effects of one order count as one effect, with the latest time and the best evidence.
+                let latest_at = outer_delivery.effect_times.first().map_or(at, |earlier| at.max(*earlier));
+                outer_delivery.effect_times = vec![latest_at];
+                outer_delivery.uncertain_effects = 0;
+                if outer_delivery.source != Some(Source::Observed) {
+                    outer_delivery.source = Some(source);
                 }
             }
-            // If the order failed, even a certain charge may have been only a part of the work.
-            Self::Effect { .. } | Self::Uncertain => {
-                // If the shop reported success, `count` later judges the delivery by that status. No doubt is added
-                // then, nor if another of its calls has added the effect.
-                let has_succeeded = delivery.status.is_some() && !has_failed;
-                let is_uncertain = !has_succeeded && delivery.effect_times.is_empty();
-                delivery.uncertain_effects = usize::from(is_uncertain);
-            }
-            Self::Replay => delivery.is_replayed_downstream = true,
         }
     }
+}
+
+/// Records that the order may have taken effect, unless there is better evidence.
+fn credit_uncertain_effect(outer_delivery: &mut Delivery) {
+    let is_proven_by_other_call = !outer_delivery.effect_times.is_empty();
+    // If the shop reported a success, a later pass judges the order by that status.
+    let has_succeeded = matches!(outer_delivery.status, Some(..400));
+    let has_better_evidence = is_proven_by_other_call || has_succeeded;
+    outer_delivery.uncertain_effects = usize::from(!has_better_evidence);
 }

@@ -47,7 +47,8 @@ impl fmt::Display for ImportError {
                 counted(*count, "tool call")
             ),
             Self::FileTooLarge => write!(f, "the file is larger than {} GiB; {REMEDY}", FILE_BYTES_MAX >> 30),
-            // A tool call or a run takes the memory of several spans, so fewer of them fit.
+            // "Runs" is LangSmith's word for the traced steps of an agent. A tool call or a traced step takes the
+            // memory of several spans, so fewer of them fit.
             Self::TooManyRecords => write!(
                 f,
                 "the logs exceed the limit of {} spans or events, {} tool calls or HAR entries, {} runs, or {} MiB of \

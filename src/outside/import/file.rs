@@ -67,7 +67,7 @@ impl From<DecodeError> for ReadError {
     }
 }
 
-/// `memory` is what the import's earlier files take of its memory limit. This file is added only if it can be read.
+/// Reads one file. `memory` is the import's memory usage so far. On success, this file's usage is added to it.
 pub(super) fn read(
     reader: impl Read,
     file_index: usize,
@@ -92,7 +92,7 @@ pub(super) fn read(
         walk(rejoin_with_line_feeds(&head, text), &mut sink).map_err(|error| sink.read_error(error, &head))?;
     // A Datadog trace, for example, is a log although no reader supports it.
     if problems.unsupported_format.is_some_and(UnsupportedFormat::may_be_log) {
-        sink.note_log_structure();
+        sink.mark_file_as_log();
     }
     sink.require_understood(problems).map_err(|error| sink.read_error(error, &head))?;
 
@@ -121,12 +121,13 @@ impl FileSink<'_> {
         if unread_calls > 0 && !transcripts.has_calls() {
             return Err(ImportError::UnreadToolCalls(unread_calls));
         }
-        if !self.understood_any_record() {
+        if !self.has_record_of_any_format() {
             return Err(self.why_nothing_was_understood(problems));
         }
 
         // A transcript has many lines that are not messages. In any other log, an unknown line could hide an effect.
-        if transcripts.understood_any_record {
+        let is_transcript = transcripts.understood_any_record;
+        if is_transcript {
             return Ok(());
         }
         problems.unknown_object_error.map_or(Ok(()), Err)
@@ -166,22 +167,24 @@ impl FileSink<'_> {
             ImportError::Empty => ReadError { error, is_log: false },
             // Both `package.json` and a broken log cause these errors, so the signs decide.
             ImportError::Invalid(_) | ImportError::Unsupported { .. } => {
-                ReadError { error, is_log: mentions_calls || self.saw_log_structure || self.understood_any_record() }
+                ReadError { error, is_log: mentions_calls || self.saw_log_structure || self.has_record_of_any_format() }
             }
             // Any other error, such as reaching the memory limit, is always reported.
             _ => ReadError { error, is_log: true },
         }
     }
 
-    fn understood_any_record(&self) -> bool {
+    fn has_record_of_any_format(&self) -> bool {
         let FileContents { span_count, events, transcripts, .. } = &self.contents;
         *span_count > 0 || events.len() > 0 || transcripts.understood_any_record
     }
 
-    /// How many tool calls no reader understood, judging by the calls themselves or by their results.
+    /// How many tool calls no reader understood.
     fn calls_not_understood(&self) -> usize {
         let transcripts = &self.contents.transcripts;
-        transcripts.calls_in_unknown_shape().max(transcripts.calls_with_only_results())
+        // An *orphan* is a result whose call was not found. The result of a call in an unknown shape is an orphan too,
+        // so a sum would count that call twice.
+        transcripts.calls_in_unknown_shape().max(transcripts.standalone_orphan_count())
     }
 
     fn add_span(&mut self, mut record: SpanRecord, format: Format, line: usize) -> Result<(), ImportError> {
@@ -191,7 +194,8 @@ impl FileSink<'_> {
         self.contents.span_count += 1;
         self.contents.span_formats.insert(format);
 
-        // `--trace` may give the id in base64, while the span has it in hexadecimal.
+        // `--trace ID` limits the import to one trace. The user may give the id in base64, while the span has it in
+        // hexadecimal.
         let wanted = self.options.given.selection.trace.as_deref();
         let is_wanted_in_base64 = || wanted.is_some_and(|id| otlp::hex_id(id.to_owned()) == record.id.trace);
         if !self.options.selects_trace(&record.id.trace) && !is_wanted_in_base64() {
@@ -305,12 +309,13 @@ impl Sink for FileSink<'_> {
         }
     }
 
-    fn note_log_structure(&mut self) {
+    fn mark_file_as_log(&mut self) {
         self.saw_log_structure = true;
     }
 }
 
-/// These test what a file counts towards the memory limit. An ordinary span weighs 1, and the limit is 1,200,000.
+/// These tests check how much a file counts towards the memory limit. Memory is measured in units of *weight*. An
+/// ordinary span weighs 1, and every 512 `text_bytes` add 1 more. The limit on the total is 1,200,000.
 #[cfg(test)]
 mod tests {
     use serde_json::json;
@@ -378,7 +383,7 @@ mod tests {
         let times = |count| MemoryUsage { weight: request.weight * count, text_bytes: request.text_bytes * count };
         // 750,000 ordinary spans, and a little over 250,000 requests.
         assert!(MemoryUsage { weight: 750_000, text_bytes: 0 }.add(times(255_000)).is_ok());
-        // The requests alone reach the limit, so the text of their attributes exceeds it.
+        // Without their text, these requests weigh exactly the limit. The text of their attributes takes them over it.
         assert!(MemoryUsage::default().add(times(1_200_000)).is_err());
     }
 }

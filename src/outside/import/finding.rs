@@ -17,9 +17,9 @@ use serde_json::Value;
 
 use super::task::{Call, Found, Key, Outcome, Task};
 use crate::evidence::history::Link;
-use crate::evidence::{self, Source};
+use crate::evidence::{Outcome as ClientView, Source};
 
-/// How many calls, changed arguments and reads a finding lists.
+/// How many calls, changed arguments and lookups a finding lists.
 pub(super) const ITEMS_PER_FINDING_MAX: usize = 20;
 const TOOL_NAME_WIDTH_MAX: usize = 200;
 
@@ -143,12 +143,12 @@ impl FindingKind {
 /// Whether a call gives a reason to report its task. Clients repeat successful requests on purpose, for example to
 /// poll, so two equal successes in a client's log are not enough.
 fn suggests_unintended_repeat(call: &Call) -> bool {
-    // The call is known to have reached the service.
+    // Here there is more evidence than a success: the call is known to have reached the service.
     if !call.deliveries.is_empty() {
         return true;
     }
     // A failure such as a timeout invites a retry.
-    if call.client_view().outcome == evidence::Outcome::Ambiguous {
+    if call.client_view().outcome == ClientView::Ambiguous {
         return true;
     }
     match call.link {
@@ -217,7 +217,7 @@ impl Finding {
 
 /// Each different lookup of a task with its result, such as `GET /orders (found nothing)`.
 fn distinct_lookups(task: &Task) -> Vec<Text> {
-    let checks = task.lookups.iter().map(|lookup| {
+    let lookups = task.lookups.iter().map(|lookup| {
         let result = match lookup.found {
             Found::Unknown => "",
             Found::Something => " (found it)",
@@ -227,7 +227,7 @@ fn distinct_lookups(task: &Task) -> Vec<Text> {
         Text::new(&format!("{}{result}", lookup.operation))
     });
     let mut seen = HashSet::new();
-    checks.filter(|check| seen.insert(check.clone())).take(ITEMS_PER_FINDING_MAX).collect()
+    lookups.filter(|lookup| seen.insert(lookup.clone())).take(ITEMS_PER_FINDING_MAX).collect()
 }
 
 impl FindingCall {
@@ -245,9 +245,9 @@ impl FindingCall {
             Some(Outcome::NotSent) => "never sent".to_owned(),
             Some(Outcome::Status(status)) => {
                 let word = match call.client_view().outcome {
-                    evidence::Outcome::Rejected => "rejected",
-                    evidence::Outcome::Ambiguous if has_status && status >= 500 => "server error",
-                    evidence::Outcome::Ambiguous => "failed",
+                    ClientView::Rejected => "rejected",
+                    ClientView::Ambiguous if has_status && status >= 500 => "server error",
+                    ClientView::Ambiguous => "failed",
                     _ => "succeeded",
                 };
                 if has_status { format!("{word} ({status})") } else { word.to_owned() }

@@ -176,8 +176,9 @@ impl<'a> TaskSearch<'a> {
                 add_task(task);
             }
         }
-        let mut warnings = Vec::from_iter(events.analyze(self.options, &mut add_task));
+        let event_log_warning = events.analyze(self.options, &mut add_task);
 
+        let mut warnings = Vec::from_iter(event_log_warning);
         let is_only_file_and_has_no_spans = self.file_count == 1 && span_count == 0;
         warnings.extend(self.add_transcripts(index, transcripts, is_only_file_and_has_no_spans));
 
@@ -209,11 +210,11 @@ impl<'a> TaskSearch<'a> {
 
     /// The line of each tool result whose call is in none of the files.
     fn orphan_result_lines(&self, FileContents { events, transcripts, .. }: &FileContents) -> Vec<usize> {
-        let mut lines = events.lines_of_results_without_call(self.options);
-        // If 2 calls have an unknown shape, their 2 results look like orphans, and would be reported a second time. The
-        // log does not say which results those are, so skip the first 2. The count is then right, but the lines may not
-        // be.
-        let in_transcripts = transcripts.lines_of_results_without_call(&self.calls, self.options);
+        let mut lines = events.orphan_result_lines(self.options);
+        // The result of a call in an unknown shape looks like an orphan, so that call would be reported twice. To
+        // prevent that, skip one orphan for each such call. The log does not say which orphans to skip, so the count is
+        // right, but the lines may be wrong.
+        let in_transcripts = transcripts.orphan_result_lines(&self.calls, self.options);
         lines.extend(in_transcripts.into_iter().skip(transcripts.calls_in_unknown_shape()));
         lines
     }

@@ -1,7 +1,9 @@
-//! The limits that keep the work for one call in proportion to its size.
+//! Limits on how much work the import spends on one logged tool call or request.
 //!
-//! What lies beyond such a limit is not examined, and may hide a write or a retry. Each call that reaches one is
-//! therefore reported, and `--check` does not pass.
+//! For example, an agent runs a shell line with 17 writes, and the import examines only the first 16. The unexamined
+//! part may hide a duplicate. So the user is warned, and `import --check`, the mode for CI, does not pass.
+//!
+//! A *span* is OpenTelemetry's record of one piece of work, such as a request.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Display};
@@ -11,29 +13,32 @@ use retryscope_core::model::number::{counted, thousands};
 use super::source_file::SourceFile;
 use crate::evidence::json_size::{OBJECTS_MAX, VALUES_MAX};
 
-/// How many different writes in one command line are followed.
+/// The most different writes that are examined in one command line.
 pub(super) const WRITES_MAX: usize = 16;
-/// How deeply wrappers, inline scripts and command substitutions may be nested.
+/// How deeply commands may be nested in other commands, as with `sudo ...`, `bash -c '...'` or `$(...)`.
 pub(super) const SHELL_DEPTH_MAX: usize = 8;
 /// How many words and operators one command line may have.
 pub(super) const WORDS_MAX: usize = 500_000;
-/// How many clients are examined among an unknown program's arguments, such as `curl` in `mytool curl`.
+/// An unknown program may run a known client, as in `mytool curl URL`. This is the most client names that are examined
+/// among one program's arguments.
 pub(super) const CLIENTS_MAX: usize = 12;
-/// By what factor variables, or scripts that are run again, may lengthen a command line.
+/// The import expands the variables in a command line, and parses each nested script again. The text that it processes
+/// in this way may be this many times as long as the line.
 pub(super) const GROWTH_MAX: usize = 16;
-/// How many wrappers around a tool's result are removed.
+/// The most wrappers, such as `{"content": ...}`, that are removed from a tool's result.
 pub(super) const RESULT_DEPTH_MAX: usize = 8;
-/// How many spans that only wrap a call are read.
+/// A request's span may be nested in other spans, such as an SDK's and a tool's. This is the most levels that are read.
 pub(super) const SPAN_DEPTH_MAX: usize = 16;
-/// How many of a span's own attributes are kept.
+/// The most application attributes, such as `order.id`, that are kept for one span.
 pub(super) const ATTRIBUTES_MAX: usize = 40;
-/// How many calls are tried for a server's span whose parent is not in the log.
+/// If a server's span has no parent in the log, the import looks for the call that caused the span. This is the most
+/// candidates that it compares.
 pub(super) const CALLERS_MAX: usize = 32;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Limit {
     Writes,
-    /// A span is one call, so only the first write of its command line is followed.
+    /// A span logs a command line with several writes. The import examines only one write for each span.
     WritesInSpan,
     ShellDepth,
     Words,
@@ -45,7 +50,7 @@ pub(super) enum Limit {
     SpanDepth,
     Attributes,
     Callers,
-    /// A call that may have taken effect was not compared in full with every call that may be its retry.
+    /// The search for the retry of a failed call stopped before it had compared every candidate.
     Comparisons,
 }
 

@@ -65,6 +65,11 @@ impl TrackedOptions {
         !self.given.selection.effects.is_empty()
     }
 
+    /// The name of the field that holds the idempotency key, if the user gave one with `--key-attribute`.
+    pub(super) fn key_field_name(&self) -> Option<&str> {
+        self.given.selection.key.as_deref()
+    }
+
     /// Whether the user passed `--key-attribute`.
     pub(super) const fn has_key_option(&self) -> bool {
         self.given.selection.key.is_some()
@@ -84,8 +89,9 @@ impl TrackedOptions {
         }
     }
 
-    /// Whether `matches` holds for any pattern of `--match`. Each such pattern is marked as matched.
-    pub(super) fn note_matching_patterns(&self, matches: impl Fn(&Pattern) -> bool) -> bool {
+    /// Whether `matches` holds for any pattern of `--match`. The matching patterns are remembered, because the import
+    /// warns about a pattern that never matched.
+    pub(super) fn any_match_pattern(&self, matches: impl Fn(&Pattern) -> bool) -> bool {
         self.matched.note_matches(OptionValue::Match, &self.given.selection.calls, matches)
     }
 
@@ -99,7 +105,7 @@ impl TrackedOptions {
             return false;
         }
         let arguments: Vec<Value> = task.calls.iter().map(|call| call.argument_map().into()).collect();
-        self.note_matching_patterns(|pattern| {
+        self.any_match_pattern(|pattern| {
             arguments.iter().any(|arguments| pattern.matches_task(&task.operation, arguments))
         })
     }

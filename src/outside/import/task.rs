@@ -39,8 +39,8 @@ pub(super) struct Task {
     pub effect_visibility: EffectVisibility,
     /// How the effects were counted. `None` if the log does not show any.
     pub effect_source: Option<Source>,
-    /// How many more effects it may have had: those of its deliveries, and those of calls that may have arrived
-    /// unlogged.
+    /// How many more effects the task may have had. This adds up the uncertain effects of its deliveries, and the calls
+    /// that may have arrived without being logged.
     pub uncertain_effects: usize,
     /// Whether the times are real timestamps. Otherwise they only give the order.
     pub has_timestamps: bool,
@@ -198,10 +198,7 @@ pub(super) fn split_into_tasks<T>(
     // For each item so far, the index of its task in `tasks`.
     let mut task_of_item: Vec<usize> = Vec::with_capacity(items.len());
     for (mut item, membership) in items.into_iter().zip(memberships) {
-        let call = call_of(&mut item);
-        call.link = membership.link;
-        call.part = membership.part;
-        call.may_have_unfound_retry = membership.may_have_unfound_retry;
+        call_of(&mut item).set_membership(membership);
 
         // An item that names itself is not in `task_of_item` yet, and starts a new task.
         let task = task_of_item.get(membership.task).copied().unwrap_or(tasks.len());

@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | A *runner* runs a command or code, which is its *source* | `Bash` | each write in that source |
 //! | A *gateway* passes the call on to another tool, its *action* | `execute_action` | that other tool |
-//! | Any other | `create_issue` | its HTTP request or statement, or else its name |
+//! | Any other | `create_issue` | its HTTP request or SQL statement, or else its name |
 //!
 //! [`ToolUses::of_call`] is the entry point. A call is one *use* of its tool, except that a runner has one for each
 //! write: `Bash` with `curl -d a=1 URL; curl -d b=2 URL` gives two uses, which are both named `Bash: curl`.
@@ -42,7 +42,7 @@ use crate::evidence::json_size;
 #[derive(Debug)]
 pub(super) struct ToolUse {
     /// The tool's name. For a shell or a gateway, also what it runs: `Bash: curl`.
-    pub operation: String,
+    pub tool_name: String,
     pub kind: ToolKind,
     /// Whether it reads or writes.
     pub access: Access,
@@ -110,23 +110,23 @@ impl ToolUse {
         self.place_in_command.is_some()
     }
 
-    fn in_source(tool: &str, mut write: shell::Write, input: &Map<String, Value>, options: &TrackedOptions) -> Self {
-        let key = match take_key(&mut write, options) {
+    fn in_source(tool: &str, mut command: shell::Write, input: &Map<String, Value>, options: &TrackedOptions) -> Self {
+        let key = match take_key(&mut command, options) {
             // Each expansion of `$(uuidgen)` differs, and the value of `$KEY` is not in the log.
             Some(key) if key.contains(['$', '`']) => Key::Unknown,
             Some(key) => Key::new(&key),
             None => Key::Absent,
         };
 
-        // The user is shown the tool's whole input, but calls are compared only by `write.identity`. For
+        // The user is shown the tool's whole input, but calls are compared only by `command.identity`. For
         // `curl --max-time 5 -d ref=r7 URL`, that is the URL and the body, so a retry that waits longer still matches.
-        let arguments = Arguments::from_payload(input.clone()).identified_by(&write.operation, &write.identity);
+        let arguments = Arguments::from_payload(input.clone()).identified_by(&command.operation, &command.identity);
         Self {
-            operation: format!("{tool}: {}", write.program),
-            kind: write.tool_kind,
-            access: write.access,
+            tool_name: format!("{tool}: {}", command.program),
+            kind: command.tool_kind,
+            access: command.access,
             payload: Payload { key, arguments: Some(Arc::new(arguments)), task_name: None },
-            place_in_command: Some(write.place_in_command),
+            place_in_command: Some(command.place_in_command),
             is_declared_read_or_write: false,
         }
     }
@@ -134,7 +134,7 @@ impl ToolUse {
     fn direct(tool: &str, input: Map<String, Value>, options: &TrackedOptions) -> Self {
         let (access, kind) = classify_tool(tool, &input);
         Self {
-            operation: tool.to_owned(),
+            tool_name: tool.to_owned(),
             kind,
             access,
             payload: Payload::new(access::base_name(tool), input, options),
@@ -153,7 +153,7 @@ impl ToolUse {
         let (access, kind) = classify_tool(&format!("{tool}__{action}"), &inner);
         let payload = Payload::new(action, input, options);
         Self {
-            operation: format!("{tool}: {action}"),
+            tool_name: format!("{tool}: {action}"),
             kind,
             access,
             payload,

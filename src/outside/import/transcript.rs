@@ -7,8 +7,8 @@
 //! A *conversation* is one agent's messages in one file. A *session* may have several, because each subagent has its
 //! own. A session may also go on in another file, so files are joined by the session id in their records.
 //!
-//! Langfuse and `LangSmith` export *traced steps*, which `LangSmith` calls runs. They log a call twice: as a traced
-//! step, and in the model's messages. [`is_judged`] keeps such a call from counting twice.
+//! The platforms Langfuse and `LangSmith` export each action of an agent as a *traced step*. An export may show one
+//! tool call twice: as a traced step, and in the model's messages. The import then ignores the messages.
 //!
 //! The importer passes each record to [`Transcripts::add_message`] or [`Transcripts::add_traced_step`], and finally
 //! calls [`Transcripts::analyze`].
@@ -75,7 +75,7 @@ impl Transcripts {
         place: Place<'_>,
         options: &TrackedOptions,
     ) -> MemoryUsage {
-        let record = messages::unwrap_progress(Value::Object(record));
+        let record = messages::unwrap_subagent_line(Value::Object(record));
         let parsed = codex::parse(&record)
             .or_else(|| copilot::parse(&record))
             .or_else(|| responses::parse(&record))
@@ -117,7 +117,7 @@ impl Transcripts {
         let known_conversations = self.conversations.len();
         let position = self.find_or_add_conversation(record, place);
         let conversation = &mut self.conversations[position];
-        // A new conversation starts with some usage, which counts towards this record.
+        // An empty conversation already takes memory. If this record created the conversation, that memory counts too.
         let before = if position >= known_conversations { MemoryUsage::default() } else { conversation.memory };
         for entry in parsed.entries {
             conversation.add(entry, stamp, parsed.format, options);
@@ -137,7 +137,7 @@ impl Transcripts {
         Stamp {
             line,
             time,
-            // A copy in another file keeps its time, unlike another line that reuses the `uuid`.
+            // The id includes the time, because unrelated lines can share a `uuid`.
             line_id: record["uuid"].as_str().map(|uuid| Fingerprint::of((uuid, time))),
             has_session_id: self.session_id(record).is_some(),
             follows_summary: self.follows_summary,
@@ -185,9 +185,10 @@ impl Transcripts {
         position
     }
 
-    fn judged_conversations(&self) -> impl Iterator<Item = &Conversation> {
+    /// The conversations in which the import looks for duplicates.
+    fn conversations_to_check(&self) -> impl Iterator<Item = &Conversation> {
         let has_traced_tools = self.traced_steps.has_tools();
-        self.conversations.iter().filter(move |conversation| is_judged(conversation, has_traced_tools))
+        self.conversations.iter().filter(move |conversation| !is_copy_of_traced_steps(conversation, has_traced_tools))
     }
 
     pub(super) fn has_calls(&self) -> bool {
@@ -207,10 +208,11 @@ impl Transcripts {
         usage.unwrap_or_default()
     }
 
-    /// Sets the id of a conversation from the JSON object around it, such as `{"messages": [...], "session_id": "s1"}`.
+    /// Names a conversation's session from the JSON object around it, such as `{"messages": [...], "session_id":
+    /// "s1"}`.
     pub(super) fn name_conversation(&mut self, container: usize, session: &str) {
         if let Some(conversation) = self.conversations.last_mut().filter(|last| last.container == container) {
-            conversation.id = session.into();
+            conversation.session_name = session.into();
         }
     }
 
@@ -226,14 +228,14 @@ impl Transcripts {
     ) -> usize {
         let mut conversations = self.conversations;
         let has_traced_tools = self.traced_steps.has_tools();
-        conversations.retain(|conversation| is_judged(conversation, has_traced_tools));
+        conversations.retain(|conversation| !is_copy_of_traced_steps(conversation, has_traced_tools));
         if has_traced_tools {
             conversations.extend(self.traced_steps.into_conversations(options));
         }
 
         let mut tool_calls = 0;
         for (position, conversation) in conversations.into_iter().enumerate() {
-            if options.selects_trace(&conversation.id) {
+            if options.selects_trace(&conversation.session_name) {
                 limits.extend(conversation.limits.iter().map(|&(limit, line)| LimitHit { limit, file, line }));
                 tool_calls += conversation.analyze(ConversationId { file, position }, owners, emit);
             }
@@ -242,8 +244,10 @@ impl Transcripts {
     }
 }
 
-/// Whether to look for duplicates in a conversation. In a file with traced tools, its records must name a session.
-/// Otherwise it is taken for the tracing tool's own messages, which only repeat the traced steps.
-const fn is_judged(conversation: &Conversation, file_has_traced_tools: bool) -> bool {
-    conversation.has_session_id || !file_has_traced_tools
+/// Whether a conversation only repeats the tool calls that its file also logs as traced steps.
+///
+/// A conversation with a session id is taken for an agent's own transcript. A conversation without a session id is
+/// taken for the messages that Langfuse or `LangSmith` exported beside the steps.
+const fn is_copy_of_traced_steps(conversation: &Conversation, file_has_traced_tools: bool) -> bool {
+    file_has_traced_tools && !conversation.has_session_id
 }

@@ -1,8 +1,8 @@
 //! Guesses whether a phrase such as `get_order` reads or writes. These heuristics are tried in order:
 //!
 //! 1. A verb that writes rules out a read, wherever it is: `mailing_list_add`.
-//! 2. A noun that can also be such a verb decides too, unless it is the thing being read: `order_pizza` writes, but
-//!    `get_order` goes on to the next step.
+//! 2. A word such as `order` can be a noun or a verb. It counts as a write, unless it is the thing being read:
+//!    `order_pizza` writes, but `get_order` goes on to the next step.
 //! 3. A phrase that looks like a read is one, unless another word hints at a side effect: `view_count_reset`.
 //!
 //! `Create` means that each call makes something new. `MayWrite` covers other writes, and phrases that could be a read
@@ -19,6 +19,10 @@ pub(super) const CREATE_NOUNS: &str = "book charge order post refund transfer sh
     place issue invite";
 pub(super) const CHANGE_VERBS: &str = "delete remove cancel modify write put apply upsert save";
 pub(super) const CHANGE_NOUNS: &str = "update set edit patch upload deploy merge exchange return";
+
+// Verbs that show that a noun is the thing being read, as in `get_credit` and `refund_lookup`.
+const READ_VERBS_BEFORE_NOUN: &str = "get list read describe show retrieve fetch lookup check";
+const READ_VERBS_AFTER_NOUN: &str = "get read search fetch lookup describe retrieve";
 
 /// `None` if the words do not say.
 pub(super) fn classify(phrase: &[String]) -> Option<Access> {
@@ -56,7 +60,7 @@ fn by_noun_used_as_verb(phrase: &[String]) -> Option<Access> {
         return Some(Access::MayWrite);
     }
     // Nobody refunds a lookup, so `refund_lookup` looks up a refund.
-    if ends_with_any("get read search fetch lookup describe retrieve", phrase) {
+    if ends_with_any(READ_VERBS_AFTER_NOUN, phrase) {
         return None;
     }
     // `ship_parcel` creates, but `refund_balance` could either refund a balance or show one.
@@ -83,9 +87,8 @@ fn hints_at_side_effect(phrase: &[String]) -> bool {
         return true;
     }
     let Some(noun_index) = words::first_listed(NOUNS, phrase) else { return false };
-    // `get_credit_score` credits nothing. `view` is left out here, because `view_count_reset` does reset a count.
-    let is_thing_read =
-        words::list_contains_any("get list read describe show retrieve fetch lookup check", &phrase[..noun_index]);
+    // `get_credit_score` credits nothing. `view` is not in the list, because `view_count_reset` does reset a count.
+    let is_thing_read = words::list_contains_any(READ_VERBS_BEFORE_NOUN, &phrase[..noun_index]);
     !is_thing_read
 }
 

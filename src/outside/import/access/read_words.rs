@@ -1,4 +1,4 @@
-//! Finds the signs of a read among the words of a name.
+//! Guesses from the words in a tool's name whether the tool only reads.
 //!
 //! Many words suggest a read only in some positions: `check_stock` reads, but `cash_check` does not. This module
 //! ignores any signs of a write in the same name, which its caller weighs.
@@ -6,8 +6,8 @@
 /// A word that suggests a read, by where in a name it must be.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ReadWord {
-    /// `list` reads even in the middle of `slack_list_orders`, and so does `tests` in `run_tests`. A final `list` has a
-    /// further rule, in [`read_verb_position`].
+    /// `list` reads even in the middle of `slack_list_orders`. A few nouns are treated like these verbs, so that
+    /// `run_tests` counts as a read too.
     VerbAnywhere,
     /// `view_order` reads, but in `share_view_link`, `view` is a noun.
     VerbIfFirstOrLast,

@@ -44,10 +44,12 @@ impl Access {
     /// Classifies a GraphQL or JSON-RPC payload. `None` if it is neither.
     pub(in crate::import) fn of_payload(payload: &Value) -> Option<Self> {
         if let Some(query) = payload["query"].as_str().filter(|query| query.contains('{')) {
-            let mut names = query.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
+            let has_mutation = || {
+                query.split(|letter: char| !letter.is_alphanumeric() && letter != '_').any(|word| word == "mutation")
+            };
             // `#` starts a GraphQL comment.
             let is_query = ["{", "query", "fragment", "#"].iter().any(|start| query.trim_start().starts_with(start));
-            return Some(if is_query && !names.any(|name| name == "mutation") { Self::Read } else { Self::MayWrite });
+            return Some(if is_query && !has_mutation() { Self::Read } else { Self::MayWrite });
         }
 
         // In JSON-RPC, MCP's `tools/call` has the tool's name in its parameters. Otherwise the method is the name.

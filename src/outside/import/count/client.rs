@@ -1,33 +1,44 @@
 //! Counts a task's effects if the log has only the client's side.
 //!
-//! Two successes need not be two effects, because the service may have *replayed* its first response. They prove a
-//! duplicate only if they name different objects, such as the charges `ch_1` and `ch_2`.
+//! Two successes need not be two effects, because the service may have *replayed* its first response. Two successes
+//! prove a duplicate only if they name different objects, such as the charges `ch_1` and `ch_2`.
+//!
+//! An effect that is possible, but not proven, is *uncertain*.
 
 use crate::evidence::{self, Outcome, Source};
 use crate::import::access::Access;
 use crate::import::task::{Call, Delivery, Task};
 
-/// With how many earlier objects a response is compared. This keeps the time linear.
+/// The most earlier objects that a response is compared with. Without a limit, the time would be quadratic.
 const COMPARED_OBJECTS_MAX: usize = 32;
 
 pub(super) fn count_from_client(task: &mut Task) {
     let responses: Vec<evidence::Response> = task.calls.iter().map(Call::client_view).collect();
     let effect_bounds = evidence::estimate(&responses);
+
+    // `effect_bounds.max` already leaves out the responses that the service marked as replays. But if two successes in
+    // a row both name `ch_1`, the second is a replay even without a mark.
     let successes: Vec<&evidence::Response> =
         responses.iter().filter(|response| response.outcome == Outcome::Success).collect();
-    // An *uncertain* effect is possible, but not proven. `max` counts each response that may have had one, unless it is
-    // marked as a replay. A success that names the same object as the one before it is a replay too.
-    let replays = successes.windows(2).filter(|pair| pair[0].same_object(pair[1]) == Some(true)).count();
-    task.uncertain_effects = effect_bounds.max as usize - replays;
+    let unmarked_replays = successes.windows(2).filter(|pair| pair[0].same_object(pair[1]) == Some(true)).count();
 
-    // Effects are recorded only if the responses prove a duplicate. Otherwise all of them stay uncertain.
-    if effect_bounds.min >= 2 && task.access != Access::Idempotent {
+    // At first, every possible effect is uncertain. `add_effect_per_object` subtracts the effects that it proves.
+    task.uncertain_effects = effect_bounds.max as usize - unmarked_replays;
+
+    // An idempotent request, such as a `PUT`, is safe to repeat, whatever its responses name.
+    if task.access == Access::Idempotent {
+        return;
+    }
+    let is_duplicate_proven = effect_bounds.min >= 2;
+    if is_duplicate_proven {
         add_effect_per_object(task, &responses);
     }
 }
 
-/// Gives an effect to each call whose response names a new object. Effects are stored in a `Delivery`, which is
-/// the call's arrival at the service. The log has none, so one is made up.
+/// Records a proven effect for each call whose response names a new object.
+///
+/// An effect is stored in a `Delivery`, which is the call's arrival at the service. A client's log shows no arrivals,
+/// so this function builds the delivery from the response.
 fn add_effect_per_object(task: &mut Task, responses: &[evidence::Response]) {
     let mut distinct: Vec<&evidence::Response> = Vec::new();
     for (call, response) in task.calls.iter_mut().zip(responses) {

@@ -1,5 +1,8 @@
-//! Completes the count of a task's effects from the service's side of a log. This mainly means judging each *delivery*,
-//! one arrival of a call at the service, for which the log shows no effect.
+//! Completes the count of a task's effects from the service's side of a log.
+//!
+//! A *delivery* is one arrival of a call at the service. An earlier pass has given a delivery an effect if the log
+//! shows a database write, or a successful *downstream call*, such as a shop's call to its payment service. This file
+//! mainly judges the remaining deliveries.
 //!
 //! Suppose that a delivery has status 201, and no write in the log. What that means depends on the task's [`Source`]:
 //!
@@ -48,15 +51,14 @@ pub(super) fn count_from_service(task: &mut Task, source: Source, coverage: Cove
     }
 }
 
-/// Collects the effects that the deliveries already have. A second effect under one key becomes uncertain if its only
-/// evidence is a status code, because the service may have replayed that status.
+/// Collects the effects that the earlier pass found. An effect becomes uncertain if it may really be a replay.
 fn review_existing_effects(task: &mut Task) -> KnownEffects {
     let mut known_effects = KnownEffects::default();
     for call in &mut task.calls {
         for delivery in call.deliveries.iter_mut().filter(|delivery| !delivery.effect_times.is_empty()) {
-            // A delivery has a `source` of its own. It is `Inferred` if the service called another service, and that
-            // call succeeded.
-            if delivery.source == Some(Source::Inferred) && known_effects.has_key(&call.key) {
+            // A downstream call also succeeds if it is only replayed. So if this key has already had an effect, the
+            // success does not prove a second effect.
+            if delivery.is_inferred_from_downstream_call() && known_effects.has_key(&call.key) {
                 delivery.effect_times.clear();
                 delivery.uncertain_effects += 1;
             }
@@ -73,7 +75,7 @@ fn judge_deliveries_without_effects(task: &mut Task, source: Source, known_effec
         let delivery_count = call.deliveries.len();
         let client_status = call.late_response.or(call.end).and_then(|end| end.outcome.status());
         for delivery in call.deliveries.iter_mut().filter(|delivery| !has_certain_or_uncertain_effects(delivery)) {
-            // If the service passed the call on to another, which replayed it, this delivery is a replay too.
+            // If the downstream call was replayed, this delivery is a replay too.
             delivery.is_replay |= delivery.is_replayed_downstream;
             if delivery.is_replay {
                 continue;
@@ -123,7 +125,7 @@ fn judge_success(
     let is_idempotent = access == Access::Idempotent;
     // A service can recognise a repeat by its key, or by finding the first result in its database.
     let may_be_recognised = known_effects.has_key(key) || delivery.has_reads;
-    // A message may be redelivered on purpose, so its consumer may deduplicate too.
+    // A queue may redeliver a message on purpose, so the consumer may deduplicate too.
     let is_message = delivery.consumer.is_some();
     match source {
         Source::Observed if is_idempotent || may_be_recognised => Judgement::PresumedReplay,
@@ -143,7 +145,7 @@ fn judge_failure(status: Option<u16>, delivery_count: usize, source: Source) -> 
     }
     let may_have_effect = match status {
         // A redirect may lead to the result, or to a login page. If the call has other deliveries, the client is
-        // assumed to have followed it, and those are judged instead.
+        // assumed to have followed the redirect, and the other deliveries are judged instead.
         Some(301 | 302) => delivery_count == 1,
         Some(status) => !failure::is_rejection(status),
         None => true,
@@ -157,7 +159,8 @@ fn may_have_arrived_unlogged(call: &Call, coverage: Coverage) -> bool {
         return false;
     }
     match call.client_view().outcome {
-        // A trace is sampled as a whole. So within one trace, a timed-out call without a server span was lost.
+        // The call timed out, for example. OpenTelemetry keeps or drops each of its traces as a whole. If all calls are
+        // in one such trace, every arrival was logged. Otherwise the call may have arrived unlogged.
         Outcome::Ambiguous => !coverage.has_one_trace,
         outcome => outcome.looks_successful(),
     }

@@ -11,7 +11,6 @@
 //! | Inserts three rows | Inserts one row | An uncertain effect |
 //! | Overwrites a row | Overwrites a row | An uncertain effect, or none if the request is idempotent |
 
-use crate::evidence::Source;
 use crate::import::access::Access;
 use crate::import::task::{Delivery, Task};
 use crate::import::write_kind::WriteKind;
@@ -21,8 +20,8 @@ pub(super) fn discount_writes_of_replays(task: &mut Task) {
     // Writes are ordered by how strongly they suggest an effect: `None` < overwrite < increment < insert.
     let strongest_write = task.deliveries().filter_map(|delivery| delivery.write_kind).max();
     for delivery in task.deliveries_mut() {
-        let has_weaker_write = delivery.write_kind < strongest_write;
-        if has_weaker_write || replay_mark_overrules_effects(delivery) {
+        let has_weaker_write_kind = delivery.write_kind < strongest_write;
+        if has_weaker_write_kind || replay_mark_overrules_effects(delivery) {
             delivery.effect_times.clear();
             delivery.uncertain_effects = 0;
             delivery.write_count = 0;
@@ -35,7 +34,7 @@ pub(super) fn discount_writes_of_replays(task: &mut Task) {
         if only_overwrites && task.access == Access::Idempotent { Removal::AsReplay } else { Removal::AsUncertain };
 
     let uncertain_before = task.uncertain_effects_of_deliveries();
-    remove_effects_of_smaller_writes(task, removal);
+    remove_effects_with_fewer_writes(task, removal);
     if only_overwrites {
         // An overwrite may store the same values again, so only the first counts as a change.
         remove_effects_after_first(task, removal);
@@ -54,11 +53,11 @@ fn replay_mark_overrules_effects(delivery: &Delivery) -> bool {
     if !delivery.is_replay || delivery.has_explicit_effects || delivery.consumer.is_some() {
         return false;
     }
-    delivery.write_kind.is_some() || delivery.source == Some(Source::Inferred)
+    delivery.write_kind.is_some() || delivery.is_inferred_from_downstream_call()
 }
 
 /// If an effect took three inserts in one delivery, another delivery's single insert may be only an audit entry.
-fn remove_effects_of_smaller_writes(task: &mut Task, removal: Removal) {
+fn remove_effects_with_fewer_writes(task: &mut Task, removal: Removal) {
     let with_one_effect = task.deliveries().filter(|delivery| delivery.effect_times.len() == 1);
     let Some(writes_per_effect) = with_one_effect.map(|delivery| delivery.write_count).max() else { return };
     for delivery in deliveries_with_effects(task) {

@@ -7,7 +7,7 @@
 //! | Outcome | Meaning | May the write have had an effect? |
 //! |---|---|---|
 //! | `NotSent`, `REJECTED` (status 400) | It never started, or was refused. | No |
-//! | `Failed` | It reported an error of unknown cause. | Assumed not, but a repeat is a possible duplicate |
+//! | `Failed` | It reported an error of unknown cause. | Assumed so only if the agent repeats it |
 //! | `TimedOut`, `AmbiguousError` | Its result is unknown. | Yes: the outcome is *ambiguous* |
 
 mod curl;

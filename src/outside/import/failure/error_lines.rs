@@ -46,7 +46,8 @@ pub(super) fn says_program_did_not_start(text: &str) -> bool {
     first_and_last_lines(text).any(|line| read_error(line).rule == Rule::NotStarted)
 }
 
-/// The lines in which to look for a failure. As a heuristic, the middle of a long output is skipped.
+/// The lines in which to look for a failure: the first lines, and then the last lines in reverse order. As a heuristic,
+/// the middle of a long output is skipped.
 pub(super) fn first_and_last_lines(text: &str) -> impl Iterator<Item = &str> {
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());
     let head: Vec<&str> = lines.by_ref().take(LINES_AT_EACH_END).collect();

@@ -37,6 +37,7 @@ impl Receipt {
 
         // Either the call is still running, or it returned an unfinished object, such as a pending order.
         let reading = read_result(result);
+        // `rule` is the pattern that matched the text, and `kind` is that pattern's category.
         if reading.kind == Kind::Pending || reading.rule == Rule::UnfinishedObject {
             return Self::Running;
         }

@@ -23,7 +23,7 @@ pub(super) fn how_to_settle(kind: FindingKind, task: &Task, weakest_link: Option
         // Nothing shows whether the later call is a retry.
         Some(Link::Possible) => "Pass --task-field with an attribute or argument that identifies the task.".to_owned(),
         // The calls are certainly one task, so only the number of effects is in doubt. With an `effect_source`, the log
-        // has some evidence of effects, and `--effect` says which spans count.
+        // has evidence of effects, but too little for an exact count. `--effect` lets the user say which spans count.
         _ if task.effect_source.is_some() => "Pass --effect to name the span that shows the write.".to_owned(),
         _ if task.is_tool => format!("{check}. If the call is safe to repeat, pass --read-tool."),
         _ => format!("{check}, or import its spans too."),

@@ -70,7 +70,8 @@ fn rejoin(head: Vec<u8>, rest: impl Read) -> impl Read {
     Cursor::new(head).chain(rest)
 }
 
-/// Refuses text that does not start like JSON, unless the JSON lines of a log follow a banner or a damaged first line.
+/// Refuses text that does not start like JSON. A banner or a damaged first line is allowed, if the text mentions tool
+/// calls and a later line starts like JSON.
 fn require_json(mut head: Vec<u8>, mut rest: Reader<'_>) -> Result<Reader<'_>, DecodeError> {
     if let Some(format) = unsupported::by_first_bytes(&head) {
         // The text does not start like JSON.

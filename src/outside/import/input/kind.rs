@@ -4,12 +4,12 @@
 //! A *container* only holds records, as `{"spans": [...]}` does.
 
 use crate::evidence::words;
-use crate::import::transcript::unread::{CALL_LIST_KEYS, is_call};
+use crate::import::transcript::unread::{CALL_LIST_KEYS, has_tool_and_argument_keys};
 
-/// The members that hold OTLP resources and scopes.
+/// The JSON keys that hold OTLP resources and scopes.
 const GROUP_KEYS: &str = "resourceSpans resource_spans batches scopeSpans scope_spans instrumentationLibrarySpans \
     instrumentation_library_spans";
-/// The members under which other formats keep their records. Spaces separate the names.
+/// The JSON keys under which other formats keep their records. Spaces separate the names.
 const CONTAINER_KEYS: &str = "data result results log trace traces observations runs post patch messages traj \
     trajectory trajectories simulations input output items history contents conversation conversations request body";
 
@@ -28,7 +28,7 @@ pub(in crate::import) enum RecordKind {
     TracedStep,
 }
 
-/// What a member or element is expected to hold.
+/// What a member of a JSON object, or an element of an array, is expected to hold.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Expected {
     /// A top-level value, which should be a record or hold records.
@@ -64,6 +64,7 @@ pub(super) fn record_kind(keys: &[String], expected: Expected) -> Option<RecordK
     let has_any = |wanted: &[&str]| wanted.iter().any(|wanted| has(wanted));
 
     // A top-level `event` that lacks its other fields is still an event, so that its error is reported.
+    // But a `type` or a `role` suggests a line of a transcript.
     let is_untyped_document = expected == Expected::Document && !has_any(&["type", "role"]);
     if has("event") && (has_any(&["at", "call"]) || is_untyped_document) {
         return Some(RecordKind::Event);
@@ -101,7 +102,7 @@ pub(super) fn record_kind(keys: &[String], expected: Expected) -> Option<RecordK
     }
 
     let resembles_message = has_any(&["role", "type", "jsonrpc"])
-        || is_call(keys.iter())
+        || has_tool_and_argument_keys(keys.iter())
         || (has("name") && has("arguments"))
         || (has("message") && has_any(&["uuid", "sessionId"]))
         || words::list_contains_any(CALL_LIST_KEYS, keys);

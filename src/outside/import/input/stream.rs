@@ -165,9 +165,11 @@ impl<R: Read> JsonStream<R> {
 
     /// The keys of the next object. Nothing is consumed.
     ///
-    /// This looks 1 MiB ahead, and then further until the object fits. But a member that the caller will step through
-    /// (`is_streamed`) may be most of the file. So if the text ahead ends inside one, the keys so far are returned. For
-    /// the same reason, it always stops at OTLP's `resourceSpans`.
+    /// This looks 1 MiB ahead, and then further until the object fits. But a member such as `"spans": [...]` may be
+    /// most of the file. `is_streamed` names the members that the caller will step through. If the text ahead ends
+    /// inside such a member, the keys so far are returned.
+    ///
+    /// The search always stops at `resourceSpans`, which holds all spans in OTLP, OpenTelemetry's format.
     pub(super) fn peek_keys(&mut self, is_streamed: impl Fn(&str) -> bool) -> Result<Vec<String>, StreamError> {
         let mut window_bytes = LOOKAHEAD_BYTES;
         loop {
@@ -177,7 +179,8 @@ impl<R: Read> JsonStream<R> {
             // An error is reported when the object is read.
             let result = serde_json::Deserializer::from_slice(ahead).deserialize_map(KeyCollector(&mut keys));
             let exceeds_window = ahead.len() == window_bytes && result.is_err_and(|error| error.is_eof());
-            if !exceeds_window || window_bytes >= VALUE_BYTES_MAX || keys.last().is_some_and(|key| is_streamed(key)) {
+            let ends_in_streamed_member = || keys.last().is_some_and(|key| is_streamed(key));
+            if !exceeds_window || window_bytes >= VALUE_BYTES_MAX || ends_in_streamed_member() {
                 return Ok(keys);
             }
             window_bytes *= 4;
@@ -189,7 +192,7 @@ impl<R: Read> JsonStream<R> {
     }
 
     /// Like [`Self::value`], but faster for an OTLP span, whose attributes [`FlatSpan`] reads without building their
-    /// wrapper objects. It knows only the usual spelling, so any other falls back to `value`.
+    /// wrapper objects. It knows only the usual JSON layout, so any other layout falls back to `value`.
     pub(super) fn span(&mut self) -> Result<Value, StreamError> {
         match self.peek_value() {
             Ok((FlatSpan(members), length)) => {

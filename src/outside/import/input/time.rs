@@ -39,7 +39,7 @@ fn parse_leniently(text: &str) -> Option<DateTime<Utc>> {
 /// seconds, and 1709209805251 counts milliseconds.
 pub(in crate::import) fn any_timestamp(value: &Value) -> Option<u64> {
     let Some(number) = UnitlessTime::parse(value) else { return timestamp(value.as_str()?) };
-    let unit_ns = if number.whole < SECONDS_LIMIT { SECOND_NS } else { number.guess_unit_ns() };
+    let unit_ns = if number.whole < SECONDS_LIMIT { SECOND_NS } else { number.guess_subsecond_unit_ns() };
     number.to_ns(unit_ns)
 }
 
@@ -66,7 +66,7 @@ impl UnitlessTime {
     ///
     /// The unit is milliseconds, unless the number is too large for that. It is then microseconds if that gives a date
     /// in this century, and otherwise nanoseconds.
-    pub(in crate::import) fn guess_unit_ns(self) -> u64 {
+    pub(in crate::import) fn guess_subsecond_unit_ns(self) -> u64 {
         if self.whole <= LATEST_NS / MILLISECOND_NS {
             MILLISECOND_NS
         } else if self.is_date_in(MICROSECOND_NS) {
@@ -92,7 +92,8 @@ impl UnitlessTime {
         // A float holds a date only to about a microsecond. Its further digits would turn a gap of 30 s between two
         // dates into 29.9999998 s.
         let precision_ns = if self.is_date_in(unit_ns) { MICROSECOND_NS } else { 1 };
-        let fraction_ns = (self.fraction * unit_ns as f64 / precision_ns as f64).round() as u64 * precision_ns;
+        let unrounded_ns = self.fraction * unit_ns as f64;
+        let fraction_ns = (unrounded_ns / precision_ns as f64).round() as u64 * precision_ns;
         self.whole.checked_mul(unit_ns)?.checked_add(fraction_ns).filter(|ns| *ns <= LATEST_NS)
     }
 }

@@ -62,7 +62,8 @@ pub(in crate::import) trait Sink {
     /// Takes a skipped member of a container, as `{key: value}`, if its text suggests that it has a tool call.
     fn skipped_member(&mut self, member: &Value);
 
-    /// The number of spans so far.
+    /// How many of the records so far are spans that the sink has kept. A container may name the service after its
+    /// spans, so the walker uses this count to tell the sink which spans were inside.
     fn kept_span_count(&self) -> usize;
 
     /// Takes the metadata of a container that has ended, such as the service name for the spans from `first_span` on.
@@ -73,7 +74,7 @@ pub(in crate::import) trait Sink {
     fn skip_damaged(&mut self, lines: Range<usize>, first_span: usize);
 
     /// Notes that the file is meant to be a log, even if no record follows.
-    fn note_log_structure(&mut self);
+    fn mark_file_as_log(&mut self);
 }
 
 /// What a walk found besides records.
@@ -144,7 +145,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
             ));
         }
         if expected.implies_log() {
-            self.sink.note_log_structure();
+            self.sink.mark_file_as_log();
         }
 
         self.depth += 1;
@@ -190,10 +191,10 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
     }
 
     fn read_record_or_container(&mut self, expected: Expected, parent: Parent) -> Result<(), StreamError> {
-        // Peek at the object's keys to see whether it is a record. A member that holds records may be most of the file,
-        // so peeking may stop there.
-        let may_stop_at = |key: &str| Expected::under(key).is_some();
-        let keys = self.stream.peek_keys(may_stop_at)?;
+        // Peek at the object's keys to see whether it is a record. Peeking stops early at a member that holds records,
+        // if that member is too long to look past.
+        let holds_records = |key: &str| Expected::under(key).is_some();
+        let keys = self.stream.peek_keys(holds_records)?;
         if let Some(kind) = record_kind(&keys, expected) {
             return self.read_record(kind);
         }
@@ -219,7 +220,8 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
 
         // `{"messages": []}` and `{"spans": [], "total": 0}` have no records, but their formats are known.
         let has_only_known_keys = keys.iter().all(|key| Expected::under(key).is_some());
-        if has_only_known_keys || keys.iter().filter_map(|key| Expected::under(key)).any(Expected::implies_log) {
+        let has_log_key = || keys.iter().filter_map(|key| Expected::under(key)).any(Expected::implies_log);
+        if has_only_known_keys || has_log_key() {
             return;
         }
 

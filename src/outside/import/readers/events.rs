@@ -180,7 +180,7 @@ impl EventLog {
     }
 
     /// The line numbers of results whose call is missing from the log, such as a `timed-out` without a `sent`.
-    pub(in crate::import) fn lines_of_results_without_call(&self, options: &TrackedOptions) -> Vec<usize> {
+    pub(in crate::import) fn orphan_result_lines(&self, options: &TrackedOptions) -> Vec<usize> {
         // `--trace` selects one task by its name, and a missing call belongs to no named task.
         if options.given.selection.trace.is_some() {
             return Vec::new();

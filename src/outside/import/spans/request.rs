@@ -204,7 +204,7 @@ impl CallDetails {
 
         Self {
             is_command: tool.is_command(),
-            operation: tool.operation,
+            operation: tool.tool_name,
             tool_kind: if record.attribute(&["mcp.method.name"]).is_some() { ToolKind::Mcp } else { tool.kind },
             access: tool.access,
             payload: tool.payload,

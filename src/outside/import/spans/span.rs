@@ -215,7 +215,7 @@ fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interne
     }
 
     // Rule 3, unless rule 2 applies.
-    let is_matched = options.note_matching_patterns(matches);
+    let is_matched = options.any_match_pattern(matches);
     if !is_matched && let Some(system) = system {
         return statement(record, options)
             .map_or(Activity::Other, |statement| Activity::Database { system, statement });

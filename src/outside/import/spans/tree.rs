@@ -68,7 +68,7 @@ impl SpanTree {
     }
 }
 
-/// A Zipkin span without a timestamp starts with its parent, or else with its trace.
+/// A Zipkin span without a timestamp takes the start time of its parent, or else of its trace.
 fn place_untimed(spans: &mut [Span]) {
     // A missing timestamp was read as 0.
     let is_untimed = |span: &Span| span.start == 0 && span.format == Format::Zipkin;

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use serde_json::{Map, Value};
 
 use crate::evidence::arguments::Arguments;
-use crate::evidence::history::{Link, LoggedCall, Origin};
+use crate::evidence::history::{Link, LoggedCall, Membership, Origin};
 use crate::evidence::payload::Fingerprints;
 use crate::evidence::secrets::is_redacted;
 use crate::evidence::{self, Fingerprint, Source};
@@ -73,7 +73,8 @@ pub(in crate::import) enum Outcome {
     Failed,
     /// An error without a status that may have followed an effect.
     AmbiguousError,
-    /// A result that reports neither an error nor finished work, and that the agent took for a failure.
+    /// A result that reports neither an error nor finished work, and that the agent took for a failure. For example,
+    /// `create_ticket` returns `{}`, and the agent calls it again.
     Unconfirmed,
 }
 
@@ -183,7 +184,21 @@ pub(in crate::import) struct Delivery {
     pub is_direct: bool,
 }
 
+impl Delivery {
+    /// Whether the only evidence of its effect is that the service called another service, and that call succeeded.
+    pub(in crate::import) fn is_inferred_from_downstream_call(&self) -> bool {
+        self.source == Some(Source::Inferred)
+    }
+}
+
 impl Call {
+    /// Stores how the call relates to the other calls of its task.
+    pub(super) const fn set_membership(&mut self, membership: &Membership) {
+        self.link = membership.link;
+        self.part = membership.part;
+        self.may_have_unfound_retry = membership.may_have_unfound_retry;
+    }
+
     pub(in crate::import) fn effects(&self) -> usize {
         self.deliveries.iter().map(|delivery| delivery.effect_times.len()).sum()
     }

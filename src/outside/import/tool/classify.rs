@@ -41,7 +41,8 @@ pub(super) fn classify_tool(tool: &str, input: &Map<String, Value>) -> (Access, 
         ToolKind::Mcp
     };
 
-    // `task_create` is not Claude Code's `TaskCreate`, although their joined names are equal.
+    // Claude Code's `TaskCreate` is local. `task_create` has the same joined name, but is a different tool, which may
+    // write to a service.
     let has_local_name = words::list_contains(LOCAL_TOOLS, &joined_name) && !base_name.starts_with("task_");
     let is_local = if is_built_in {
         has_local_name || edits_file(&name_words, input)
@@ -95,7 +96,7 @@ fn http_request_access(name_words: &[String], input: &Map<String, Value>) -> Opt
 /// `None` unless the arguments have a GraphQL query or an SQL statement.
 fn classify_query(tool: &str, name_words: &[String], input: &Map<String, Value>) -> Option<(Access, ToolKind)> {
     let query = first_text(input, &["sql", "query", "statement", "stmt", "q", "text"])?;
-    if words::list_contains_any("graphql", name_words) || query.trim_start().starts_with("mutation") {
+    if name_words.iter().any(|word| word == "graphql") || query.trim_start().starts_with("mutation") {
         return Some((Access::of_payload(&Value::Object(input.clone()))?, ToolKind::Other));
     }
 

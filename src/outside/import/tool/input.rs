@@ -31,6 +31,7 @@ pub(in crate::import) fn named_arguments(input: Value) -> Map<String, Value> {
     // Tracers may wrap the real arguments: a Python decorator as `{"args": [], "kwargs": {...}}`, and LangChain as
     // `{"input_str": "...", "inputs": {...}}`, beside fields that change with each run.
     let wrapper = if fields.contains_key("input_str") { "inputs" } else { "kwargs" };
+    // If there are positional arguments, the wrapper stays, because unwrapping would lose them.
     let has_positional = fields.get("args").and_then(Value::as_array).is_some_and(|args| !args.is_empty());
     match fields.get_mut(wrapper) {
         Some(Value::Object(named)) if !has_positional => std::mem::take(named),

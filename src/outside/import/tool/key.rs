@@ -1,8 +1,7 @@
 //! Separates a call's idempotency key from its other arguments, so that a retry with a new key is still recognised.
 //!
 //! For example, `{"amount": 5, "idempotency_key": "k1"}` has the key `k1` and the arguments `{"amount": 5}`. A key with
-//! a usual name is found automatically. The user can give another name with `--key-attribute`, which is stored in
-//! `options.given.selection.key`.
+//! a usual name is found automatically. The user can give another name with `--key-attribute`.
 //!
 //! The import warns about options that match nothing, so an option that finds its field is added to `options.matched`.
 
@@ -11,7 +10,8 @@ use std::sync::Arc;
 use serde_json::{Map, Value};
 
 use crate::evidence::arguments::Arguments;
-use crate::evidence::{Fingerprint, fields, payload, spelling};
+use crate::evidence::fields::is_key;
+use crate::evidence::{Fingerprint, payload, spelling};
 use crate::import::options::TrackedOptions;
 use crate::import::shell;
 use crate::import::task::Key;
@@ -33,7 +33,7 @@ impl Payload {
         }
 
         let value = Value::Object(fields);
-        let key = match &options.given.selection.key {
+        let key = match options.key_field_name() {
             Some(name) => payload::find_field(&value, name),
             None => payload::find_key(&value),
         };
@@ -46,10 +46,10 @@ impl Payload {
         }
 
         let Value::Object(mut members) = value else { unreachable!("it was made from an object") };
-        if let Some(name) = &options.given.selection.key {
+        if let Some(name) = options.key_field_name() {
             remove_field(&mut members, name);
         }
-        members.retain(|name, _| !fields::is_key(name));
+        members.retain(|name, _| !is_key(name));
         Self {
             key: key.map_or(Key::Absent, |key| Key::new(&key)),
             arguments: (!members.is_empty()).then(|| Arc::new(Arguments::from_payload_of_tool(operation, members))),
@@ -71,9 +71,9 @@ impl Payload {
 /// | `ref` | `r7`, and `ref` is removed from `identity` |
 /// | A name that the command lacks | `None` |
 pub(super) fn take_key(write: &mut shell::Write, options: &TrackedOptions) -> Option<String> {
-    let Some(name) = &options.given.selection.key else { return write.key.take() };
-    let names_usual_key = write.key_name.as_ref().is_some_and(|usual| usual.eq_ignore_ascii_case(name));
-    let key = if names_usual_key {
+    let Some(name) = options.key_field_name() else { return write.key.take() };
+    let option_matches_parsed_key = write.key_name.as_ref().is_some_and(|usual| usual.eq_ignore_ascii_case(name));
+    let key = if option_matches_parsed_key {
         write.key.take()?
     } else {
         payload::find_field(&write.identity, name).or_else(|| key_in_credential_header(write, name))?

@@ -36,13 +36,13 @@ pub(super) fn source(tool: &str, input: &Map<String, Value>) -> Option<Source> {
         return None;
     }
 
-    let is_shell = words::list_contains_any(SHELL_WORDS, &name_words);
+    let is_shell_tool = words::list_contains_any(SHELL_WORDS, &name_words);
     let is_interpreter = words::list_contains_any(INTERPRETER_WORDS, &name_words);
     // `process_transaction` and `execute_trade` are not runners, even if they have a `command` or a `code`.
     let has_unrelated_word = name_words[runner_word_index..]
         .iter()
         .any(|word| !words::list_contains(RUNNER_WORDS, word) && !words::list_contains(RUNNER_SUFFIX_WORDS, word));
-    if has_unrelated_word && !is_shell && !is_interpreter {
+    if has_unrelated_word && !is_shell_tool && !is_interpreter {
         return None;
     }
 
@@ -54,9 +54,9 @@ pub(super) fn source(tool: &str, input: &Map<String, Value>) -> Option<Source> {
         // In Codex's code mode, `exec` takes JavaScript that calls `tools.NAME(...)`.
         ("input", Value::String(code)) if code.contains("tools.") || is_interpreter => Some(Source::Code(code.clone())),
         // For a tool that is not certainly a shell, `input` may be any data.
-        ("input", _) if !is_shell => None,
+        ("input", _) if !is_shell_tool => None,
         // A command in capitals, such as `SET a 1`, is for Redis, a game or a device.
-        (_, Value::String(line)) if !is_shell && line.split(' ').next().is_some_and(is_upper_case) => None,
+        (_, Value::String(line)) if !is_shell_tool && line.split(' ').next().is_some_and(is_upper_case) => None,
         ("commands", Value::Array(lines)) => {
             Some(Source::Shell(lines.iter().filter_map(Value::as_str).collect::<Vec<_>>().join("\n")))
         }
@@ -74,7 +74,7 @@ fn source_in_code_field(name_words: &[String], input: &Map<String, Value>) -> Op
         return None;
     }
 
-    let is_shell = if let Some(language) = first_text(input, &["language", "lang"]) {
+    let is_shell_code = if let Some(language) = first_text(input, &["language", "lang"]) {
         // Shells have too many names to list, such as `gitbash` and `pwsh7`. C#, F# and Java's `jshell` are not shells.
         let language = language.to_lowercase();
         language.contains("sh") && !language.contains("sharp") && language != "jshell"
@@ -83,13 +83,14 @@ fn source_in_code_field(name_words: &[String], input: &Map<String, Value>) -> Op
         let names_shell = words::list_contains_any(SHELL_WORDS, name_words) && !name_has("exec");
         names_shell || (name_has("script") && starts_like_command(code))
     };
-    Some(if is_shell { Source::Shell(code.to_owned()) } else { Source::Code(code.to_owned()) })
+    Some(if is_shell_code { Source::Shell(code.to_owned()) } else { Source::Code(code.to_owned()) })
 }
 
-/// Whether a script starts with a shebang for a shell, or with a program and an option.
+/// Whether a script starts with a shell, such as `#!/bin/sh` or `bash`, or with a program and an option.
 fn starts_like_command(script: &str) -> bool {
     let mut words = script.split_whitespace();
     let first = words.next().unwrap_or_default();
     let is_call_or_assignment = first.contains(['(', '=']);
-    first.ends_with("sh") || (!is_call_or_assignment && words.take(3).any(|word| word.starts_with('-')))
+    let starts_with_shell = first.ends_with("sh");
+    starts_with_shell || (!is_call_or_assignment && words.take(3).any(|word| word.starts_with('-')))
 }

@@ -41,7 +41,8 @@ pub(in crate::import) struct Unwrapped {
 }
 
 pub(in crate::import) fn unwrapped_result(output: &Value) -> Unwrapped {
-    let ToolResult { text, is_error, is_too_deep, .. } = ToolResult::from_output(&Value::Null, output);
+    let no_call_id = Value::Null;
+    let ToolResult { text, is_error, is_too_deep, .. } = ToolResult::from_output(&no_call_id, output);
     Unwrapped { text: if is_error { format!("Error: {text}") } else { text }, is_too_deep }
 }
 

@@ -1,7 +1,7 @@
 //! One agent's tool calls, paired with their results.
 //!
-//! Each call waits under its id, until a result with that id ends it. Writes are kept in full. Of reads and local
-//! edits, only enough is kept to say what the agent did between two writes.
+//! Each call waits under its id, until a result with that id ends it. Writes are kept in full. For reads and local
+//! edits, the import keeps only enough to say what the agent did between two writes.
 //!
 //! Many logs have no timestamps, so each entry gets a *step*: an increasing number that serves as its time. A *turn*
 //! starts whenever the user speaks.
@@ -58,7 +58,7 @@ const STEPS_PER_ENTRY: u64 = 10;
 #[derive(Debug, Default)]
 pub(super) struct Conversation {
     /// The session id, or else the path of the messages in the file.
-    pub id: Arc<str>,
+    pub session_name: Arc<str>,
     /// The id of the JSON object or array that holds the messages.
     pub container: usize,
     pub has_session_id: bool,
@@ -68,28 +68,30 @@ pub(super) struct Conversation {
     turn: usize,
 
     // What the agent did and said.
-    /// One item for each tool call: a hash by which to recognise the call in a copy of the session. `None` if a
-    /// different call could look the same.
+    /// A resumed session may copy earlier tool calls. This list has a hash for each tool call, by which its copies are
+    /// recognised. An item is `None` if the log has too little to tell a copy from a new call.
     pub call_identities: Vec<Option<Fingerprint>>,
     writes: Vec<Write>,
     reads: Vec<Read>,
     /// The agent's last message in each turn, if no write followed it.
     last_messages: HashMap<usize, Box<str>>,
 
-    // For skipping a call that is logged twice. Codex logs the model's request for a call, and an *event* for its run.
+    // For skipping a call that is logged twice. For example, the Codex agent logs the model's request for a call, and
+    // also an *event* when it runs the tool.
     seen_identities: HashSet<Fingerprint>,
     events: Events,
 
     // For pairing results with calls.
-    /// The calls of each id that wait for a result. Ids may be reused, and the latest call gets the result. An id stays
-    /// in the map after its calls have ended.
-    waiting_calls: HashMap<String, Vec<WaitingCall>>,
+    /// Every call id so far, with the calls that still wait for a result under that id. The list is empty once they
+    /// have all ended. If several calls wait under one id, the latest call gets the next result.
+    calls_by_id: HashMap<String, Vec<WaitingCall>>,
     latest_call_id: String,
     /// The tools that were called. Some formats use a tool's name in place of an id.
     tool_names: HashSet<Fingerprint>,
-    /// The range in `writes` of each command that was left running, by the handle with which the agent can poll it.
+    /// The commands that were left running in the background. Maps a command's handle, such as `bash_1`, to its range
+    /// in `writes`.
     running_commands: HashMap<String, Range<usize>>,
-    /// The `tool_call_index` of the latest write with each `Write::operation`.
+    /// For each tool's name, the latest call in which that tool wrote, as an index into `call_identities`.
     latest_call_by_tool: HashMap<Arc<str>, usize>,
 
     // For deciding whether anything changed between a write and its repeat.
@@ -110,29 +112,34 @@ pub(super) struct Conversation {
 }
 
 /// A tool call that may write, or one of the writes in a command.
+///
+/// In Codex, a *script* such as `exec "tools.pay(...)"` can call other tools. One payment can then give two writes. The
+/// *guessed* write comes from the script's source code. The *real call* of `pay` comes from Codex's event.
 #[derive(Debug)]
 struct Write {
     /// Its times are steps.
     call: Call,
     /// An index into `call_identities`. The writes of one command share it.
     tool_call_index: usize,
-    /// What was called, such as the tool `create_issue`. Several tasks may share it.
-    operation: Arc<str>,
+    /// Such as `create_issue`. For a command, the name includes the program, as in `Bash: curl`.
+    tool_name: Arc<str>,
     access: Access,
     tool_kind: ToolKind,
     /// `None` unless the write is part of a command.
     place_in_command: Option<command::PlaceInCommand>,
-    /// How far its result confirms the work. Only a success sets this.
-    receipt: Receipt,
-    /// Codex only: the `tool_call_index` of the script that made this call, such as `exec "tools.pay(...)"`.
+    /// How clearly a successful result confirms the work. `{"id": 7}` confirms it, and `{"status": "pending"}` does
+    /// not. `None` until the write succeeds.
+    receipt: Option<Receipt>,
+    /// The `tool_call_index` of the script that made this call, if a script did.
     parent_script: Option<usize>,
-    /// Whether this write was guessed from the source of such a script, whose real calls are in the log too.
-    is_from_script_with_logged_calls: bool,
-    /// The value of `--task-field`.
+    /// Whether this is a guessed write, and the log also has real calls of its script.
+    is_guess_beside_real_calls: bool,
+    /// A hash of the argument that identifies the task, such as an order id. The user names it with `--task-field`.
     task_name: Option<Fingerprint>,
     format: Format,
     turn: usize,
-    /// How many earlier writes of other operations have undone something.
+    /// How often other tools had undone something before this write. In "charge, refund, charge", the charges have the
+    /// counts 0 and 1, so the second charge is not taken for a duplicate.
     earlier_undo_count: usize,
     start_timestamp: Option<u64>,
     end_timestamp: Option<u64>,
@@ -148,7 +155,8 @@ impl Write {
 struct Read {
     /// Its time is a step.
     lookup: Lookup,
-    /// A hash of the command, if the read is an unrecognised command that `--read-tool` does not name.
+    /// A hash of the command, if the read is an unrecognised command. `None` also if the user has declared with
+    /// `--read-tool` that the command only reads.
     unrecognised_command: Option<Fingerprint>,
     /// A hash of the tool's prefix, such as `mcp__shop` in `mcp__shop__search`.
     server: Fingerprint,
@@ -162,18 +170,21 @@ enum WaitingCall {
     /// A call that asks for the result of a running command, which has these writes.
     Poll(Range<usize>),
     Read(usize),
-    /// An edit, or a write that `--match` excludes.
+    /// A local edit, or a write that the user's `--match` filter excludes from the check.
     Change,
     /// A call with which the agent only keeps notes, such as `TodoWrite`.
     Note,
 }
 
 impl Conversation {
-    pub(super) fn new(id: &str, container: usize) -> Self {
+    pub(super) fn new(session_name: &str, container: usize) -> Self {
         Self {
-            id: id.into(),
+            session_name: session_name.into(),
             container,
-            memory: MemoryUsage { weight: CONVERSATION_WEIGHT, text_bytes: memory::bytes_for_long_names([id]) },
+            memory: MemoryUsage {
+                weight: CONVERSATION_WEIGHT,
+                text_bytes: memory::bytes_for_long_names([session_name]),
+            },
             ..Self::default()
         }
     }
@@ -198,10 +209,10 @@ impl Conversation {
     }
 
     pub(super) fn call_ids(&self) -> impl Iterator<Item = &str> {
-        self.waiting_calls.keys().map(String::as_str)
+        self.calls_by_id.keys().map(String::as_str)
     }
 
     pub(super) fn has_call(&self, id: &str) -> bool {
-        self.waiting_calls.contains_key(id)
+        self.calls_by_id.contains_key(id)
     }
 }

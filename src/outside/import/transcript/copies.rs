@@ -13,7 +13,7 @@ pub(super) struct ConversationId {
 }
 
 /// For each call, its *owner*: the longest conversation that has it. Only the owner counts and judges the call.
-/// The key is the call's *identity*: a hash that is equal in all its copies.
+/// The map's key is the call's *identity*: a hash that is equal in all its copies.
 #[derive(Debug, Default)]
 pub(in crate::import) struct Owners(HashMap<Fingerprint, Owner>);
 
@@ -28,8 +28,9 @@ impl Owners {
     pub(in crate::import) fn new<'a>(files: impl Iterator<Item = &'a Transcripts>) -> Self {
         let mut owners = HashMap::new();
         for (file, transcripts) in files.enumerate() {
-            // If an ignored conversation owned a call, nothing would judge that call.
-            for (position, conversation) in transcripts.judged_conversations().enumerate() {
+            // The import ignores messages that only repeat the steps of a Langfuse or LangSmith export. If those
+            // messages owned a call, nothing would judge that call.
+            for (position, conversation) in transcripts.conversations_to_check().enumerate() {
                 let candidate =
                     Owner { id: ConversationId { file, position }, call_count: conversation.call_identities.len() };
                 for identity in conversation.call_identities.iter().flatten() {

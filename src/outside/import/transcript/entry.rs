@@ -69,7 +69,10 @@ impl ToolCall {
         // A random id is unique by itself. A counter such as `call_1` also needs the id of its line. So does any id in
         // a log without a session, because logs of agent benchmarks reuse even long ids.
         let is_id_unique = self.id.len() >= RANDOM_ID_BYTES_MIN && stamp.has_session_id;
-        let line_id = if is_id_unique { None } else { Some(stamp.line_id?) };
+        if !is_id_unique && stamp.line_id.is_none() {
+            return None;
+        }
+        let line_id = if is_id_unique { None } else { stamp.line_id };
         Some(Fingerprint::of((line_id, &self.id, &self.name, &self.input)))
     }
 }

@@ -1,5 +1,8 @@
 //! Counts the tool calls in a file's transcripts that the import could not check, so that it can tell the user.
 //!
+//! Platforms such as Langfuse export each action of an agent as a *traced step*. One export may hold both traced steps
+//! and chat messages for the same tool calls. The import then checks the steps, and treats the messages as a copy.
+//!
 //! | Gap | Example |
 //! |---|---|
 //! | An *untraced* call | In a Langfuse export, the model asks for `pay`, but no traced step ran that tool. |
@@ -15,7 +18,7 @@ impl Transcripts {
     /// How many calls are untraced, nameless or unread.
     pub(in crate::import) fn calls_in_unknown_shape(&self) -> usize {
         let untraced_calls = self.traced_steps.untraced_calls();
-        // If tools were traced, the messages only repeat the traced steps.
+        // Nameless and unread calls come from chat messages. They do not matter if the messages are only a copy.
         if self.traced_steps.has_tools() {
             return untraced_calls;
         }
@@ -24,23 +27,19 @@ impl Transcripts {
         untraced_calls.max(nameless_calls).max(self.unread.count())
     }
 
-    /// How many orphans are in conversations without a session id, which no other file can continue. A file that has
-    /// such orphans, and no readable call, is refused.
-    pub(in crate::import) fn calls_with_only_results(&self) -> usize {
+    /// How many orphans are in *standalone* conversations. A standalone conversation has no session id, so no other
+    /// file can continue it.
+    pub(in crate::import) fn standalone_orphan_count(&self) -> usize {
         let standalone = self.conversations.iter().filter(|conversation| !conversation.has_session_id);
-        standalone.map(|conversation| conversation.unexplained_orphans().count()).sum()
+        standalone.map(|conversation| conversation.orphans_to_report().count()).sum()
     }
 
     /// The line of each orphan whose call is in none of the logs. This is for a warning, once all files have been read.
-    pub(in crate::import) fn lines_of_results_without_call(
-        &self,
-        calls: &CallIndex,
-        options: &TrackedOptions,
-    ) -> Vec<usize> {
-        let mut lines = self.traced_steps.lines_of_results_without_call(options);
-        for conversation in self.judged_conversations() {
-            if options.selects_trace(&conversation.id) {
-                let orphans = conversation.unexplained_orphans();
+    pub(in crate::import) fn orphan_result_lines(&self, calls: &CallIndex, options: &TrackedOptions) -> Vec<usize> {
+        let mut lines = self.traced_steps.orphan_result_lines(options);
+        for conversation in self.conversations_to_check() {
+            if options.selects_trace(&conversation.session_name) {
+                let orphans = conversation.orphans_to_report();
                 lines.extend(
                     orphans.filter(|orphan| !calls.has_call_elsewhere(conversation, orphan)).map(|orphan| orphan.line),
                 );
@@ -49,10 +48,11 @@ impl Transcripts {
         lines
     }
 
-    /// How many commands were rerun. Traced steps are not searched for reruns, so even the messages that only repeat
-    /// those steps count here.
+    /// How many commands were rerun. This count comes only from chat messages, so it includes the messages that are a
+    /// copy of traced steps.
     pub(in crate::import) fn rerun_commands(&self, options: &TrackedOptions) -> usize {
-        let selected = self.conversations.iter().filter(|conversation| options.selects_trace(&conversation.id));
+        let selected =
+            self.conversations.iter().filter(|conversation| options.selects_trace(&conversation.session_name));
         selected.map(|conversation| conversation.rerun_commands).sum()
     }
 }

@@ -28,7 +28,7 @@ enum Speaker {
 }
 
 /// Claude Code may log a subagent's lines inside `progress` lines. Returns the inner line, or else the record itself.
-pub(super) fn unwrap_progress(mut record: Value) -> Value {
+pub(super) fn unwrap_subagent_line(mut record: Value) -> Value {
     if record["type"] != "progress" || !record["data"]["message"]["message"].is_object() {
         return record;
     }

@@ -1,8 +1,10 @@
 //! Finds the call of an *orphan*: a tool result with no call before it in its conversation.
 //!
-//! If the call is in none of the logs, the import warns, because the agent may have repeated it unseen. But if a
-//! session is resumed, one file may end with the call and the next start with its result. [`CallIndex`] finds such a
-//! call in another conversation. All conversations of one session have its id as their `id`.
+//! A *conversation* is one agent's messages in one file. A *session* can have several conversations, for example if it
+//! is resumed in a new file. One file may then end with a call, and the next file start with the result.
+//!
+//! [`CallIndex`] looks for the call in the other conversations. If the call is not found, the import warns, because it
+//! cannot check whether the agent repeated that call.
 
 use std::collections::HashMap;
 
@@ -14,8 +16,7 @@ use crate::evidence::Fingerprint;
 
 #[derive(Debug)]
 pub(super) struct Orphan {
-    /// The id of its call.
-    pub id: String,
+    pub call_id: String,
     pub line: usize,
     /// Whether it leaves the outcome of its call open, as a timeout does.
     pub is_ambiguous: bool,
@@ -31,7 +32,9 @@ pub(super) fn is_summary(record: &Value) -> bool {
         || TYPES.iter().any(|name| record["type"] == *name)
 }
 
-/// For the id of each orphan, how many conversations have a call with that id.
+/// For each call that an orphan refers to, how many conversations have that call.
+///
+/// The map is indexed by a *scoped id*: a hash of the call id and of the session in which to look for it.
 #[derive(Debug, Default)]
 pub(in crate::import) struct CallIndex(HashMap<Fingerprint, usize>);
 
@@ -42,18 +45,19 @@ impl CallIndex {
         // Only the ids of orphans get an entry, so other ids take no memory.
         let mut counts = HashMap::new();
         for conversation in conversations.clone() {
-            let keys = conversation.orphans.iter().filter_map(|orphan| lookup_key(conversation, orphan));
-            counts.extend(keys.map(|key| (key, 0)));
+            let scoped_ids = conversation.orphans.iter().filter_map(|orphan| scoped_call_id(conversation, orphan));
+            counts.extend(scoped_ids.map(|scoped_id| (scoped_id, 0)));
         }
         if counts.is_empty() {
             return Self(counts);
         }
 
         for conversation in conversations {
-            let keys =
-                conversation.call_ids().flat_map(|id| [key_in_any_session(id), key_in_session(id, &conversation.id)]);
-            for key in keys {
-                counts.entry(key).and_modify(|count| *count += 1);
+            let scoped_ids = conversation
+                .call_ids()
+                .flat_map(|id| [id_in_any_session(id), id_in_session(id, &conversation.session_name)]);
+            for scoped_id in scoped_ids {
+                counts.entry(scoped_id).and_modify(|count| *count += 1);
             }
         }
         Self(counts)
@@ -61,32 +65,36 @@ impl CallIndex {
 
     /// Whether a conversation other than the orphan's own has its call.
     pub(super) fn has_call_elsewhere(&self, conversation: &Conversation, orphan: &Orphan) -> bool {
-        let Some(&count) = lookup_key(conversation, orphan).and_then(|key| self.0.get(&key)) else { return false };
+        let Some(&count) = scoped_call_id(conversation, orphan).and_then(|scoped_id| self.0.get(&scoped_id)) else {
+            return false;
+        };
         // A later call in the orphan's own conversation may use the same id, and does not count.
-        if conversation.has_call(&orphan.id) { count > 1 } else { count > 0 }
+        if conversation.has_call(&orphan.call_id) { count > 1 } else { count > 0 }
     }
 }
 
-/// The key under which to look for an orphan's call. `None` if a call in another conversation would not explain it.
-fn lookup_key(conversation: &Conversation, orphan: &Orphan) -> Option<Fingerprint> {
+/// The scoped id under which to look for an orphan's call. `None` if the import must warn in any case.
+fn scoped_call_id(conversation: &Conversation, orphan: &Orphan) -> Option<Fingerprint> {
     if orphan.is_ambiguous {
-        // A retry may follow. The import can join it to the first call only within one session, and by timestamps.
-        let can_join_retry = conversation.has_session_id && orphan.has_time;
-        if can_join_retry { Some(key_in_session(&orphan.id, &conversation.id)) } else { None }
-    } else if orphan.id.len() >= RANDOM_ID_BYTES_MIN {
+        // After a timeout, a retry may follow. To match the retry to a call in another conversation, the import needs a
+        // session id and a time. Without them it could miss a duplicate, so it must warn even if the call exists.
+        let can_match_retry = conversation.has_session_id && orphan.has_time;
+        if can_match_retry { Some(id_in_session(&orphan.call_id, &conversation.session_name)) } else { None }
+    } else if orphan.call_id.len() >= RANDOM_ID_BYTES_MIN {
         // A long id is random, so no other session uses it for a different call.
-        Some(key_in_any_session(&orphan.id))
+        Some(id_in_any_session(&orphan.call_id))
     } else if conversation.has_session_id {
-        Some(key_in_session(&orphan.id, &conversation.id))
+        // A short id, such as `call_1`, identifies a call only within its session.
+        Some(id_in_session(&orphan.call_id, &conversation.session_name))
     } else {
         None
     }
 }
 
-fn key_in_session(call_id: &str, session_id: &str) -> Fingerprint {
+fn id_in_session(call_id: &str, session_id: &str) -> Fingerprint {
     Fingerprint::of((call_id, Some(session_id)))
 }
 
-fn key_in_any_session(call_id: &str) -> Fingerprint {
+fn id_in_any_session(call_id: &str) -> Fingerprint {
     Fingerprint::of((call_id, None::<&str>))
 }

@@ -98,10 +98,7 @@ impl TracedSteps {
         }
         step.update(&mut record);
 
-        let names = [&record["id"], &step.name, &step.trace].into_iter().filter_map(Value::as_str);
-        let error_bytes = step.status_message.to_string().len();
-        let text_bytes = step.input.0.len() + step.output.0.len() + error_bytes + memory::bytes_for_long_names(names);
-        let mut usage = MemoryUsage { weight: TRACED_STEP_WEIGHT, text_bytes };
+        let mut usage = step.memory_usage(&record["id"]);
 
         // Nested steps belong to their parent's trace. A parent without a trace id lends them its own id.
         let trace = if step.trace.is_null() { record["id"].clone() } else { step.trace.clone() };
@@ -154,15 +151,15 @@ impl TracedSteps {
     }
 
     /// The line of each patch that ends a step whose start is missing. Nothing shows whether that step was a tool's.
-    pub(super) fn lines_of_results_without_call(&self, options: &TrackedOptions) -> Vec<usize> {
+    pub(super) fn orphan_result_lines(&self, options: &TrackedOptions) -> Vec<usize> {
         let has_result = |step: &TracedStep| step.is_error() || !step.output.is_empty();
         let patches = self.all.iter().filter(|step| step.kind == StepKind::PatchOnly && has_result(step));
         patches.filter(|step| options.selects_trace(&content::identifier(&step.trace))).map(|step| step.line).collect()
     }
 
     pub(super) fn into_conversations(mut self, options: &TrackedOptions) -> Vec<Conversation> {
-        // If `pay` has marked steps, a general span named `pay` is dropped, so no call counts twice. Otherwise such
-        // spans are the tool's calls.
+        // If the tool `pay` has marked steps, the general spans named `pay` are dropped, so that no call counts twice.
+        // If `pay` has no marked steps, those general spans are its calls.
         let marked = self.marked_tool_names();
         let unmarked: HashSet<String> = self.tool_names().difference(&marked).map(|name| (*name).to_owned()).collect();
         self.all.retain(|step| {
@@ -253,6 +250,14 @@ impl TracedStep {
         }
     }
 
+    /// How much the step counts towards the import's memory limit: a fixed amount, and its text.
+    fn memory_usage(&self, id: &Value) -> MemoryUsage {
+        let names = [id, &self.name, &self.trace].into_iter().filter_map(Value::as_str);
+        let error_bytes = self.status_message.to_string().len();
+        let text_bytes = self.input.0.len() + self.output.0.len() + error_bytes + memory::bytes_for_long_names(names);
+        MemoryUsage { weight: TRACED_STEP_WEIGHT, text_bytes }
+    }
+
     fn name(&self) -> &str {
         self.name.as_str().unwrap_or_default()
     }
@@ -297,6 +302,7 @@ impl TracedStep {
                 Entry::call(&id, &self.name, if is_wrapped { input.get("input").unwrap_or(&input) } else { &input })
             }
             EntryKind::Result => {
+                // The status message serves as the result if the step failed, or has no output.
                 let uses_message = self.has_status_message() && (self.is_error() || self.output.is_empty());
                 let output = if uses_message { self.status_message.clone() } else { self.output.value() };
                 Entry::result(&id, &output, self.is_error())

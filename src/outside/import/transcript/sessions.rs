@@ -38,7 +38,8 @@ pub(in crate::import) fn join_retries(tasks: Vec<Task>) -> Vec<Task> {
     tasks.into_iter().flatten().collect()
 }
 
-/// A hash of the session, the tool and the arguments, without those that a retry may change, such as a note.
+/// A hash of the session, the tool and the arguments. It leaves out two kinds of argument that a retry may change: IDs
+/// that the caller made up, and inessential fields such as a note.
 fn request_hash(task: &Task, call: &Call) -> Fingerprint {
     let essential_arguments = call.payload_ignoring_caller_ids().map(|payload| payload.essential);
     let session = &task.trace_id;
@@ -58,8 +59,8 @@ fn join(mut earlier: Task, mut later: Task) -> Task {
     earlier.calls.append(&mut later.calls);
     earlier.lookups.append(&mut later.lookups);
 
-    // Two effects prove a duplicate only if their calls have the same `part` number. The same payload after a failure
-    // counts as a certain retry, so all calls get one number.
+    // A *part* of a task is a group of calls that are certainly one operation. The same payload after a failure counts
+    // as a certain retry, so all calls go into one part.
     let part = earlier.calls[0].part;
     for call in &mut earlier.calls {
         call.part = part;

@@ -8,6 +8,9 @@
 //! - It is *declared* as one, by a type such as `"type": "tool_use"` or by a parent key such as `tool_calls`.
 //! - It is a *lookalike*, which only has a tool and arguments, such as `{"tool": "pay", "args": {}}`. This is weaker
 //!   evidence, because a benchmark lists its expected calls in the same way.
+//!
+//! If the readers find no call at all in a file, a *fallback* count applies too. It accepts further signs of a call,
+//! such as a `<tool_call>` tag in the model's text.
 
 use std::collections::HashSet;
 
@@ -51,13 +54,12 @@ impl Search {
 #[derive(Debug, Default)]
 pub(super) struct UnreadCalls {
     read_ids: HashSet<Fingerprint>,
-    /// The ids of the calls in records that were not fully read. A stream may announce a call before the record that
-    /// is read, so `read_ids` are subtracted at the end.
-    unread_ids: HashSet<Fingerprint>,
+    /// The ids of the calls that may be unread. Another record may repeat one of these calls in a form that a reader
+    /// understands, so `read_ids` are subtracted at the end.
+    candidate_ids: HashSet<Fingerprint>,
     unread_without_id: usize,
-    /// The `CALL_TAGS` in the model's text, and the declared calls and lookalikes outside all records. They count if no
-    /// call was read.
-    weak_signs: usize,
+    /// The number of signs of a call. It is used only if no call was read.
+    fallback_count: usize,
 }
 
 impl UnreadCalls {
@@ -70,24 +72,25 @@ impl UnreadCalls {
                 self.read_ids.insert(Fingerprint::of(call.id.as_str()));
                 read_count += 1;
             } else if let Entry::AssistantMessage(text) = entry {
-                self.weak_signs +=
+                self.fallback_count +=
                     text.lines().filter(|line| CALL_TAGS.iter().any(|tag| line.starts_with(tag))).count();
             }
         }
 
-        // A known format may mention a call again, as in a progress line, and a tool's result may hold any data. So in
-        // those, only declared calls count.
+        // Lookalikes would give false alarms in two kinds of record. A known format may mention a call again, as in a
+        // progress line. A tool's result may hold any data.
         let is_known_format = parsed.is_some_and(|parsed| parsed.format.is_some());
         let has_result = entries.iter().any(|entry| matches!(entry, Entry::Result(_)));
         let search = if is_known_format || has_result { Search::DECLARED } else { Search::WITH_LOOKALIKES };
         self.add_unread(&find_calls(record, search), read_count);
     }
 
-    /// Searches a part of the file that no reader was given. `member` is `{key: value}`. Its declared calls are unread.
-    /// Those and its lookalikes also go to `weak_signs`, which count only if no call at all is read.
+    /// Searches a part of the file that is not a record, such as a `"metadata"` object beside the list of messages.
+    /// `member` is `{key: value}`.
     pub(super) fn add_skipped(&mut self, member: &Value) {
         self.add_unread(&find_calls(member, Search::DECLARED), 0);
-        self.weak_signs += find_calls(member, Search::WITH_LOOKALIKES_AND_DATA).len();
+        // The fallback uses a wider search.
+        self.fallback_count += find_calls(member, Search::WITH_LOOKALIKES_AND_DATA).len();
     }
 
     /// Takes the objects in one record that look like calls, of which a reader has understood `read_count`.
@@ -100,18 +103,18 @@ impl UnreadCalls {
         // of 3 calls, 1 has an id and 2 were read. That leaves 1 unread call without an id.
         let read_or_with_id = ids.len().max(read_count);
         self.unread_without_id += calls.len() - read_or_with_id;
-        self.unread_ids.extend(ids);
+        self.candidate_ids.extend(ids);
     }
 
     pub(super) fn count(&self) -> usize {
-        let count = self.unread_without_id + self.unread_ids.difference(&self.read_ids).count();
+        let count = self.unread_without_id + self.candidate_ids.difference(&self.read_ids).count();
         // Both numbers may include the same declared calls, so they are not added up.
-        if self.read_ids.is_empty() { count.max(self.weak_signs) } else { count }
+        if self.read_ids.is_empty() { count.max(self.fallback_count) } else { count }
     }
 }
 
-/// Whether an object has keys for a tool and its arguments. Unlike [`is_lookalike`], this needs no values.
-pub(in crate::import) fn is_call<'a>(mut keys: impl Iterator<Item = &'a String> + Clone) -> bool {
+/// Whether an object has a key such as `tool`, and also a key such as `args`.
+pub(in crate::import) fn has_tool_and_argument_keys<'a>(mut keys: impl Iterator<Item = &'a String> + Clone) -> bool {
     keys.clone().any(|key| words::list_contains(TOOL_KEYS, key))
         && keys.any(|key| words::list_contains(ARGUMENT_KEYS, key))
 }
@@ -182,7 +185,7 @@ fn is_lookalike(members: &Map<String, Value>) -> bool {
     let is_string = |key: &str| members.get(key).is_some_and(Value::is_string);
     // If `arguments` is a list, the object is the definition of an MCP prompt, and not a call.
     let is_function = is_string("name") && members.get("arguments").is_some_and(|arguments| !arguments.is_array());
-    is_function || (is_call(members.keys()) && TOOL_KEYS.split(' ').any(is_string))
+    is_function || (has_tool_and_argument_keys(members.keys()) && TOOL_KEYS.split(' ').any(is_string))
 }
 
 fn has_call_type(object: &Value) -> bool {

@@ -22,15 +22,15 @@ pub(super) fn failure(place: &PlaceInCommand, output: Output<'_>, prints_status:
         // The text may be more specific, for example if curl timed out before it had a connection.
         Some(CURL_TIMED_OUT) => request_failure_in(printed).unwrap_or(Outcome::TimedOut),
         // A bad option (2) or URL (3), no address (5, 6), no connection (7), an unreadable file (26), or a failed TLS
-        // handshake (35, 60). That request was not sent, but the text may also report another that was.
+        // handshake (35, 60). That request was not sent, but the text may show that another request timed out.
         Some(2 | 3 | 5..=7 | 26 | 35 | 60) => ambiguous_request_failure_in(printed).unwrap_or(Outcome::NotSent),
         // This code covers both 404 and 503. If the text names no status, return `None`, so that the caller applies its
         // rules for other programs.
         Some(CURL_HTTP_ERROR) => request_failure_in(printed)?,
         // A partial (18) or empty (52) response, or a failure in sending (55), receiving (56) or HTTP/2 (92).
         Some(18 | 52 | 55 | 56 | 92) => Outcome::Reset,
-        // Without `-w`, a final number may not be a status, as in "Timed out on order 404". It can then raise a doubt,
-        // but cannot rule out an effect.
+        // Without `-w`, a final number might be something other than a status, as in "Timed out on order 404". The
+        // number can then raise a doubt, but cannot rule out an effect.
         _ => failure_in_trailing_status(printed).filter(|failure| ends_with_status || failure.is_ambiguous())?,
     };
     if failure.is_ambiguous() {
@@ -39,8 +39,8 @@ pub(super) fn failure(place: &PlaceInCommand, output: Output<'_>, prints_status:
 
     // In `curl A; curl B`, a refusal may be B's, and so cannot rule out an effect of A. Likewise, if a JSON response
     // precedes the error, curl may have run in a loop and succeeded the first time.
-    let may_be_from_later_request = place.is_followed_by_curl || has_json_before_curl_error(printed);
-    Some(if may_be_from_later_request { Outcome::AmbiguousError } else { failure })
+    let another_request_may_have_succeeded = place.is_followed_by_curl || has_json_before_curl_error(printed);
+    Some(if another_request_may_have_succeeded { Outcome::AmbiguousError } else { failure })
 }
 
 /// The exit code of curl itself, which need not be that of the whole command line.

@@ -50,8 +50,8 @@ impl<'a> Output<'a> {
         printed
     }
 
-    /// A command line that ends with `; echo exit=$?` always succeeds. If it prints `exit=7`, this makes it fail
-    /// with that code.
+    /// A command line that ends with `; echo exit=$?` always succeeds. If it printed `exit=7`, this returns the output
+    /// marked as failed, with the exit code 7.
     pub(super) fn with_echoed_exit_code(self) -> Self {
         if self.is_error {
             return self;

@@ -14,7 +14,8 @@ impl<R: Read> JsonStream<R> {
             let newline = memchr::memchr(b'\n', self.unread());
             let length = newline.map_or(self.unread().len(), |newline| newline + 1);
             self.advance(length);
-            if newline.is_some() || length == 0 {
+            let is_at_end_of_input = length == 0;
+            if newline.is_some() || is_at_end_of_input {
                 return Ok(());
             }
         }

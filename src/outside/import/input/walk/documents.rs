@@ -1,7 +1,8 @@
 //! Steps through the top-level values of a file, and over the damaged lines of JSON Lines.
 //!
-//! A process that writes JSON Lines may be stopped in the middle of a line, and be started again. Such a line is
-//! skipped. In a file that is not JSON Lines, the same damage is an error.
+//! A process that writes JSON Lines may be stopped in the middle of a line, and be started again. The damaged line is
+//! skipped. If a file ends in the middle of a value, that value is skipped too, provided that another value came before
+//! it. Any other damage is an error.
 
 use std::io::Read;
 
@@ -53,13 +54,14 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         self.read_value(Expected::Document, Parent::None)
     }
 
-    /// Moves to the line after a damaged value. Returns `error` if the file does not turn out to be JSON Lines.
+    /// Moves to the line after a damaged value. Returns `error` if the value must not be skipped.
     fn skip_damaged(&mut self, error: StreamError, start: Start, previous_layout: Layout) -> Result<(), StreamError> {
-        let is_known_json_lines = match error {
+        let previous_value_allows_skip = match error {
             StreamError::Truncated => {
-                // A file that was cut off may be a log, so it must not be skipped silently.
-                self.sink.note_log_structure();
-                // The file ends inside this value. If any value came before, only the last one was cut off.
+                // The import of a directory silently ignores files that are not logs, such as `package.json`. A
+                // truncated file may be a broken log, so this call keeps the file from being ignored.
+                self.sink.mark_file_as_log();
+                // The values before the truncated value are still usable, if there are any.
                 previous_layout != Layout::Unknown
             }
             StreamError::Syntax(_) => previous_layout == Layout::OneLine,
@@ -67,10 +69,13 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         };
         let error = self.with_location(error);
 
-        // A single damaged line is also skipped if the next line is a whole object, as after a banner on line 1.
-        let lines = start.line..self.finish_line(start)?;
-        let is_json_lines = is_known_json_lines || (lines.len() == 1 && self.stream.is_at_object_line()?);
-        if !is_json_lines {
+        let next_line = self.finish_line(start)?;
+        let lines = start.line..next_line;
+
+        // The next line can also show that the file is JSON Lines. For example, line 1 is a program's banner, and line
+        // 2 is a whole object.
+        let may_skip = previous_value_allows_skip || (lines.len() == 1 && self.stream.is_at_object_line()?);
+        if !may_skip {
             return Err(error.into());
         }
 

@@ -36,7 +36,7 @@ impl LoggedTime {
     pub(super) fn parse(value: &Value) -> Option<Self> {
         let Some(number) = UnitlessTime::parse(value) else { return time::timestamp(value.as_str()?).map(Self::Date) };
         // The guess is milliseconds or a smaller unit, and never seconds.
-        let unit_ns = number.guess_unit_ns();
+        let unit_ns = number.guess_subsecond_unit_ns();
         let ns = number.to_ns(unit_ns)?;
         Some(if number.is_date_in(SECOND_NS) {
             Self::Ambiguous { as_milliseconds: ns, as_seconds: number.to_ns(SECOND_NS)? }

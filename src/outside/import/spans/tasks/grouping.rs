@@ -3,7 +3,13 @@
 //! For example, an agent sends `POST /orders`, and the shop sends `POST /charges` while it handles that. The charge is
 //! one level below the order, whose arrival is the charge's `outer_delivery`. The order is the *top task* of both.
 //!
-//! [`history::group`] does the grouping for every log format. This file gives it the facts from the span tree.
+//! This file collects facts about each call from the tree of OpenTelemetry spans. [`history::group`] then puts two
+//! calls in one task if they share a key or a task name, or if the later call is one of these:
+//!
+//! - A *retry* follows a failure. It is first looked for in the same *scope*: the conversation, or else the trace.
+//! - A *repeat* is an equal call after a success. It must come within a time window, and in the same *turn*. Here, a
+//!   turn is the part of a trace between two deletions.
+//! - A *rerun* comes from work that ran twice. If the agent retries the order, the shop's second charge is a rerun.
 //!
 //! A call's `node.span` is the span of its request. If tool or SDK spans surround that, `node.outermost_span` is the
 //! outermost of them. Otherwise the two are the same.
@@ -24,7 +30,6 @@ impl Builder<'_> {
     /// Finds each call's task (`memberships`) and top task. The level `above` must already be grouped.
     pub(super) fn group(&self, level: &mut Level, above: Option<&Level>) {
         let mut calls: Vec<LoggedCall<'_>> = level.nodes.iter().map(|node| self.facts_in_tree(node)).collect();
-        // If the order is retried, the shop charges again. That second charge is a *rerun* of the first.
         match above {
             Some(above) => self.mark_nested_reruns(&level.nodes, &mut calls, &above.memberships),
             None => self.mark_redelivered_messages(&level.nodes, &mut calls),
@@ -54,7 +59,6 @@ impl Builder<'_> {
             server: node.server_span.map(|server| Fingerprint::of(&self.tree.spans[server].service)),
             name: node.task_name.or_else(|| self.task_name_from_attributes(node)),
             rerun: None,
-            // A retry is first looked for in the same scope.
             scope: conversation.unwrap_or(trace),
             turn: self.turn(node, trace),
             repeat_window: if span.format == Format::Har { HAR_REPEAT_WINDOW_NS } else { UNLIMITED_WINDOW_NS },
@@ -66,10 +70,10 @@ impl Builder<'_> {
         }
     }
 
-    /// An equal call after a success is a repeat only within one *turn*. `None` if such a call is always a new task.
+    /// Identifies the call's turn. `None` if the call must never count as a repeat.
     fn turn(&self, node: &CallNode, trace: Fingerprint) -> Option<Fingerprint> {
-        // Agents repeat harmless tools on purpose. The service's spans would show whether a repeat had an effect.
-        // Without them, only a name such as `create_order` suggests harm.
+        // Agents repeat harmless tools on purpose. So a tool call can be a repeat only if its name suggests harm, as
+        // `create_order` does, or if the server's span is there to show its effect.
         let may_be_harmless_tool =
             node.is_tool_or_inside_tool && node.access != Access::Create && node.server_span.is_none();
         if may_be_harmless_tool {
@@ -84,8 +88,8 @@ impl Builder<'_> {
         self.surroundings.task_name_hash(node.span).or_else(|| self.surroundings.task_name_hash(node.server_span?))
     }
 
-    /// What made the call. After a failure, this decides whether the next such call in another trace is taken for its
-    /// retry. The rules are heuristics.
+    /// Guesses what made the call. If the call fails, its origin decides whether a call in another trace can be its
+    /// retry.
     fn origin(&self, node: &CallNode, conversation: Option<Fingerprint>) -> Origin {
         let span = &self.tree.spans[node.outermost_span];
         // A retry stays within its conversation, its HAR file or the request that its service was handling. For
@@ -98,10 +102,12 @@ impl Builder<'_> {
         }
 
         match self.tree.parent(node.outermost_span).map(|parent| &self.tree.spans[parent]) {
-            // A failed job, such as `nightly-billing`, is expected to run again in a new trace. But after a server or
-            // consumer fails, its next span may be for anyone's request, so that failure predicts no retry.
-            Some(job) => {
-                Origin::Job { name: job.name, has_failed: job.failure.is_some() && !job.kind.is_server_or_consumer() }
+            // The parent span is taken for a job, such as `nightly-billing`. A failed job is expected to run again in a
+            // new trace. Servers and queue consumers are the exception, because their next span may be for anyone's
+            // request.
+            Some(parent) => {
+                let is_expected_to_run_again = parent.failure.is_some() && !parent.kind.is_server_or_consumer();
+                Origin::Job { name: parent.name, has_failed: is_expected_to_run_again }
             }
             // The call starts its own trace, so its retry would start another.
             None if span.is_root() => Origin::Root,

@@ -8,7 +8,8 @@
 //! | `TodoWrite` | `Note` | recognise its result, which is ignored |
 //! | `Edit`, which is safe to repeat | `Change` | explain why the agent repeats a write |
 //!
-//! If the user gives `--match`, the calls that it names are the writes, and any other write is treated like an edit.
+//! With `--match PATTERN`, the user chooses which calls to check. A matching call always waits as `Writes`. A write
+//! that does not match is treated like an edit.
 
 use serde_json::{Map, Value};
 
@@ -39,7 +40,7 @@ impl Conversation {
                 return;
             }
         }
-        // This list later finds the copies in other conversations.
+        // Once all files are read, the import uses this list to find copies in other conversations.
         self.call_identities.push(identity);
 
         let ToolCall { id, mut name, input, logged_as } = call;
@@ -58,11 +59,13 @@ impl Conversation {
         }
 
         let waiting = self.classify_and_store(&name, named_arguments(input), stamp, format, options);
+        // Remember the call, so that `is_already_logged` recognises a second entry for it.
         match logged_as {
-            LoggedAs::HarnessEvent => self.note_event(&id, name_hash, &waiting),
-            LoggedAs::Request | LoggedAs::RequestSnapshot => self.note_request(&id),
+            LoggedAs::HarnessEvent => self.remember_new_event(&id, name_hash, &waiting),
+            // A snapshot is a request in a format that logs a message again whenever the message changes.
+            LoggedAs::Request | LoggedAs::RequestSnapshot => self.remember_new_request(&id),
         }
-        self.waiting_calls.entry(id).or_default().push(waiting);
+        self.calls_by_id.entry(id).or_default().push(waiting);
     }
 
     fn classify_and_store(
@@ -84,8 +87,8 @@ impl Conversation {
             self.limits.extend(reached_parser_limits.into_iter().map(|limit| (limit, stamp.line)));
         }
 
-        // `uses` has one item for each write in a command, or else a single item. So the first item shows whether the
-        // call writes.
+        // `uses` lists what the call does, and is never empty. If it has several items, they are all writes. So the
+        // first item shows whether the call writes.
         let first_use = &uses[0];
         if first_use.access == Access::Read && first_use.is_command() {
             // A command such as `gh auth login` is not a write, but may explain why a failed write later succeeds.
@@ -121,7 +124,7 @@ impl Selection {
         let arguments = Value::Object(input.clone());
         let names = [tool, access::base_name(tool)];
         let is_matched =
-            options.note_matching_patterns(|pattern| names.iter().any(|name| pattern.matches_tool(name, &arguments)));
+            options.any_match_pattern(|pattern| names.iter().any(|name| pattern.matches_tool(name, &arguments)));
         if is_matched { Self::Matched } else { Self::Excluded }
     }
 }

@@ -3,9 +3,10 @@
 //! In "deploy fails, edit a file, deploy succeeds", the edit explains why the same call ended differently. Without such
 //! a change, the first call may have taken effect despite its error.
 //!
-//! A *step* is a position in the conversation. A call's `sent_at` and `ended_at` are steps too. An *unrecognised
-//! command* is a shell line or a piece of code in which the import found no write, such as `gh auth login`. It may
-//! still have changed something.
+//! A *step* is a position in the conversation. A call's `sent_at` and `ended_at` are steps too.
+//!
+//! A *command* is a shell line or a piece of code that a tool runs. It is *unrecognised* if the import found no write
+//! in it. An unrecognised command, such as `gh auth login`, may still have changed something.
 
 use std::collections::HashMap;
 
@@ -20,7 +21,7 @@ pub(super) struct Changes {
     pub successes: Vec<u64>,
     /// When an unrecognised command started.
     pub command_starts: Vec<u64>,
-    /// When an unrecognised command succeeded, by the server of its tool, such as `browser` for `browser_evaluate`.
+    /// When an unrecognised command succeeded, for each MCP server. The server of `browser_evaluate` is `browser`.
     pub command_successes: HashMap<Fingerprint, Vec<u64>>,
 }
 
@@ -29,7 +30,7 @@ impl Changes {
     pub(super) fn has_change_between(&self, write: &Write, repeat: &Write) -> bool {
         // Code that `browser_evaluate` runs can change the page on which `browser_click` works. So for an ordinary
         // tool, a command on the same server counts as a change too.
-        let server = Fingerprint::of(access::server_name(&write.operation));
+        let server = Fingerprint::of(access::server_name(&write.tool_name));
         let follows_command_on_server = !write.is_command()
             && self.command_successes.get(&server).is_some_and(|steps| has_step_between(steps, write, repeat));
         follows_command_on_server || has_step_between(&self.successes, write, repeat)

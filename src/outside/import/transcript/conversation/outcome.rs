@@ -22,11 +22,12 @@ impl Write {
         if let Some(place_in_command) = &self.place_in_command {
             // The first result sets `end`. A later one answers a poll, and lacks what the command printed before.
             let is_first_result = self.call.end.is_none();
+            // A command has one output for all its steps. The write's place decides whether an error is its own.
             return place_in_command.outcome(Output { is_whole: is_first_result, ..result.as_command_output() });
         }
 
         let classify = |text: &str, arguments: Option<&Value>| {
-            let call = Call { tool: Some(&self.operation), arguments };
+            let call = Call { tool: Some(&self.tool_name), arguments };
             reader::read(Input::Logged { text, is_error: result.is_error }, call)
         };
 
@@ -34,7 +35,7 @@ impl Write {
         match classify(&result.text, None).kind {
             Kind::Success => return Outcome::SUCCESS,
             // For a tool such as `deployment_status`, "running" is a complete answer.
-            Kind::Pending if access::reports_status(&self.operation) => return Outcome::SUCCESS,
+            Kind::Pending if access::reports_status(&self.tool_name) => return Outcome::SUCCESS,
             _ => {}
         }
 

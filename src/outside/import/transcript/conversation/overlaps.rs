@@ -3,8 +3,13 @@
 //! Tasks can overlap because one tool call, such as a shell line or a script, may make several writes. Here, a tool
 //! call is identified by its index in the conversation.
 //!
-//! The script `exec "tools.pay(...)"` can also show one payment twice: as a write that the import *guesses* from its
-//! source, and as the *real call* of `pay`, which Codex logs too.
+//! Codex's `exec` tool runs a script that can call other tools, so one payment can appear twice. Suppose that tool call
+//! 4 is `exec "tools.pay(...)"`, and tool call 5 is the `pay` that this script makes:
+//!
+//! | Task | Comes from | `tool_calls` | `parent_scripts` |
+//! |---|---|---|---|
+//! | The *guess* | The script's source code | `[4]` | `[]` |
+//! | The *real call* | Codex's log entry for `pay` | `[5]` | `[4]` |
 
 use std::collections::HashSet;
 
@@ -18,17 +23,18 @@ pub(super) struct Candidate {
     has_finding: bool,
     /// The tool call of each write.
     tool_calls: Vec<usize>,
-    /// If scripts made those tool calls, the tool calls that ran the scripts.
+    /// For each real call, the index of the script that made it.
     parent_scripts: Vec<usize>,
-    /// Whether all writes were guessed from the source of scripts whose real calls are in the log too.
+    /// Whether the task is a guess, and the log also has real calls of each of its scripts.
     is_guess_beside_real_calls: bool,
 }
 
 impl Candidate {
+    /// Notes where the writes came from, before `build_task` consumes them.
     pub(super) fn new(writes: Vec<Write>, build_task: impl FnOnce(Vec<Write>) -> Task) -> Self {
         let tool_calls = writes.iter().map(|write| write.tool_call_index).collect();
         let parent_scripts = writes.iter().filter_map(|write| write.parent_script).collect();
-        let is_guess_beside_real_calls = writes.iter().all(|write| write.is_from_script_with_logged_calls);
+        let is_guess_beside_real_calls = writes.iter().all(|write| write.is_guess_beside_real_calls);
         let task = build_task(writes);
         Self {
             has_finding: FindingKind::of(&task).is_some(),
@@ -41,15 +47,16 @@ impl Candidate {
 }
 
 pub(super) fn emit_distinct(candidates: impl Iterator<Item = Candidate>, emit: &mut dyn FnMut(Task)) {
-    // Running `curl -d a=1 URL; curl -d b=2 URL` twice gives a task for `a` and one for `b`. Both findings would point
-    // at the same two tool calls. So of such tasks, keep only the first with a finding and the first without one.
+    // Running `curl -d a=1 URL; curl -d b=2 URL` twice gives a task for `a` and a task for `b`. Both tasks point at the
+    // same two tool calls, so only the first is kept. `has_finding` is compared too, so that a harmless `a` cannot hide
+    // a finding for `b`.
     let mut seen = HashSet::new();
     let distinct = candidates.filter(|candidate| seen.insert((candidate.tool_calls.clone(), candidate.has_finding)));
     emit_preferring_real_calls(distinct, emit);
 }
 
-/// Real calls are more reliable, but one that never ends is not logged. So a guess is emitted only if it has a finding,
-/// and the real calls of its scripts have none.
+/// Real calls are more reliable than guesses, but a real call that never ends is not logged. So a guess is emitted only
+/// if it has a finding, and the real calls of its scripts have no finding.
 fn emit_preferring_real_calls(candidates: impl Iterator<Item = Candidate>, emit: &mut dyn FnMut(Task)) {
     let mut reported_scripts = HashSet::new();
     let mut guesses_with_finding = Vec::new();

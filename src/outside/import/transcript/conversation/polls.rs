@@ -40,10 +40,9 @@ impl Conversation {
         }
     }
 
-    /// A write's `operation` is the name of its tool and program, such as `Bash: curl`. A command with several writes
-    /// is judged by its first.
-    fn was_called_again(&self, index: usize) -> bool {
-        let write = &self.writes[index];
-        self.latest_call_by_tool[&write.operation] > write.tool_call_index
+    /// Whether a later call ran the same program through the same tool, such as `curl` through `Bash`.
+    fn was_called_again(&self, first_write: usize) -> bool {
+        let write = &self.writes[first_write];
+        self.latest_call_by_tool[&write.tool_name] > write.tool_call_index
     }
 }

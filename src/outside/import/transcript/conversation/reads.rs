@@ -22,7 +22,7 @@ impl Conversation {
     /// Stores a read when it is called. Returns the index to pass to [`Self::end_read`] with its result.
     pub(super) fn add_read(&mut self, tool_name: &str, tool: &ToolUse, stamp: Stamp) -> usize {
         // Stored text counts towards the import's memory limit.
-        self.memory.text_bytes += memory::bytes_for_long_names([tool.operation.as_str()]);
+        self.memory.text_bytes += memory::bytes_for_long_names([tool.tool_name.as_str()]);
 
         // If `make` timed out and now runs again, any write hidden in it may happen twice. The user is told how often
         // that occurred.
@@ -35,7 +35,7 @@ impl Conversation {
         }
 
         let lookup =
-            Lookup { at: self.step, operation: tool.operation.as_str().into(), by_key: false, found: Found::Unknown };
+            Lookup { at: self.step, operation: tool.tool_name.as_str().into(), by_key: false, found: Found::Unknown };
         let server = Fingerprint::of(access::server_name(tool_name));
         self.reads.push(Read { lookup, unrecognised_command, server, start_timestamp: stamp.time });
         self.reads.len() - 1
@@ -53,8 +53,8 @@ impl Conversation {
             self.timed_out_commands.insert(command);
         } else if !result.is_error && result.outcome().is_success() {
             // A successful command may change what the other tools of its server act on. For example, `browser_click`
-            // fails, the agent runs code with `browser_evaluate` to close a dialog, and clicks again. With no change
-            // between them, the two clicks would be reported as a possible duplicate. So this is stored as a change.
+            // fails, the agent runs code with `browser_evaluate` to close a dialog, and clicks again. If no change were
+            // recorded between the two clicks, they would be reported as a possible duplicate.
             self.changes.command_successes.entry(read.server).or_default().push(self.step);
         }
     }

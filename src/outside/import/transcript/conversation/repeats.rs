@@ -6,8 +6,10 @@
 //! | "Error: template not found" | `Declined`, with no effect | later succeeds, with no change or command in between |
 //! | `{}` from `create_ticket` | a success | later succeeds, and [`unconfirmed`] finds the first result too weak |
 //!
-//! A *change* is something that the agent did, such as editing a file. A doubted call may or may not have taken effect,
-//! so its repeat is a possible duplicate. These rules are heuristics.
+//! An error is `Declined` if it is worded like a refusal, and `Failed` if its cause is unknown. A *change* is something
+//! that the agent did, such as editing a file. A *command* is a shell line or a piece of code that the agent ran.
+//!
+//! A doubted call may or may not have taken effect, so its repeat is a possible duplicate. These rules are heuristics.
 
 use std::collections::HashMap;
 
@@ -27,7 +29,7 @@ fn revise_repeated_failures(writes: &mut [Write], changes: &Changes) {
     for later in 0..writes.len() {
         // An agent may make up a new ID for its retry, such as a `client_order_id`. That is still a repeat.
         let payload = writes[later].call.payload_ignoring_caller_ids().map(|payload| payload.stable);
-        let request = Fingerprint::of((&writes[later].operation, payload));
+        let request = Fingerprint::of((&writes[later].tool_name, payload));
         let Some(earlier) = latest_by_request.insert(request, later) else { continue };
         if changes.has_change_between(&writes[earlier], &writes[later]) {
             continue;
@@ -46,7 +48,7 @@ fn revise_calls_that_later_succeed(writes: &mut [Write], changes: &Changes) {
     for index in (0..writes.len()).rev() {
         let write = &writes[index];
         // These rules compare two results, and a new ID could be why they differ. So here the IDs must be equal too.
-        let request = Fingerprint::of((&write.operation, write.call.stable_payload()));
+        let request = Fingerprint::of((&write.tool_name, write.call.stable_payload()));
         let next_success = next_success_by_request.get(&request).copied();
         if write.call.succeeded() {
             next_success_by_request.insert(request, index);

@@ -10,6 +10,7 @@ use crate::import::transcript::orphans::Orphan;
 use crate::import::transcript::{Stamp, ToolResult};
 
 impl Conversation {
+    /// `stamp` says where and when the result was logged.
     pub(super) fn add_result(&mut self, result: &ToolResult, stamp: Stamp) {
         // A result that `is_for_latest_call` has no id, and answers the call just before it.
         if !result.is_for_latest_call && self.is_orphan(&result.id) {
@@ -17,7 +18,7 @@ impl Conversation {
         }
 
         let id = if result.is_for_latest_call { &self.latest_call_id } else { &result.id };
-        let Some(call) = self.waiting_calls.get_mut(id).and_then(Vec::pop) else { return };
+        let Some(call) = self.calls_by_id.get_mut(id).and_then(Vec::pop) else { return };
         match call {
             // A call such as `create_issue`, or a shell line, which may hold several writes.
             WaitingCall::Writes(writes) => {
@@ -40,7 +41,7 @@ impl Conversation {
     }
 
     fn is_orphan(&self, id: &str) -> bool {
-        let Some(waiting) = self.waiting_calls.get(id) else { return true };
+        let Some(waiting) = self.calls_by_id.get(id) else { return true };
         // An answered id keeps its entry, which is then empty. A second result for `call_7` is only a repeated line. A
         // second result for a tool's name, such as `charge`, belongs to another call, which the log lacks.
         waiting.is_empty() && self.is_empty_or_tool_name(id)
@@ -60,22 +61,24 @@ impl Conversation {
         // Orphans count towards the import's memory limit.
         self.memory.text_bytes += size_of::<Orphan>() + memory::bytes_for_long_names([result.id.as_str()]);
         let has_time = stamp.time.is_some();
-        self.orphans.push(Orphan { id: result.id.clone(), line: stamp.line, is_ambiguous, has_time });
+        self.orphans.push(Orphan { call_id: result.id.clone(), line: stamp.line, is_ambiguous, has_time });
     }
 
-    /// The orphans that cannot belong to one of this conversation's unanswered calls. Each such call explains one
-    /// orphan at most, and needs no warning, because a call without a result already counts as a possible effect.
-    pub(in crate::import::transcript) fn unexplained_orphans(&self) -> impl Iterator<Item = &Orphan> {
-        let mut unanswered_calls: usize = self.waiting_calls.values().map(Vec::len).sum();
+    /// The orphans to warn about.
+    ///
+    /// An orphan needs no warning if it may belong to an unanswered call of this conversation, because a call without a
+    /// result already counts as a possible effect. Each unanswered call explains one orphan at most.
+    pub(in crate::import::transcript) fn orphans_to_report(&self) -> impl Iterator<Item = &Orphan> {
+        let mut unanswered_calls: usize = self.calls_by_id.values().map(Vec::len).sum();
         let has_waiting_call_without_own_id =
-            self.waiting_calls.iter().any(|(id, calls)| !calls.is_empty() && self.is_empty_or_tool_name(id));
+            self.calls_by_id.iter().any(|(id, calls)| !calls.is_empty() && self.is_empty_or_tool_name(id));
 
         self.orphans.iter().filter(move |orphan| {
             // This happens if a result was logged before its call.
-            let has_call_with_same_id = self.waiting_calls.get(&orphan.id).is_some_and(|calls| !calls.is_empty());
+            let has_call_with_same_id = self.calls_by_id.get(&orphan.call_id).is_some_and(|calls| !calls.is_empty());
             // If the call or the result has no id of its own, the two may belong together although their ids differ.
             let may_have_call =
-                has_call_with_same_id || has_waiting_call_without_own_id || self.is_empty_or_tool_name(&orphan.id);
+                has_call_with_same_id || has_waiting_call_without_own_id || self.is_empty_or_tool_name(&orphan.call_id);
             let is_explained = may_have_call && unanswered_calls > 0;
             if is_explained {
                 unanswered_calls -= 1;

@@ -19,23 +19,25 @@ use crate::import::task::{End, Lookup, Outcome, Task, split_into_tasks};
 use crate::import::transcript::copies::{ConversationId, Owners};
 
 impl Conversation {
-    /// Passes each task to `emit`, unless it is a copy of another conversation's. Returns the number of its own tool
-    /// calls.
+    /// Passes each task to `emit`, except for copies of another conversation's tasks. Returns the number of tool calls
+    /// that this conversation owns.
     pub(in crate::import::transcript) fn analyze(
         mut self,
-        id: ConversationId,
+        conversation_id: ConversationId,
         owners: &Owners,
         emit: &mut dyn FnMut(Task),
     ) -> usize {
         let mut writes = std::mem::take(&mut self.writes);
-        // An error such as "something went wrong" becomes a possible effect if the agent repeated the call.
+        // If the agent repeated a call after a vague error, assume that the first call may have taken effect.
+        // `self.changes` lists what the agent changed in between, such as a file, which can explain the repeat instead.
         repeats::revise_outcomes(&mut writes, &self.changes);
         let memberships = assign_to_tasks(&writes);
         let mut writes_by_task = split_into_tasks(writes, &memberships, |write| &mut write.call);
 
         // Drop a task if one other conversation owns all of it. If the owners differ, this may be the only
         // conversation that shows the calls together, as when a resumed session retries a copied call.
-        let other_owner = |write: &Write| owners.other_owner(self.call_identities[write.tool_call_index], id);
+        let other_owner =
+            |write: &Write| owners.other_owner(self.call_identities[write.tool_call_index], conversation_id);
         writes_by_task.retain(|writes| {
             let first_owner = other_owner(&writes[0]);
             let is_copy = first_owner.is_some() && writes.iter().all(|write| other_owner(write) == first_owner);
@@ -50,24 +52,28 @@ impl Conversation {
         }
 
         // Repeating a shell line with two writes gives two tasks, but should give only one finding.
-        let candidates =
-            writes_by_task.into_iter().map(|writes| Candidate::new(writes, |writes| self.build_task(writes, id)));
+        let candidates = writes_by_task.into_iter().map(|task_writes| {
+            // The candidate first notes which tool calls the writes came from, because a `Task` does not keep that.
+            let build_task = |writes| self.build_task(writes, conversation_id);
+            Candidate::new(task_writes, build_task)
+        });
         overlaps::emit_distinct(candidates, emit);
 
-        self.call_identities.iter().filter(|identity| owners.other_owner(**identity, id).is_none()).count()
+        self.call_identities.iter().filter(|identity| owners.other_owner(**identity, conversation_id).is_none()).count()
     }
 
-    fn build_task(&self, mut writes: Vec<Write>, id: ConversationId) -> Task {
+    fn build_task(&self, mut writes: Vec<Write>, conversation_id: ConversationId) -> Task {
         let first = &writes[0];
         let last = &writes[writes.len() - 1];
         let mut task = Task {
-            trace_id: (!self.id.is_empty()).then(|| Arc::clone(&self.id)),
-            conversation: self.has_session_id.then(|| Fingerprint::of(id)),
+            trace_id: (!self.session_name.is_empty()).then(|| Arc::clone(&self.session_name)),
+            // A session may have several conversations, such as an agent's and its subagent's. This tells them apart.
+            conversation: self.has_session_id.then(|| Fingerprint::of(conversation_id)),
             access: first.access,
             last_message: self.last_messages.get(&last.turn).cloned(),
             is_tool: true,
             tool_kind: first.tool_kind,
-            ..Task::new(first.format, Arc::clone(&first.operation), Vec::new())
+            ..Task::new(first.format, Arc::clone(&first.tool_name), Vec::new())
         };
 
         let reads = self.reads_between(first, last);
@@ -95,11 +101,12 @@ fn assign_to_tasks(writes: &[Write]) -> Vec<Membership> {
     let empty_arguments = Arguments::from_payload(Map::new());
     let mut calls = Vec::with_capacity(writes.len());
     for write in writes {
-        let facts = write.call.grouping_facts(Fingerprint::of(&write.operation));
-        let mut call = LoggedCall { name: write.task_name, turn: duplicate_scope(write), ..facts };
+        let facts = write.call.grouping_facts(Fingerprint::of(&write.tool_name));
+        let mut call = LoggedCall { name: write.task_name, turn: turn_for_grouping(write), ..facts };
 
-        // The model calls `pay()`, and the tool declines with "amount is required". Missing arguments normally count as
-        // not logged, so any later `pay` would pass for a retry. After a refusal, assume that there really were none.
+        // Absent arguments normally mean that the log omits them, so they match any arguments. But suppose that the
+        // tool declines `pay()` with "amount is required". That call probably had no arguments at all. It gets an empty
+        // set of arguments, so that a later `pay(5)` is not taken for its retry.
         if write.call.outcome() == Some(Outcome::Declined) {
             call.arguments.get_or_insert(&empty_arguments);
         }
@@ -108,14 +115,15 @@ fn assign_to_tasks(writes: &[Write]) -> Vec<Membership> {
     history::group(&calls)
 }
 
-/// An equal call after a success, as in "charge, charge", is a duplicate only if both calls have the same scope.
-/// `None` if such a call is always a new task.
-fn duplicate_scope(write: &Write) -> Option<Fingerprint> {
+/// Identifies the *turn* of a write: the stretch of the conversation in which repeating a successful call counts as a
+/// duplicate. `None` if repeating this write after a success always starts a new task.
+fn turn_for_grouping(write: &Write) -> Option<Fingerprint> {
     // If a tool creates nothing, a repeat is usually deliberate.
     if write.access != Access::Create {
         return None;
     }
-    // A second charge may be intended once the user has spoken (a new `turn`), or after an undo such as a refund.
+    // A second charge may be intended after the user has spoken, or after an undo such as a refund. So for grouping,
+    // each of those starts a new turn.
     Some(Fingerprint::of((write.turn, write.earlier_undo_count)))
 }
 

@@ -28,13 +28,13 @@ pub(super) fn revised_outcome(first: &Write, repeat: &Write, changes: &Changes) 
         return None;
     }
     // An agent repeats a tool such as `deployment_status` to watch its result change, and not as a retry.
-    if access::reports_status(&first.operation) {
+    if access::reports_status(&first.tool_name) {
         return None;
     }
 
     // A command may succeed silently, but a tool such as `create_ticket` is expected to say what it created.
     let should_name_object = first.access == Access::Create && !first.is_command();
-    match first.receipt {
+    match first.receipt.as_ref()? {
         // The agent stopped waiting for the work, as after a timeout.
         Receipt::Running if is_same_turn(first, repeat) => Some(Outcome::TimedOut),
         Receipt::Empty if should_name_object && is_same_turn(first, repeat) => Some(Outcome::Unconfirmed),
@@ -54,6 +54,7 @@ const fn is_same_turn(first: &Write, repeat: &Write) -> bool {
 /// already had the result. If they name tickets 7 and 8, and the tool creates things, each call made one.
 fn object_ids_show_effects(first: &Write, repeat: &Write) -> bool {
     let (Some(response), Some(repeat_response)) = (&first.call.response, &repeat.call.response) else { return false };
+    // `same_object` is `None` if either result lacks an id.
     response.same_object(repeat_response).is_some_and(|is_same| is_same || first.access == Access::Create)
 }
 
@@ -63,12 +64,13 @@ fn success_looks_different(first: &Write, repeat: &Write, changes: &Changes) -> 
     if changes.has_change_or_command_between(first, repeat) {
         return false;
     }
-    if repeat.receipt == Receipt::Confirmed {
+    if repeat.receipt == Some(Receipt::Confirmed) {
         return true;
     }
 
-    // Neither result is a confirmation. That leaves a weaker sign: within one turn, two results differ that ought to be
-    // alike. Two `Unclear` receipts are equal only if their wording is.
+    // Neither result is a confirmation. That leaves a weaker sign: the same call got different results in one turn. For
+    // example, `send_email` first returns `{}`, and then a short message. Two `Unclear` receipts differ if their
+    // wording differs.
     is_same_turn(first, repeat) && first.receipt != repeat.receipt && is_difference_suspect(first, repeat)
 }
 
@@ -77,10 +79,10 @@ fn is_difference_suspect(first: &Write, repeat: &Write) -> bool {
         // `curl -d a=1 URL` and `curl -d a=1 URL | tail -1` make the same write, but print different text. So a message
         // is compared only if the whole lines are equal. As a heuristic, an empty output is suspect even if the lines
         // differ.
-        first.receipt == Receipt::Empty || command_line(first) == command_line(repeat)
+        first.receipt == Some(Receipt::Empty) || command_line(first) == command_line(repeat)
     } else {
         // `send_email` should answer alike each time, whereas `browser_click` describes whichever page it leads to.
-        access::tool_name_writes(&first.operation)
+        access::tool_name_writes(&first.tool_name)
     }
 }
 

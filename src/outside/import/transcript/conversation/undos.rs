@@ -11,19 +11,19 @@ use crate::import::access;
 #[derive(Debug, Default)]
 pub(super) struct Undos {
     total: usize,
-    by_operation: HashMap<Arc<str>, usize>,
+    by_tool: HashMap<Arc<str>, usize>,
 }
 
 impl Undos {
-    pub(super) fn count_if_undo(&mut self, operation: &Arc<str>) {
-        if access::undoes(operation) {
+    pub(super) fn count_if_undo(&mut self, tool_name: &Arc<str>) {
+        if access::undoes(tool_name) {
             self.total += 1;
-            *self.by_operation.entry(Arc::clone(operation)).or_default() += 1;
+            *self.by_tool.entry(Arc::clone(tool_name)).or_default() += 1;
         }
     }
 
-    /// An operation's own undos are left out, because "refund, refund" is still a duplicate.
-    pub(super) fn count_except(&self, operation: &str) -> usize {
-        self.total - self.by_operation.get(operation).unwrap_or(&0)
+    /// A tool's own undos are left out, because "refund, refund" is still a duplicate.
+    pub(super) fn count_except(&self, tool_name: &str) -> usize {
+        self.total - self.by_tool.get(tool_name).unwrap_or(&0)
     }
 }

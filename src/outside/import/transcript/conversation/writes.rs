@@ -17,27 +17,27 @@ use crate::import::tool::{ToolUse, response_with_object_id};
 use crate::import::transcript::{Stamp, ToolResult};
 
 impl Conversation {
-    /// Stores the writes of the latest tool call, one for each of its `uses`. Returns their range in `self.writes`.
-    pub(super) fn add_writes(&mut self, uses: Vec<ToolUse>, stamp: Stamp, format: Format) -> Range<usize> {
+    /// Stores the writes that were found in the latest tool call. Returns their range in `self.writes`.
+    pub(super) fn add_writes(&mut self, parsed_writes: Vec<ToolUse>, stamp: Stamp, format: Format) -> Range<usize> {
         // The agent's last message is shown as its report, but a message from before these writes cannot report them.
         self.last_messages.remove(&self.turn);
         // The call already counts towards the import's memory limit. Each write after the first takes as much again.
-        self.memory.weight += CALL_WEIGHT * (uses.len() - 1);
+        self.memory.weight += CALL_WEIGHT * (parsed_writes.len() - 1);
 
         let first = self.writes.len();
-        for tool_use in uses {
-            self.add_write(tool_use, stamp, format);
+        for parsed in parsed_writes {
+            self.add_write(parsed, stamp, format);
         }
         first..self.writes.len()
     }
 
-    fn add_write(&mut self, tool_use: ToolUse, stamp: Stamp, format: Format) {
+    fn add_write(&mut self, parsed: ToolUse, stamp: Stamp, format: Format) {
         self.memory.text_bytes +=
-            memory::bytes_for_long_names([&tool_use.operation, tool_use.payload.key.text().unwrap_or_default()]);
-        self.memory.text_bytes += tool_use.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
+            memory::bytes_for_long_names([&parsed.tool_name, parsed.payload.key.text().unwrap_or_default()]);
+        self.memory.text_bytes += parsed.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
         let tool_call_index = self.call_identities.len() - 1;
 
-        let tool_name: Arc<str> = tool_use.operation.into();
+        let tool_name: Arc<str> = parsed.tool_name.into();
         self.latest_call_by_tool.insert(Arc::clone(&tool_name), tool_call_index);
         // In "charge, refund, charge", the refund is an *undo*, so the second charge is intended. "Refund, refund" is
         // still a duplicate, so undos by this write's own tool are not counted.
@@ -46,23 +46,22 @@ impl Conversation {
             call: Call {
                 sent_at: self.step,
                 is_logged_by_client: true,
-                key: tool_use.payload.key,
-                arguments: tool_use.payload.arguments,
+                key: parsed.payload.key,
+                arguments: parsed.payload.arguments,
                 line: stamp.line,
                 ..Call::default()
             },
             tool_call_index,
-            operation: tool_name,
-            // A call that looks harmless gets here only if `--match` names it as a write. So raise `Read` and
-            // `Idempotent` to `MayWrite`.
-            access: tool_use.access.max(Access::MayWrite),
-            tool_kind: tool_use.kind,
-            place_in_command: tool_use.place_in_command,
-            // A placeholder until the write succeeds.
-            receipt: Receipt::Content,
+            tool_name,
+            // With `--match`, the user can name a call as a write although it looks harmless. So `Read` and
+            // `Idempotent` are raised to `MayWrite`.
+            access: parsed.access.max(Access::MayWrite),
+            tool_kind: parsed.kind,
+            place_in_command: parsed.place_in_command,
+            receipt: None,
             parent_script: None,
-            is_from_script_with_logged_calls: false,
-            task_name: tool_use.payload.task_name,
+            is_guess_beside_real_calls: false,
+            task_name: parsed.payload.task_name,
             format,
             turn: self.turn,
             earlier_undo_count,
@@ -91,17 +90,19 @@ impl Conversation {
             let text = if write.is_command() { result.as_command_output().printed() } else { &result.text };
             let response = response_with_object_id(&result.text);
             let has_object_id = response.is_some();
-            write.receipt = Receipt::of(text, has_object_id);
+            write.receipt = Some(Receipt::of(text, has_object_id));
             // If a command has several writes, an id in its output could come from any of them.
             write.call.response = if is_only_write { response } else { None };
 
-            // The script `exec "tools.pay(...)"` can succeed although `pay` failed. So if the log also has `pay` as a
-            // call of its own, only that call's result says whether anything changed.
-            if !write.is_from_script_with_logged_calls {
-                // In "deploy fails, upload, deploy succeeds", the upload can explain the different results.
-                self.changes.successes.push(self.step);
-                self.undos.count_if_undo(&write.operation);
+            // The import guesses a write from the source code of a script such as `exec "tools.pay(...)"`. The script
+            // can succeed although `pay` failed. If the log also has the real call of `pay`, only that call counts.
+            if write.is_guess_beside_real_calls {
+                continue;
             }
+            // Remember that the write changed something. If the agent now repeats an earlier call, this change may be
+            // its reason.
+            self.changes.successes.push(self.step);
+            self.undos.count_if_undo(&write.tool_name);
         }
     }
 }

@@ -4,6 +4,7 @@
 //! steps. [`StepKind::of`] classifies each step as it is read, and [`TracedSteps::tool_names`] decides at the end.
 //!
 //! For example, a span named `create_order` is a `WriteSpan`. In an export without marked steps, it is a tool call.
+//! A span whose name suggests no write, such as `sync_ledger`, is a `FunctionSpan`, and needs more evidence.
 
 use std::collections::HashSet;
 
@@ -25,7 +26,7 @@ impl StepKind {
         }
         // `--match` makes any other step a tool.
         if let Some(name) = record["name"].as_str()
-            && options.note_matching_patterns(|pattern| pattern.matches_tool(name, &Value::Null))
+            && options.any_match_pattern(|pattern| pattern.matches_tool(name, &Value::Null))
         {
             return Self::MarkedTool;
         }
