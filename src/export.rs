@@ -13,8 +13,12 @@
 //! | `otlp` | [`otlp`] | OpenTelemetry spans in OTLP/JSON |
 //! | `csv`, `jsonl` | [`table`] | the events |
 //!
-//! `drawing` turns a screen into the shapes that HTML and SVG share, and `playback` chooses the frames of everything
-//! that moves.
+//! The formats share these modules:
+//!
+//! - `screen` opens the screen to export, and `drawing` turns it into shapes.
+//! - `stops` and `playback` choose the frames of an animation, and `film` stores them for an HTML page.
+//! - `markup` builds HTML and SVG elements.
+//! - `spans` converts a run to tracing spans.
 
 pub mod cast;
 mod drawing;

@@ -111,8 +111,8 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
     // Open the file first, so that a bad path fails before the search.
     let out =
         options.scenario_out.as_deref().map(|file| OutputFile::create_or_replace(file, options.force)).transpose()?;
-    progress::start_thread_pool(None)?;
-    let advice = progress::with_bar("advise", |_| SpecAdvice::advise(&spec, &NEVER_CANCELLED));
+    progress::start_thread_pool(progress::ONE_THREAD_PER_CORE)?;
+    let advice = progress::with_bar("advise", |_bar| SpecAdvice::advise(&spec, &NEVER_CANCELLED));
 
     let is_default_client = file.is_none() && options.answers.is_empty();
     let text = render(&advice, options, is_default_client);
@@ -127,17 +127,17 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
 
 /// The advice in the chosen format. If it is about the default client, a note follows the verdict.
 fn render(advice: &SpecAdvice, options: &AdviseArgs, is_default_client: bool) -> String {
-    let file = match &options.scenario_out {
+    let out_name = match &options.scenario_out {
         Some(file) => input::shown(file).to_string(),
         None => DEFAULT_FILE_NAME.to_owned(),
     };
     let (report, separator) = match options.format.unwrap_or(SummaryFormat::Text) {
-        SummaryFormat::Json => return advice_report::json(advice, &file, is_default_client),
-        SummaryFormat::Markdown => (advice_report::markdown(advice, &file), "\n\n"),
+        SummaryFormat::Json => return advice_report::json(advice, &out_name, is_default_client),
+        SummaryFormat::Markdown => (advice_report::markdown(advice, &out_name), "\n\n"),
         SummaryFormat::Text => {
             // A short report has a line limit, and must leave space for the note.
-            let note_lines = if is_default_client { DEFAULT_CLIENT_NOTE.lines().count() } else { 0 };
-            (advice_report::text(advice, &file, Length::new(options.details, note_lines)), "\n")
+            let lines_reserved_for_note = if is_default_client { DEFAULT_CLIENT_NOTE.lines().count() } else { 0 };
+            (advice_report::text(advice, &out_name, Length::new(options.details, lines_reserved_for_note)), "\n")
         }
     };
 

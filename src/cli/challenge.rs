@@ -115,13 +115,13 @@ fn play(options: &ChallengeArgs) -> Result<u8, Failure> {
 /// The numbered challenges with their instructions. Each heading comes with the index of its first challenge.
 fn list(challenges: &Challenges, headings: &[(usize, &str)]) -> String {
     let mut text = String::new();
-    for (index, (challenge, solved)) in challenges.each().enumerate() {
+    for (index, (challenge, is_optimal_if_solved)) in challenges.each().enumerate() {
         if let Some((_, heading)) = headings.iter().find(|(first, _)| *first == index) {
             _ = writeln!(text, "{}{heading}", if index > 0 { "\n" } else { "" });
         }
-        let done = match solved {
-            Some(is_optimal) if is_optimal => " (done, optimal)",
-            Some(_) => " (done)",
+        let done = match is_optimal_if_solved {
+            Some(true) => " (done, optimal)",
+            Some(false) => " (done)",
             None => "",
         };
         _ = writeln!(text, "{}. {}: {}{done}\n  {}", index + 1, challenge.kind.word(), challenge.name, challenge.ask);

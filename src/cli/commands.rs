@@ -13,7 +13,7 @@ use serde_json::{Map, Value};
 
 use super::input;
 pub use super::lesson::check as lesson_check;
-use super::output::{EXIT_FAILED, EXIT_OK, Failure, print, print_advice, warn, with_lf, written};
+use super::output::{EXIT_FAILED, EXIT_OK, Failure, ignore_closed_pipe, print, print_advice, warn, with_lf};
 use super::values::{CiFormat, Format, SetOptions, SummaryFormat, Which};
 use super::{progress, summary};
 use crate::report;
@@ -29,9 +29,9 @@ pub fn summary(sets: &SetOptions, given: Scenario, format: SummaryFormat) -> Res
 }
 
 /// `run`: prints one run and its warnings.
-pub fn run(which: &Which, format: Format) -> Result<u8, Failure> {
-    let run = which.run()?;
-    let file = which.file().map(|(file, _)| file);
+pub fn run(selection: &Which, format: Format) -> Result<u8, Failure> {
+    let run = selection.run()?;
+    let file = selection.file().map(|(file, _)| file);
     let late_warning = caveat::late_request(&run).map(|late| late.sentences().join(" "));
     for warning in run.all_warnings().iter().chain(&late_warning) {
         warn(&input::prefix_with_file_name(file, warning));
@@ -39,7 +39,7 @@ pub fn run(which: &Which, format: Format) -> Result<u8, Failure> {
 
     match format {
         Format::Text => print(&report::story::text(&run))?,
-        Format::Json => written(write_run_json(&run, BufWriter::new(io::stdout().lock())))?,
+        Format::Json => ignore_closed_pipe(write_run_json(&run, BufWriter::new(io::stdout().lock())))?,
     }
     Ok(EXIT_OK)
 }
@@ -72,7 +72,11 @@ pub(super) fn check_files(files: &[PathBuf], flags: CheckFlags, format: CiFormat
         CiFormat::Text => print(&results.iter().map(CheckResult::text).collect::<String>())?,
         CiFormat::Json => {
             for (file, checked) in files.iter().zip(&results) {
-                written(write_check_json(checked, &file.to_string_lossy(), BufWriter::new(io::stdout().lock())))?;
+                ignore_closed_pipe(write_check_json(
+                    checked,
+                    &file.to_string_lossy(),
+                    BufWriter::new(io::stdout().lock()),
+                ))?;
             }
         }
         CiFormat::Junit => print(&report::check::junit(&results))?,
@@ -81,7 +85,8 @@ pub(super) fn check_files(files: &[PathBuf], flags: CheckFlags, format: CiFormat
     if format == CiFormat::Text {
         // A short report has a line limit, so the advice must leave space for one file's warnings and verdict.
         let warning_lines = warnings.iter().map(Vec::len).max().unwrap_or(0);
-        if let Some(advice) = check_advice(&results, Length::new(details, warning_lines + CHECK_VERDICT_LINES)) {
+        let reserved_lines = warning_lines + CHECK_VERDICT_LINES;
+        if let Some(advice) = check_advice(&results, Length::new(details, reserved_lines)) {
             print_advice(&advice);
         }
     }

@@ -148,8 +148,8 @@ pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
     if args.table {
         return print_table(args.format);
     }
-    let fault_names = args.requested_bounds().names();
-    if fault_names.is_empty() {
+    let has_nothing_to_inject = args.requested_bounds().names().is_empty();
+    if has_nothing_to_inject {
         return Err("--no-copies leaves out every kind in --outcomes; add another kind".to_owned().into());
     }
 
@@ -200,8 +200,8 @@ impl ExploreArgs {
             return Err(format!("--out needs a single scenario file, but {} were given", self.files.len()));
         }
 
-        // A message counts as lost if it has not arrived by the scenario's horizon, a time after the agent's last
-        // report. So the horizon is extended to the longest of `--delays`.
+        // A run ends at its *horizon*, some time after the agent's last report. A message that would arrive later
+        // counts as lost. Extend the horizon, so that a message still arrives after the longest of `--delays`.
         let longest_delay = self.delays.iter().max().copied().unwrap_or_default();
         let mut policies = Vec::new();
         for file in self.files.iter().chain(&self.scenario) {
@@ -265,8 +265,9 @@ impl ExploreArgs {
 
     fn exploration<'a>(&self, spec: &'a RunSpec, bounds: Bounds) -> Exploration<'a> {
         let forbid = if self.forbid.is_empty() { Forbid::USUAL.to_vec() } else { self.forbid.clone() };
-        // The bounds already lack the copies. But a search with fewer kinds of fault than usual skips its extra runs,
-        // such as the agent crash, and `--no-copies` must keep those.
+        // Besides the plans, a search normally tries some extra runs, such as an agent crash. It skips the extra runs
+        // if the bounds lack one of the usual kinds of fault. `--no-copies` removes the copies from the bounds, but
+        // must keep the extra runs, so it has its own constructor.
         if self.no_copies { spec.exploration_without_copies(bounds, forbid) } else { spec.exploration(bounds, forbid) }
     }
 }
@@ -312,7 +313,8 @@ fn run_with_progress(search: &mut Exploration<'_>, label: &str, stop: &AtomicBoo
     let stopped = || stop.load(Ordering::Relaxed);
     progress::with_bar(label, |progress| {
         while !stopped() && search.advance(BATCHES_PER_UPDATE, stopped) {
-            progress.say(search.progress());
+            let (done, total) = search.progress();
+            progress.set(done, total);
         }
     });
 }

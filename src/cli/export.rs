@@ -39,6 +39,7 @@ const IMAGES: &str = "Images and recordings";
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "independent command-line flags")]
 pub(super) struct ExportArgs {
+    // The options that select a run: a file, or a strategy, a fault and a contract.
     #[command(flatten)]
     pub(super) which: Which,
     /// Export incident N of `retryscope cases`
@@ -146,7 +147,7 @@ impl ExportArgs {
     /// Writes the export to `--out` or standard output.
     pub(super) fn write(&self) -> Result<(), Failure> {
         self.validate()?;
-        progress::start_thread_pool(None)?;
+        progress::start_thread_pool(progress::ONE_THREAD_PER_CORE)?;
         let content = self.render()?;
         let Some(file) = &self.out else { return print(&content) };
         OutputFile::create_or_replace(file, self.force)?.write(&content)?;
@@ -186,7 +187,7 @@ impl ExportArgs {
             return RunSpec::from_scenario(case).simulate().map_err(|error| error.to_string());
         }
         // These differ only for `--strategy pinned-intent-key`, which the screens replace with `pinned-key`.
-        if self.format.shows_screen() { self.which.trace_for_screen() } else { self.which.run() }
+        if self.format.shows_screen() { self.which.run_for_screen() } else { self.which.run() }
     }
 
     fn render(&self) -> Result<String, Failure> {

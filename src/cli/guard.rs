@@ -84,6 +84,7 @@ pub(super) fn run(args: &GuardArgs) -> Result<u8, Failure> {
         Some(GuardSubcommand::List { format }) => list(&journal, *format),
         Some(GuardSubcommand::Resolve { ids, finding }) => resolve(&journal, ids, finding),
         None => {
+            // From now on, this holds the number of the latest termination signal, such as Ctrl-C.
             let signal = retryscope_platform::signals::record_termination();
             return Ok(guard::serve(&args.options, &journal, &signal).map_err(|error| error.to_string())?);
         }

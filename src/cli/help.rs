@@ -75,6 +75,7 @@ fn move_values_to_long_help(arg: Arg) -> Arg {
 /// clap has one heading for all subcommands, so the groups are written into the template.
 fn template(command: &Command) -> String {
     // `{header}` switches the style of a heading on, and `{header:#}` switches it off.
+    // The other placeholders, such as `{usage}`, are filled in later by clap.
     let header = command.get_styles().get_header();
     let mut text = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
     let list = subcommand_list(command);

@@ -135,8 +135,8 @@ pub(super) fn run(args: &ImportArgs) -> Result<u8, Failure> {
 
     let fails_check = args.check && analysis.has_duplicates();
     if !errors.is_empty() {
-        // `tell` prints the errors. If another file has a duplicate, that duplicate still decides the exit status.
-        let error_status = Failure::from(file_problems).tell();
+        // If one file is unreadable and another fails `--check`, the failed check decides the exit status.
+        let error_status = Failure::from(file_problems).print_and_exit_status();
         return Ok(if fails_check { EXIT_FAILED } else { error_status });
     }
     if fails_check {
@@ -145,7 +145,7 @@ pub(super) fn run(args: &ImportArgs) -> Result<u8, Failure> {
     if args.check && analysis.summary.is_incomplete() {
         let problem =
             "the check is incomplete, because the parts that are missing or were skipped could hide a duplicate";
-        return Ok(Failure::from(problem.to_owned()).tell());
+        return Ok(Failure::from(problem.to_owned()).print_and_exit_status());
     }
     Ok(screen_status)
 }

@@ -2,6 +2,8 @@
 //!
 //! In `retryscope lab --fault lost-ack -- node pay.js`, the *client command* is `node pay.js`. The lab starts that
 //! command, and judges the run. Without a client command, the lab serves whichever client the user points at it.
+//!
+//! If the client gives up under a fault, the lab may *rerun* it without a fault, to check that it can complete at all.
 
 mod countdown;
 pub(super) mod fault_free;
@@ -32,7 +34,7 @@ use crate::lab::save::RecordFile;
 use crate::lab::session::{Session, SessionOptions, Signals, follow};
 use crate::lab::summary::RunSummary;
 
-/// The default time limit for each run of the client under `--faults`, and for the extra run without a fault.
+/// The default time limit for each run of the client under `--faults`, and for the rerun without a fault.
 const CLIENT_TIMEOUT: SimDuration = SimDuration::secs(120);
 
 /// Runs the lab and returns the exit status.
@@ -138,6 +140,7 @@ fn run_printing_events(
 
     let has_client = !options.session.client.is_empty();
     let is_stdout_closed = Cell::new(false);
+    // This shows how long the lab still waits for a delayed request.
     let mut countdown = Countdown::default();
     let on_poll = || {
         countdown.update(&lab.engine);
@@ -161,7 +164,7 @@ fn run_printing_events(
     Ok(RunSummary::new(&lab.engine, result.map_err(Failure::Output)?))
 }
 
-/// Runs the client command for a row of `--faults`, or for the extra run without a fault. It prints no events.
+/// Runs the client command for a row of `--faults`, or for the rerun without a fault. It prints no events.
 fn run_for_summary_only(options: &LabOptions, lab: &Lab, signals: &Signals) -> Result<RunSummary, Failure> {
     let time_limit = options.session.within.unwrap_or(CLIENT_TIMEOUT);
     let session_options = SessionOptions { within: Some(time_limit), ..options.session.clone() };

@@ -40,8 +40,7 @@ pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<
     app.go_live(Box::new(feed));
     let screen_status = terminal::run_tui(runtime_with_saving(app), display)?;
 
-    // The user has quit. Poll once more to learn whether the run had finished by itself. `is_ending` is true as soon as
-    // an end condition is met, even if the session is still closing.
+    // The user has quit. Bring the session up to date, to learn whether the run had already finished by itself.
     let mut session = session.borrow_mut();
     session.poll_ended();
     let had_finished = session.is_ending();
@@ -63,8 +62,8 @@ pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<
     if let Some(error) = session.trouble.take().or_else(|| summary.result.trouble.clone()) {
         return Err(Failure::from(error));
     }
-    // If the user quit in the middle of the run, or gave no client command, the verdict sets the exit status only on
-    // request, as with `--strict`.
+    // The verdict sets the exit status if a client command ran to its end, or if an option such as `--strict` asks for
+    // a verdict.
     let is_judged = (session.runs_client() && had_finished) || lab.engine.options().demands_verdict();
     Ok(if is_judged && summary.failure(expected).is_some() { EXIT_FAILED } else { EXIT_OK })
 }

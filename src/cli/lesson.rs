@@ -1,7 +1,6 @@
 //! `lesson`: creates and checks lesson files.
 //!
-//! A *beat* is one step of a lesson: a page, or a question with its answer. Files call the model's rewording of a retry
-//! its `drift`.
+//! A *beat* is one step of a lesson: a page, or a question with its answer.
 
 mod rewording;
 
@@ -63,6 +62,7 @@ fn full_lesson_text(scenario_file: Option<&Path>) -> Result<String, String> {
         .patched(&rewording.first_call)
         .map_err(|problem| format!("{name}: model-rewords.first: {problem}"))?;
 
+    // The *drift* is the model's rewording of the retry.
     let AdaptedLesson { text, unused_arguments } = full_text_with_drift(&task, &rewording.retry);
     for path in rewording.ignored_paths(&unused_arguments) {
         let problem = "the lesson rewords one text of the task, and does not use this change";

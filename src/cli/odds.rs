@@ -92,9 +92,11 @@ pub(super) fn run(args: &OddsArgs) -> Result<u8, Failure> {
 }
 
 impl OddsArgs {
-    /// The probabilities for each policy, until `stop` is set. Without `--samples`, all combinations of faults are
-    /// enumerated. Those below the probability `USUAL_CUT` are approximated. That threshold rises if the work grows too
-    /// large.
+    /// The probabilities for each policy, until `stop` is set.
+    ///
+    /// With `--samples`, they are estimated from random runs. Otherwise the likely combinations of faults are
+    /// enumerated, and the unlikely ones are approximated. The threshold between the two starts at the probability
+    /// `USUAL_CUT`, and rises if the work grows too large.
     fn rows(
         &self,
         specs: &[RunSpec],
@@ -108,7 +110,7 @@ impl OddsArgs {
                 break;
             }
             let (done, total) = (rows.len(), specs.len());
-            progress.say((done, total));
+            progress.set(done, total);
 
             let strategy = &spec.settings().strategy;
             let row = if let Some(runs) = self.samples {
@@ -123,6 +125,7 @@ impl OddsArgs {
                     None => continue,
                 }
             };
+            // The row describes only the strategy so far. The spec also knows whether the key is hashed or pinned.
             rows.push(Row { policy: odds_policy(spec), ..row });
         }
         Ok(rows)

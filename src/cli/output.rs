@@ -32,7 +32,12 @@ impl From<String> for Failure {
 
 impl Failure {
     /// Prints the error and returns the exit status.
+    // This is the released name of the next method.
     pub fn tell(self) -> u8 {
+        self.print_and_exit_status()
+    }
+
+    pub(super) fn print_and_exit_status(self) -> u8 {
         match self {
             Self::Usage(error) if error.use_stderr() => {
                 // A failure to write to standard error cannot be reported.
@@ -40,9 +45,9 @@ impl Failure {
                 EXIT_BAD_INPUT
             }
             // clap also returns `--help` and `--version` as errors. Their text goes to standard output.
-            Self::Usage(help) => match written(help.print()) {
+            Self::Usage(help) => match ignore_closed_pipe(help.print()) {
                 Ok(()) => EXIT_OK,
-                Err(failure) => failure.tell(),
+                Err(failure) => failure.print_and_exit_status(),
             },
             Self::Input(problems) => {
                 problems.lines().for_each(print_error);
@@ -63,7 +68,7 @@ impl Failure {
 /// Prints to standard output.
 pub fn print(text: &str) -> Result<(), Failure> {
     let mut out = io::stdout().lock();
-    written(out.write_all(text.as_bytes()).and_then(|()| out.flush()))
+    ignore_closed_pipe(out.write_all(text.as_bytes()).and_then(|()| out.flush()))
 }
 
 /// Prints a JSON file for the user to save. Windows PowerShell 5.1 decodes redirected output with a legacy code page,
@@ -77,7 +82,9 @@ pub(super) fn print_json_file(json: &str) -> Result<(), Failure> {
     for unit in json.encode_utf16() {
         match u8::try_from(unit) {
             Ok(byte) if byte.is_ascii() => ascii.push(byte.into()),
-            _ => _ = write!(ascii, "\\u{unit:04x}"),
+            _ => {
+                let _ = write!(ascii, "\\u{unit:04x}");
+            }
         }
     }
     print(&ascii)
@@ -89,7 +96,12 @@ pub(super) fn with_lf(embedded: &str) -> String {
 }
 
 /// Converts the result of a write. A closed pipe, as with `| head`, is not an error.
+// This is the released name of the next function.
 pub fn written(result: io::Result<()>) -> Result<(), Failure> {
+    ignore_closed_pipe(result)
+}
+
+pub(super) fn ignore_closed_pipe(result: io::Result<()>) -> Result<(), Failure> {
     match result {
         Err(error) if error.kind() != ErrorKind::BrokenPipe => Err(Failure::Output(error)),
         _ => Ok(()),

@@ -13,8 +13,9 @@ pub(super) fn preset_parser<T: Preset + Clone + Send + Sync>() -> impl TypedValu
 
 /// Accepts every strategy, including `pinned-key` and `hashed-key`.
 ///
-/// Those two are presets only of `Policy`, which is a `Strategy` plus its kind of key. The released options hold a
-/// `Strategy`, so the kind of key is dropped here. [`spec_from_presets`] later recognises the preset and restores it.
+/// Those two names are presets of `Policy`, which is a `Strategy` plus its kind of key. The public option structs must
+/// keep holding a `Strategy`, so the kind of key is dropped here. `RunSpec::from_command_line` later recognises the
+/// preset, and restores its kind of key.
 pub(super) fn strategy_parser() -> impl TypedValueParser<Value = Strategy> {
     preset_parser::<Policy>().map(|policy| policy.strategy)
 }

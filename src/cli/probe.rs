@@ -95,6 +95,7 @@ pub(super) fn run(args: &ProbeArgs) -> Result<u8, Failure> {
             input::shown(path)
         ));
         if !report.passed() {
+            // `contract.source.unsaid` is a field of the saved file.
             warn("a contract cannot express every defect; its assumptions are in contract.source.unsaid");
         }
     }
@@ -152,7 +153,7 @@ impl ProgressDisplay {
     }
 }
 
-/// Rounds up to seconds, or from two minutes on to the nearest minute.
+/// A time below two minutes is rounded up to seconds. A longer time is rounded to the nearest minute.
 fn describe_remaining(remaining: Duration) -> String {
     match remaining.as_secs() + 1 {
         seconds @ ..120 => format!(", about {seconds} s left"),

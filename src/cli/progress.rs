@@ -11,12 +11,12 @@ use std::time::{Duration, Instant};
 use rayon::{ThreadBuilder, ThreadPoolBuilder};
 use retryscope_core::model::text::cause;
 
-// Clearer names for two released functions.
-pub(super) use self::{share as start_thread_pool, shown as with_bar};
-
 const REFRESH_INTERVAL: Duration = Duration::from_millis(200);
 
 const BAR_COLUMNS: usize = 30;
+
+/// The default `jobs` of [`start_thread_pool`].
+pub(super) const ONE_THREAD_PER_CORE: Option<u16> = None;
 
 #[derive(Debug, Default)]
 pub struct Progress {
@@ -26,7 +26,7 @@ pub struct Progress {
 
 impl Progress {
     /// Sets the number of finished items and the total.
-    pub fn say(&self, (done, total): (usize, usize)) {
+    pub(super) fn set(&self, done: usize, total: usize) {
         self.done.store(done, Ordering::Relaxed);
         self.total.store(total, Ordering::Relaxed);
     }
@@ -44,7 +44,7 @@ impl Progress {
 /// Starts the global thread pool with `jobs` threads (default: one per core).
 ///
 /// It fails only if the first thread cannot start. If a later thread cannot, the pool works without it.
-pub fn share(jobs: Option<u16>) -> Result<(), String> {
+pub(super) fn start_thread_pool(jobs: Option<u16>) -> Result<(), String> {
     let start = |thread: ThreadBuilder| {
         let is_first = thread.index() == 0;
         match thread::Builder::new().spawn(|| thread.run()) {
@@ -57,7 +57,7 @@ pub fn share(jobs: Option<u16>) -> Result<(), String> {
 }
 
 /// Runs `work` while showing its progress under `label`.
-pub fn shown<T>(label: &str, work: impl FnOnce(&Progress) -> T) -> T {
+pub(super) fn with_bar<T>(label: &str, work: impl FnOnce(&Progress) -> T) -> T {
     let progress = Progress::default();
     if !stderr().is_terminal() {
         return work(&progress);
@@ -85,6 +85,25 @@ pub fn shown<T>(label: &str, work: impl FnOnce(&Progress) -> T) -> T {
     })
 }
 
+// The released names of the functions above.
+
+/// Starts the global thread pool with `jobs` threads (default: one per core).
+pub fn share(jobs: Option<u16>) -> Result<(), String> {
+    start_thread_pool(jobs)
+}
+
+/// Runs `work` while showing its progress under `label`.
+pub fn shown<T>(label: &str, work: impl FnOnce(&Progress) -> T) -> T {
+    with_bar(label, work)
+}
+
+impl Progress {
+    /// Sets the number of finished items and the total.
+    pub fn say(&self, (done, total): (usize, usize)) {
+        self.set(done, total);
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -93,9 +112,9 @@ mod tests {
     fn the_bar_appears_once_the_total_is_known() {
         let progress = Progress::default();
         assert_eq!(progress.line("study", 2), "study, 2 s");
-        progress.say((8, 12));
+        progress.set(8, 12);
         assert_eq!(progress.line("explore", 3), "explore [####################----------] 66 %, 3 s");
-        progress.say((12, 12));
+        progress.set(12, 12);
         assert_eq!(progress.line("explore", 4), format!("explore [{}] 100 %, 4 s", "#".repeat(30)));
     }
 }

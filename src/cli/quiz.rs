@@ -85,6 +85,7 @@ pub(super) fn run(options: &QuizArgs) -> Result<u8, Failure> {
     }
 
     let quiz = lesson::from_str(options.form.lesson_source()).map_err(|errors| errors.to_string())?;
+    // Build the printable text now, because the app takes ownership of `quiz`.
     let printed = handout(&quiz, options.answers);
     let appearance = appearance(&options.display);
     let mut app = App::with_lesson(LessonState::quiz(quiz), appearance).map_err(|error| error.to_string())?;

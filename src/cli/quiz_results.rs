@@ -131,6 +131,7 @@ pub(super) fn recent_first_quiz() -> Option<EarlierQuiz> {
         let results = read(Path::new(&name)).ok()?;
         let topics = results.items.iter().map(|item| item.about.to_string());
         Some(EarlierQuiz {
+            // `Text` escapes control characters, so that the name is safe to show.
             file_name: Text::new(&name).to_string(),
             is_finished: !results.unfinished,
             scores: topics.zip(results.scores()).collect(),

@@ -81,13 +81,14 @@ pub(super) fn open_resumable_workshop(
 
 /// Removes the workshop's state if the workshop is over. Otherwise it saves the state for the next start.
 pub(super) fn close_workshop(autosave: Autosave, app: &App) {
-    let (result, failure) = if is_workshop_over(app) {
-        (autosave.stop_and_remove_files(), "the next start resumes this workshop, because its state cannot be removed")
-    } else {
-        (autosave.save_and_stop(), "the latest changes to this workshop are lost, because its state cannot be saved")
-    };
-    if let Err(error) = result {
-        warn(&format!("{failure}: {}", cause(&error)));
+    if is_workshop_over(app) {
+        if let Err(error) = autosave.stop_and_remove_files() {
+            let reason = cause(&error);
+            warn(&format!("the next start resumes this workshop, because its state cannot be removed: {reason}"));
+        }
+    } else if let Err(error) = autosave.save_and_stop() {
+        let reason = cause(&error);
+        warn(&format!("the latest changes to this workshop are lost, because its state cannot be saved: {reason}"));
     }
 }
 

@@ -42,12 +42,12 @@ const PRINTED_NOTES_COLUMNS: usize = 78;
 pub(super) struct WalkthroughArgs {
     // The file, strategy, fault and contract.
     #[command(flatten)]
-    pub(super) which: Which,
+    pub(super) run_selection: Which,
     /// Start on the summary
     #[arg(long, conflicts_with_all = ["lesson", "kiosk"])]
     pub(super) matrix: bool,
     #[command(flatten)]
-    pub(super) sets: SetOptions,
+    pub(super) summary_axes: SetOptions,
     /// Start at this time, such as 00:37 or 37s
     #[arg(long, value_name = "TIME")]
     pub(super) at: Option<Time>,
@@ -72,7 +72,7 @@ impl WalkthroughArgs {
         if let Some(file) = &self.lesson {
             return Some(file);
         }
-        match self.which.file() {
+        match self.run_selection.file() {
             Some((file, Kind::Lesson)) => Some(file),
             _ => None,
         }
@@ -80,21 +80,22 @@ impl WalkthroughArgs {
 
     /// Whether to start on a run instead of the lesson. The summary needs a run too, whose settings its cells share.
     pub(super) fn asks_for_a_run(&self) -> bool {
-        let which = &self.which;
-        let names_preset = which.strategy.is_some() || which.fault.is_some() || which.contract.is_some();
-        let has_file_of_run = which.file().is_some_and(|(_, kind)| kind != Kind::Lesson);
+        let run_selection = &self.run_selection;
+        let names_preset =
+            run_selection.strategy.is_some() || run_selection.fault.is_some() || run_selection.contract.is_some();
+        let has_file_of_run = run_selection.file().is_some_and(|(_, kind)| kind != Kind::Lesson);
         names_preset || has_file_of_run || self.at.is_some() || self.asks_for_summary()
     }
 
     pub(super) const fn asks_for_summary(&self) -> bool {
-        self.matrix || !self.sets.strategies.is_empty() || !self.sets.faults.is_empty()
+        self.matrix || !self.summary_axes.strategies.is_empty() || !self.summary_axes.faults.is_empty()
     }
 }
 
 /// Runs the walkthrough, and returns the exit status. A challenge or a log is passed to its own command.
 pub(super) fn walkthrough(args: &WalkthroughArgs) -> Result<u8, Failure> {
     let display = args.display.clone();
-    match args.which.file() {
+    match args.run_selection.file() {
         Some((file, Kind::Challenge)) => {
             let wants_room = args.room.room;
             let room = if wants_room { Some(args.room.clone()) } else { None };
@@ -117,7 +118,7 @@ fn open_lesson_or_run(args: &WalkthroughArgs, file: Option<(&Path, Kind)>) -> Re
     }
 
     let lesson = input::lesson_state(args.lesson_file(), args.short)?;
-    let selected_run = if args.asks_for_a_run() { Some(args.which.trace_for_screen()?) } else { None };
+    let selected_run = if args.asks_for_a_run() { Some(args.run_selection.run_for_screen()?) } else { None };
     let selected_spec = selected_run.as_ref().map(|run| run.spec().clone());
     let app = first_screen(args, lesson, selected_run)?;
 
@@ -135,17 +136,17 @@ fn print_without_terminal(
     selected_spec: Option<RunSpec>,
 ) -> Result<u8, Failure> {
     if let Some((_, Kind::Record)) = file {
-        return commands::run(&args.which, Format::Text);
+        return commands::run(&args.run_selection, Format::Text);
     }
     // Each cell of the summary varies this run: a default one, the file's, or the one that the options select.
     let base = match selected_spec {
-        None => summary::default_base(&args.sets, None),
+        None => summary::default_base(&args.summary_axes, None),
         Some(spec) if file.is_some() => spec,
-        // `selected_spec` was made for the screen, where `--strategy pinned-intent-key` becomes `pinned-key`. The
-        // printed summary uses the strategy as it was typed.
-        Some(_) => args.which.spec_from_presets()?,
+        // The screen replaces the older strategy `pinned-intent-key` with `pinned-key`, and `selected_spec` was made
+        // for the screen. The printed summary must use the strategy that the user typed, so build the spec again.
+        Some(_) => args.run_selection.spec_from_presets()?,
     };
-    print(&summary::render(&args.sets, &base, SummaryFormat::Text)?)?;
+    print(&summary::render(&args.summary_axes, &base, SummaryFormat::Text)?)?;
     Ok(EXIT_OK)
 }
 
@@ -161,8 +162,8 @@ fn first_screen(args: &WalkthroughArgs, lesson: LessonState, selected_run: Optio
         app.set_clock(at);
     }
     if args.asks_for_summary() {
-        let strategies = args.sets.strategies();
-        let faults = args.sets.faults();
+        let strategies = args.summary_axes.strategies();
+        let faults = args.summary_axes.faults();
         app.show_matrix(Sets { strategies, faults, every_strategy: false, every_fault: false });
     }
     if args.kiosk {

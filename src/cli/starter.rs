@@ -86,8 +86,8 @@ impl Language {
                 "recipes/stripe_payment.py", "recipes/support_agent.py",
                 "recipes/with_langgraph.py", "recipes/with_openai_agents.py",
             ),
-            // There is no top-level package.json. With its "type", an old Node.js would fail before check.ts could tell
-            // the user to upgrade.
+            // There is no top-level package.json. If one declared `"type": "module"`, an old Node.js would fail before
+            // check.ts could tell the user to upgrade.
             Self::Typescript => embed!("typescript":
                 "README.md", "agent.ts", "service.ts", "check.ts", "order.json", "answer/agent.ts",
                 "checks/agent.ts", "checks/main.ts", "checks/package.json", "checks/pause.ts",
@@ -111,7 +111,7 @@ pub(super) fn run(args: &StarterArgs) -> Result<u8, Failure> {
     Ok(EXIT_OK)
 }
 
-/// Printed if there are no arguments, which is how screens and reports suggest the command.
+/// Screens and reports suggest `retryscope starter` without arguments, which prints this text.
 fn introduction() -> String {
     let steps: Vec<String> = (1..).zip(recipe::STEPS).map(|(number, step)| format!("{number}. {step}")).collect();
     format!(

@@ -3,6 +3,10 @@
 //! Every cell is a copy of one *base* run, with another strategy and fault. For example, `summary mine.json` takes that
 //! file as the base, so all cells have its task, its contract and its circumstances. If the file's own strategy or
 //! fault is not among the selected ones, it gets an extra column or row.
+//!
+//! One column needs care. `pinned-intent-key` repeats its key, but saves no record of the first arguments. The table
+//! runs that strategy unchanged only if the base is *bare*: it has no circumstance, and its key is neither hashed nor
+//! pinned in a record. With any other base, the table gives `pinned-intent-key` a record.
 
 use std::fmt::Display;
 
@@ -17,7 +21,7 @@ use super::output::{Failure, warn};
 use super::values::{SetOptions, SummaryFormat};
 use crate::report;
 
-/// The longest summary in JSON. That of all presets under all faults is below 1 MiB.
+/// The longest summary in JSON. A summary of all presets under all faults is below 1 MiB.
 const SUMMARY_BYTES_MAX: usize = 64 << 20;
 
 pub(super) fn render(selected: &SetOptions, base: &RunSpec, format: SummaryFormat) -> Result<String, Failure> {
@@ -85,17 +89,14 @@ fn columns(selected: &SetOptions, base: &RunSpec) -> Vec<RunSpec> {
     columns
 }
 
-/// `base` with another strategy, and with that strategy's kind of key.
-///
-/// The two branches differ only for `pinned-intent-key`, which by itself repeats its key but saves no record.
+/// `base` with another strategy, and with the kind of key that belongs to that strategy, such as a hashed key.
 fn column(base: &RunSpec, strategy: &Strategy) -> RunSpec {
     if base.is_bare_scenario() {
-        // The base has no circumstance, and no hashed or pinned key. Earlier releases printed such a table with no
-        // record, and that output is kept for compatibility.
+        // Use the strategy unchanged, so that the table is the same as in earlier releases.
         base.with_strategy_restoring_key(strategy)
     } else {
-        // This gives `pinned-intent-key` a record, as the summary on screen does. If the model rewords its retry, for
-        // example, the harness needs the record to resend the first arguments.
+        // Use the strategy as the summary on screen does, which gives `pinned-intent-key` a record. The harness needs
+        // that record to resend the first arguments if the model rewords its retry.
         base.with_summary_strategy(strategy)
     }
 }
@@ -106,8 +107,10 @@ pub(super) fn default_base(selected: &SetOptions, contract: Option<Contract>) ->
     let mut first_row =
         selected.strategies().into_iter().map(|strategy| first_cell.with_strategy_restoring_key(&strategy));
 
-    // The order of `--strategies` must not change a cell. If the first cell were always the base, `column` would add a
-    // record for `hashed-key,pinned-intent-key`, but not for the reverse order. So prefer a cell whose key is neither
-    // hashed nor pinned, wherever it is in the row.
+    // Prefer a bare cell, so that the order of the columns does not change their results.
+    //
+    // For example, with `--strategies hashed-key,pinned-intent-key`, the first cell has a hashed key, and is not bare.
+    // With that cell as the base, `pinned-intent-key` would get a record. If the user listed `pinned-intent-key` first,
+    // it would get no record.
     first_row.find(RunSpec::is_bare_scenario).unwrap_or(first_cell)
 }

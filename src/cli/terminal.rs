@@ -8,8 +8,9 @@ use retryscope_platform::terminal::has_limited_font;
 use retryscope_screen::internal::{self as screen, ThemeChoice};
 
 use super::output::{Failure, print, warn};
+use super::progress::{ONE_THREAD_PER_CORE, start_thread_pool};
 use super::values::LookOptions;
-use super::{challenge_progress, progress, quick_save, quiz_results};
+use super::{challenge_progress, quick_save, quiz_results};
 use crate::tui::app::{App, SaveRequest, Screen};
 use crate::tui::challenges::Challenges;
 use crate::tui::runtime::Runtime;
@@ -18,7 +19,8 @@ use crate::tui::{self, Program};
 
 /// Connects the TUI to the file system, so that it can export runs and save progress.
 pub(super) fn runtime_with_saving(mut app: App) -> Runtime {
-    // Load the built-in challenges and the progress on first use, unless the `challenge` command has supplied them.
+    // An app that starts on the list of challenges already has them. Any other app loads the built-in challenges and
+    // the saved progress on first use.
     if app.screen != Screen::Challenges {
         app.analysis.challenges = LazyCell::new(|| Challenges::new(Vec::new(), challenge_progress::load_or_default()));
     }
@@ -38,6 +40,7 @@ fn save(app: &App, request: SaveRequest) -> Result<String, String> {
         },
         SaveRequest::Scenario => match screen::scenario_to_save(app) {
             Some(spec) => quick_save::scenario(&spec),
+            // Neither a game nor the editor is open.
             None => save_run_as_html(),
         },
     }
@@ -66,7 +69,7 @@ fn prepare_and_run(
     options: &LookOptions,
     run: impl FnOnce(ThemeChoice) -> Result<u8, tui::Error>,
 ) -> Result<u8, Failure> {
-    progress::start_thread_pool(None).map_err(Failure::Screen)?;
+    start_thread_pool(ONE_THREAD_PER_CORE).map_err(Failure::Screen)?;
     let choice = if options.theme.is_some() { ThemeChoice::Fixed } else { ThemeChoice::Automatic };
     run(choice).map_err(|error| Failure::Screen(error.to_string()))
 }

@@ -107,9 +107,9 @@ impl Which {
         }
     }
 
-    /// Like `run`, except that `--strategy pinned-intent-key` gains a record, as `pinned-key` has. The summary screen
-    /// makes the same change, and a run on screen must match its cell there.
-    pub(super) fn trace_for_screen(&self) -> Result<Trace, String> {
+    /// Like `run`, except that `--strategy pinned-intent-key` is treated as `pinned-key`. The summary screen makes the
+    /// same change, and a run on screen must match its cell in that summary.
+    pub(super) fn run_for_screen(&self) -> Result<Trace, String> {
         if self.file().is_some() {
             return self.run();
         }

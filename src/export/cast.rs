@@ -16,7 +16,7 @@ const SHOW_CURSOR: &str = "\u{1b}[?25h";
 
 /// Records the open run from start to end at the given terminal size.
 pub fn cast(app: &mut App, (columns, rows): (u16, u16), title: &str) -> Result<String, String> {
-    let frames = run_frames(app.trace(), Ticks::Every)?;
+    let frames = run_frames(app.trace(), Ticks::ForStepping)?;
     let header = json!({ "version": 2, "width": columns, "height": rows, "title": title });
     let mut lines = vec![header.to_string()];
     let mut canvas = Canvas::new((columns, rows));

@@ -1,7 +1,8 @@
 //! A screen as vector shapes, for SVG images and HTML pages.
 //!
-//! Lines, blocks and arrowheads become paths, so they join up in any font and at any scale. The rest stays text, which
-//! is stretched to the width of its cells. For example, `──▶ sent` becomes a line, a triangle and the label "sent".
+//! Lines, blocks and arrowheads are *figures*. They become paths, so they join up in any font and at any scale. The
+//! rest stays text, which is stretched to the width of its cells. For example, `──▶ sent` becomes a line, a triangle
+//! and the label "sent".
 //!
 //! Positions are in SVG units from the top left corner. A [`Picture`] is the grid of cells that the TUI has drawn.
 
@@ -147,10 +148,12 @@ fn shapes(picture: &Picture, format: Format, background: Rgb, corners: Corners) 
         let mut left = 0;
         for (symbol, columns, style) in picture.row(row) {
             let width = i32::from(columns) * CELL_WIDTH;
-            if style.ground != background {
-                figures.add_background(left, top, width, style.ground);
+            let cell_background = style.ground;
+            let foreground = style.text;
+            if cell_background != background {
+                figures.add_background(left, top, width, cell_background);
             }
-            let is_figure = figures.try_add(symbol, left, top, style.text);
+            let is_figure = figures.try_add(symbol, left, top, foreground);
             if is_figure {
                 labels.end_label();
             } else if symbol != " " {

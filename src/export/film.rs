@@ -40,7 +40,8 @@ pub(super) struct Film {
 
 impl Film {
     pub(super) fn new(rows: Rows) -> Self {
-        Self { formats: rows.formats(), palette: Palette::new(None), shapes: HashMap::new(), clips: Vec::new() }
+        let fixed_theme = None;
+        Self { formats: rows.formats(), palette: Palette::new(fixed_theme), shapes: HashMap::new(), clips: Vec::new() }
     }
 
     /// Moves the app to a frame and captures it.
@@ -136,7 +137,8 @@ pub(super) struct Step {
     clock: String,
     /// The real time from the start of playback until this step appears.
     start_ms: u32,
-    /// The `at_ms` of the step whose caption is shown during playback, so that it stays long enough to be read.
+    /// The `at_ms` of the step whose caption is shown during playback. That may be an earlier step, because a caption
+    /// stays until there has been time to read it.
     #[serde(skip_serializing_if = "Option::is_none")]
     caption_at_ms: Option<u64>,
     pub(super) caption: String,
@@ -158,7 +160,7 @@ pub(super) struct Step {
     /// The index of the line of code that is executing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) line: Option<usize>,
-    /// The cells of a summary, row by row. `None` for a run that has ended.
+    /// The cells of a summary, row by row. A cell is `None` once its run has ended.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) cells: Vec<Option<CellProgress>>,
 }

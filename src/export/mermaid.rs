@@ -116,12 +116,13 @@ fn event_statement(trace: &Trace, event: &Event) -> Option<String> {
         EventKind::Held { request, .. } => {
             note("S", format!("{} waits for an earlier request with its key", name(request)))
         }
-        // Both arms answer a call without sending it. A harness with a record also logs that decision as a step.
+        // The harness answers a call without sending it: from its record if it has one, or else from its cache.
         EventKind::Remembered if steps::unsent_call(trace, event.agent, at).is_some() => {
             note("A", "answers from its record".to_owned())
         }
         EventKind::Remembered => note("A", "uses a cached success".to_owned()),
         EventKind::Resending { attempt, .. } => note("A", format!("the HTTP library retries attempt {attempt}")),
+        // The simulator also uses the event of a crash for a repeated turn.
         EventKind::HarnessCrashed { .. } if steps::repeats_turn(trace, event.agent, at) => {
             note("A", "a later step fails, so the agent repeats its turn".to_owned())
         }

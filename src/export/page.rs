@@ -62,8 +62,8 @@ impl Page<'_> {
         // Browsers convert CRLF to LF before they check a hash, and a Windows checkout may embed CRLF.
         let [template, script, style] = [TEMPLATE, &SCRIPTS.concat(), STYLE].map(|asset| asset.replace("\r\n", "\n"));
         let light_theme_selector_prefix = "[data-theme=light] ";
-        let style = section_style() + &style + &film.palette.css_per_theme(light_theme_selector_prefix).concat();
-        let keys = self.keys.concat().into_iter().flat_map(|(keys, action)| {
+        let full_style = section_style() + &style + &film.palette.css_per_theme(light_theme_selector_prefix).concat();
+        let help_rows = self.keys.concat().into_iter().flat_map(|(keys, action)| {
             [element("dt").children(keys.split(' ').map(|key| element("kbd").text(key))), element("dd").text(action)]
         });
         fill(
@@ -73,13 +73,13 @@ impl Page<'_> {
                 ("title", &escape(self.title)),
                 ("description", &escape(self.description)),
                 ("script-hash", &hash(&script)),
-                ("style-hash", &hash(&style)),
-                ("style", &style),
+                ("style-hash", &hash(&full_style)),
+                ("style", &full_style),
                 ("script", &script),
                 ("sections", &lines(self.sections)),
                 ("aside", &lines(self.aside)),
                 ("transcript", &lines(self.transcript)),
-                ("keys", &lines(keys)),
+                ("keys", &lines(help_rows)),
                 ("film", &film.packed()),
             ],
         )

@@ -66,18 +66,18 @@ pub(super) fn caption_at(app: &mut App, at: Time) -> (StyleRole, String) {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Ticks {
     /// Each tick of a short wait, and some of a long one, so that a reader can step through the run.
-    Every,
+    ForStepping,
     /// Only as many as smooth playback needs.
-    Sampled,
+    ForPlayback,
 }
 
 /// The frames of a whole run, at the pace of the run screen. Fails if the run has too many events.
 pub(super) fn run_frames(trace: &Trace, ticks: Ticks) -> Result<Vec<Frame>, String> {
-    // This also checks the number of events, so it is needed for `Ticks::Sampled` too.
+    // This also checks the number of events, so it is needed for `Ticks::ForPlayback` too.
     let clock_times = event_and_tick_times(trace)?;
     let schedule = Schedule::new(&[trace], Pace::RUN, Span::between(Time::ZERO, trace.end()));
     let mut required: Vec<Duration> = schedule.boundaries().collect();
-    if ticks == Ticks::Every {
+    if ticks == Ticks::ForStepping {
         required.extend(clock_times.into_iter().map(|at| schedule.playing_time(at)));
     }
     Ok(sample(&schedule, required))
@@ -133,7 +133,7 @@ mod tests {
     fn every_event_has_a_frame_and_time_never_runs_backwards() {
         for scenario in Scenario::presets().chain(gallery::cases().map(|(_, scenario)| scenario)) {
             let trace = simulate(&scenario).unwrap();
-            let frames = run_frames(&trace, Ticks::Sampled).unwrap();
+            let frames = run_frames(&trace, Ticks::ForPlayback).unwrap();
             let times: Vec<Time> = frames.iter().map(|frame| frame.position.motion).collect();
             assert!(trace.events().iter().all(|event| times.contains(&event.at)), "{}", trace.title());
             assert!(times.is_sorted() && frames.is_sorted_by_key(|frame| frame.start_ms()), "{}", trace.title());

@@ -81,7 +81,8 @@ impl Screen {
             return Ok(app);
         }
         // The app's status message explains why the screen did not open.
-        Err(Unavailable::Refused(match app.told {
+        let status_message = app.told;
+        Err(Unavailable::Refused(match status_message {
             Some(StatusMessage::Problem(why) | StatusMessage::News(why) | StatusMessage::Elsewhere(why)) => why,
             None => "It has nothing to show.".to_owned(),
         }))

@@ -37,7 +37,10 @@ fn ticks_between(from: Time, to: Time, limit: usize) -> Vec<Time> {
     let first_tick = from.as_ms() / tick_ms + 1;
     let end_tick = to.as_ms().div_ceil(tick_ms).max(first_tick);
     let tick_count = end_tick - first_tick;
-    let stride = usize::try_from(tick_count.div_ceil(limit.max(1) as u64)).unwrap_or(usize::MAX).max(1);
+    if limit == 0 || tick_count == 0 {
+        return Vec::new();
+    }
+    let stride = usize::try_from(tick_count.div_ceil(limit as u64)).unwrap_or(usize::MAX);
 
     // Sample backwards, so that the last tick before `to` is kept.
     let backwards = (first_tick..end_tick).rev().step_by(stride).take(limit);

@@ -50,7 +50,7 @@ impl Image<'_> {
             [dark, light] => format!("{dark}\n@media(prefers-color-scheme:light){{{light}}}"),
             styles => styles.concat(),
         };
-        // This class sets the colour, and the class `g` fills the rectangle with it.
+        // `background` is the CSS class that sets the rectangle's colour. The class `g` fills it with that colour.
         let background = self.palette.class(self.palette.background());
         let content: Vec<String> = content.iter().map(Element::to_string).collect();
         format!(

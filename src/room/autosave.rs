@@ -92,6 +92,7 @@ impl Autosave {
         let lesson = LessonOutline::of(app.lesson_state(), options.is_short);
         // Read this first, because resuming moves the host's position.
         let initial_checkpoint = room.state.lock().workshop.get_or_insert_default().checkpoint.clone();
+        // Resuming also finds this lesson's saved files.
         let files_at_start = resume::resume_newest(&folder, room, app, &lesson, options.bind);
 
         let mut saver = Saver {

@@ -87,6 +87,7 @@ impl Ballot {
         option: usize,
         now: Instant,
     ) -> Result<(), Rejection> {
+        // An open question's `number` is the number of its current round.
         let question =
             self.open_question.as_ref().filter(|question| question.number == round_number).ok_or(QUESTION_CLOSED)?;
         if option >= question.options.len() {

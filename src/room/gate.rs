@@ -117,7 +117,8 @@ impl Signer {
     }
 }
 
-/// `RandomState` is seeded by the operating system.
+/// Each `RandomState` has different keys, which are seeded by the operating system. So hashing a constant gives a new,
+/// unpredictable number each time.
 fn random() -> u64 {
     RandomState::new().hash_one("random")
 }

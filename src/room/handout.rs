@@ -36,7 +36,7 @@ pub fn offer_lesson(room: &Room, phones: &mut Phones, lesson: &LessonState) -> i
         Handout { has_reached_summary: summary_signal(phones), is_withheld: false, export: Arc::clone(&export) };
 
     let lesson = lesson.clone();
-    // This cell is shared with the screen, which says that the handout is being prepared until the thread sets it.
+    // The screen now says that the handout is being prepared. It keeps saying so until the returned cell is set.
     let export_succeeded = announce_handout(phones);
     let run_export = move || {
         let ascii = false;
@@ -52,7 +52,7 @@ pub fn offer_lesson(room: &Room, phones: &mut Phones, lesson: &LessonState) -> i
 pub(super) struct Handout {
     /// The lesson's screen sets this flag.
     has_reached_summary: Arc<AtomicBool>,
-    /// True during a quiz, so that nobody can look up the answers.
+    /// True while a workshop's quiz is open, so that nobody can look up the answers in the lesson.
     pub(super) is_withheld: bool,
     /// The HTML file. The cell is empty while the export is running.
     export: Arc<OnceLock<Result<Bytes, String>>>,

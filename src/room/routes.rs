@@ -9,9 +9,7 @@
 //! | `POST /seat` | Plays the game |
 //! | `GET /lesson.html` | The *handout*: the whole lesson as a download |
 //!
-//! The audience may vote twice on a question, and each time is a *round*. In the JSON, `question` is the number of a
-//! round, and `mine` is the index of the option that the requesting device chose. `premise` has the sentences that
-//! introduce the question, and `quiz` its position in a quiz.
+//! The audience may vote twice on a question, and each time is a *round*.
 
 use std::net::IpAddr;
 use std::sync::LazyLock;
@@ -115,6 +113,10 @@ fn question_response(room: &mut RoomState, device: Option<DeviceId>, ip: IpAddr)
     http::json(StatusCode::OK, &body)
 }
 
+/// - `question` is the number of the round.
+/// - `premise` has the sentences that introduce the question.
+/// - `mine` is the index of the option that `device` chose.
+/// - `quiz` is the question's position in a quiz.
 fn open_question_json(room: &RoomState, question: &Question, device: DeviceId) -> Value {
     json!({
         "question": question.number,
@@ -131,6 +133,7 @@ fn open_question_json(room: &RoomState, question: &Question, device: DeviceId) -
 fn between_questions_json(room: &RoomState, device: DeviceId) -> Value {
     let mut body = json!({ "question": null });
     if let Some(Slide { title, text, link, code, marked, .. }) = &room.slide {
+        // `marked` has the indices of the highlighted lines of `code`.
         body["slide"] = json!({ "title": title, "text": text, "link": link, "code": code, "marked": marked });
     } else if let Some(reveal) = &room.revealed {
         body["result"] = answer_json(room, reveal, device);

@@ -1,9 +1,12 @@
 //! Lets the audience play the game in their browsers. Each browser has a *seat*: its own instance of the program, which
 //! runs on the host's computer.
 //!
-//! A *turn* is one `POST /seat`, with the size of the browser's screen and any inputs. The `registry` checks the limits
-//! and issues a ticket. A `worker` thread then applies the inputs to the seat, and replies with its new screen.
-//! `searches` grades the players' submissions in the background. None of this runs on the threads of the host's app.
+//! A *turn* is one `POST /seat`, with the size of the browser's screen and any inputs. The `registry` limits the number
+//! of seats and the rate of turns, and issues a *ticket* that names the seat. A `worker` thread then applies the inputs
+//! to that seat, and replies with its new screen.
+//!
+//! `searches` grades a player's fix in the background, by searching for a fault that breaks it. None of this runs on
+//! the threads of the host's app.
 
 mod protocol;
 mod registry;
@@ -148,6 +151,7 @@ impl SeatSite {
         let (head, body) = request.into_parts();
         let body = match read_body(body, TURN_BYTES_MAX).await {
             Ok(body) => body,
+            // A `Rejection` can hold only a static message, so build this error response here.
             Err(error) => return Ok(message_response((error.status, &error.message))),
         };
         let device = device.ok_or(NOT_JOINED)?;
@@ -163,8 +167,8 @@ impl SeatSite {
     }
 }
 
-/// Runs `work` in a new rayon pool with one thread. Parallel iterators in `work` then stay on that thread, and leave
-/// the global pool to the host's app.
+/// Starts a thread for `worker` or `searches`. The thread has a rayon pool of its own. Parallel iterators in `work`
+/// therefore stay on that thread, and leave the global pool to the host's app.
 fn spawn_isolated(name: &'static str, work: impl FnOnce() + Send + 'static) -> io::Result<()> {
     let pool = ThreadPoolBuilder::new().num_threads(1).thread_name(move |_| name.to_owned()).build();
     // Dropping a pool lets its work finish.

@@ -58,7 +58,7 @@ pub(super) struct WorkshopState {
     pub(super) joined_before_resume: usize,
     /// The `--bind` option of the saved workshop that was resumed.
     pub(super) bind_before_resume: Option<IpAddr>,
-    /// Why the workshop cannot be saved, until the host's screen takes the message.
+    /// Why the workshop cannot be saved. The host's screen clears this message when it shows it.
     pub(super) problem: Option<String>,
     /// `None` until the host has opened the levels.
     pub(super) seats: Option<Arc<SeatSite>>,
@@ -106,8 +106,8 @@ impl WorkshopState {
     /// The scores of a device, once the second quiz has shown its results. `vote_in` takes the number of a voting
     /// round, and returns the option that the device chose.
     pub(super) fn scores(&self, vote_in: impl Fn(u32) -> Option<usize>) -> Option<Scores> {
-        let [quiz_before, quiz_after] = self.broadcast.right_votes.as_ref()?;
-        Some(Scores { before: Score::new(quiz_before, &vote_in), after: Score::new(quiz_after, &vote_in) })
+        let [answer_key_before, answer_key_after] = self.broadcast.right_votes.as_ref()?;
+        Some(Scores { before: Score::new(answer_key_before, &vote_in), after: Score::new(answer_key_after, &vote_in) })
     }
 }
 

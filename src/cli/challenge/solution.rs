@@ -39,8 +39,9 @@ fn solve_break(challenge: &ChallengeSpec) -> Result<String, String> {
         Some(1) => Ok(format!("{} breaks it", challenge.moves_text(1))),
         Some(n) => Ok(format!("{} break it", challenge.moves_text(n))),
         None => {
-            // `best_moves` does not try the faults in `rules.bestWithout`, which win but do not earn the best mark.
-            // So either nothing breaks the strategy, or only those faults do.
+            // A challenge file can list *discouraged* faults in `rules.bestWithout`. A player may win with those
+            // faults, but does not earn the best mark, so `best_moves` does not try them. Here it found no moves:
+            // either nothing breaks the strategy, or only a discouraged fault does.
             let has_untried_faults = !challenge.rules().discouraged_faults.is_empty();
             match claim_unbreakable(challenge) {
                 Err(_) if has_untried_faults => Err(NO_BEST_MARK.to_owned()),
@@ -72,6 +73,7 @@ fn solve_mend(challenge: &ChallengeSpec) -> Result<String, String> {
         return Err("the starting policy is already optimal, so there is nothing to fix".to_owned());
     }
 
+    // In an *escalation*, the agent asks a person.
     let escalations = counted(best.escalations, "escalation");
     Ok(format!("it can be fixed, with {escalations} and at most {}", counted(best.cost, "call")))
 }

@@ -48,6 +48,7 @@ pub fn open(options: &AdviseOptions) -> Result<u8, Failure> {
         scenario: options.scenario.clone(),
         answers: options.answers.clone(),
         format: options.format,
+        // The released options have no `--details`, so print the whole report.
         details: true,
         scenario_out: options.scenario_out.clone(),
         force: options.force,

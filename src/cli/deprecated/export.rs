@@ -20,6 +20,7 @@ use crate::tui::theme::Theme;
 #[derive(Debug, Args)]
 #[deprecated = "run the program, or call `cli::main`"]
 pub struct Export {
+    // The options that select a run: a file, or a strategy, a fault and a contract.
     #[command(flatten)]
     pub which: Which,
     /// Export incident N of `retryscope cases`
@@ -116,6 +117,8 @@ pub fn export(options: &Export) -> Result<(), Failure> {
     }
     .write()
 }
+
+// These functions save into the current directory. Both `Ok` and `Err` hold a sentence for the screen.
 
 #[deprecated = "use `export::page::run` and write the result"]
 pub fn keep(run: &Trace, ascii: bool) -> Result<String, String> {

@@ -28,14 +28,17 @@ pub struct Cli {
     pub command: Option<Command>,
 }
 
+// The options of the walkthrough, which opens if there is no subcommand.
 #[derive(Debug, Args)]
 #[deprecated = "run the program, or call `cli::main`"]
 pub struct Screen {
+    // The options that select a run: a file, or a strategy, a fault and a contract.
     #[command(flatten)]
     pub which: Which,
     /// Start on the summary
     #[arg(long, conflicts_with_all = ["lesson", "kiosk"])]
     pub matrix: bool,
+    // The summary's strategies and faults.
     #[command(flatten)]
     pub sets: SetOptions,
     /// Start at this time, such as 00:37 or 37s
@@ -222,9 +225,9 @@ impl Screen {
 
 fn walkthrough_args(options: &Screen) -> WalkthroughArgs {
     WalkthroughArgs {
-        which: options.which.clone(),
+        run_selection: options.which.clone(),
         matrix: options.matrix,
-        sets: options.sets.clone(),
+        summary_axes: options.sets.clone(),
         at: options.at,
         lesson: options.lesson.clone(),
         short: options.short,

@@ -38,6 +38,7 @@ impl LoggedEffects {
     fn of(logged: &Trace, finding: Option<FindingKind>) -> Self {
         match finding {
             Some(FindingKind::PossibleDuplicate) => Self::PossibleDuplicate,
+            // The other findings, a duplicate and a missing effect, say how many effects there were.
             Some(_) => Self::Counted(effect_count(logged)),
             None if logged.knows_ledger() => Self::Counted(effect_count(logged)),
             None => Self::Unknown,
@@ -55,8 +56,9 @@ impl LoggedEffects {
 }
 
 impl Explanation {
-    /// Simulates the run's inferred scenario. If that misses the log's number of effects, the scenario is changed to
-    /// expect the logged number, so that `check` fails on it.
+    /// Simulates the run's inferred scenario. If the simulation and the log have different numbers of effects, the
+    /// scenario's `expect` field gets the logged number. `retryscope check`, which compares a run with that field, then
+    /// fails on the scenario.
     ///
     /// `finding` is the kind of the run's finding, if it has one.
     pub(super) fn new(mut run: ImportedRun, finding: Option<FindingKind>) -> Self {
@@ -99,6 +101,7 @@ impl Explanation {
         // simulation. So it is enough if either count agrees.
         let has_same_calls =
             attempt_count(logged) == attempt_count(simulated) || request_count(logged) == request_count(simulated);
+        // Each agent has an outcome, and the worst one stands for the run.
         let has_same_outcome = !has_report || logged.worst() == simulated.worst();
         let is_reproduced = effect_count(logged) == effect_count(simulated) && has_same_calls && has_same_outcome;
 

@@ -120,8 +120,8 @@ fn read(listed: &ListedFile, importer: &mut Importer, meter: &mut Meter<'_>) -> 
 
     let mut head = Vec::new();
     text.by_ref().take(HEAD_BYTES).read_to_end(&mut head).map_err(|error| file_error(error.into()))?;
-    // `possible_kinds` goes by field names, but a log's event may have a `run` too. So also require a record's first
-    // characters, `{"run":{`.
+    // `possible_kinds` recognises a record by its top-level field `run`. But an event in a log may have a field of that
+    // name too. So also require the characters with which every record starts: `{"run":{`.
     let is_record = input::possible_kinds(head.as_slice()) == [input::Kind::Record] && starts_with_run(&head);
 
     let text = Cursor::new(head).chain(text);
@@ -167,7 +167,7 @@ impl<R: Read> Read for MeteredReader<'_, '_, R> {
         *done += count as u64;
         // Kilobytes fit in a `usize` on any machine.
         let kilobytes = |bytes: u64| usize::try_from(bytes / 1_000).unwrap_or(usize::MAX);
-        progress.say((kilobytes(*done.min(total)), kilobytes(*total)));
+        progress.set(kilobytes(*done.min(total)), kilobytes(*total));
         Ok(count)
     }
 }

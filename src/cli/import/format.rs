@@ -27,6 +27,7 @@ pub(super) fn text_report(analysis: &Analysis, run_description: &str) -> String 
     for line in run_description.lines() {
         let words = line.trim_start();
         let first_indent = &line[..line.len() - words.len()];
+        // A line that fits stays whole. A longer line must leave space for the indent of its continuations.
         let wrap_at = if width(line) <= columns { columns } else { columns - HANGING_INDENT.len() };
         text += first_indent;
         text += &wrap(words, wrap_at).join(&format!("\n{HANGING_INDENT}"));

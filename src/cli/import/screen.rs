@@ -24,7 +24,8 @@ pub(super) fn show(
         Some(runtime_with_saving(App::showing(trace, LessonState::built_in(), look)))
     };
     if analysis.findings.is_empty() {
-        // Without findings, run 0 is the task with the most calls. Tasks that call a tool take priority.
+        // Without findings, run 0 is one chosen task: preferably one that calls a tool, and then the one with the most
+        // calls.
         return match open_run(0, appearance(options)) {
             Some(run_screen) => terminal::run_tui(run_screen, options),
             None => Ok(EXIT_OK),

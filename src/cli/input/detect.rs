@@ -23,7 +23,7 @@ pub(in crate::cli) fn possible_kinds(json: impl Read) -> Vec<Kind> {
     _ = serde_json::Deserializer::from_reader(json).deserialize_any(&mut fields);
     let has_field = |field: &str| fields.names.iter().any(|name| name == field);
 
-    // A result is identified by two fields together, whatever else it has.
+    // The output of `run --format json` is identified by these two fields together, whatever else it has.
     if has_field("scenario") && has_field("verdict") {
         return vec![Kind::Result];
     }

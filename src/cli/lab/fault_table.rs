@@ -25,7 +25,7 @@ pub(super) fn run(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u
         queue.insert(0, setups[index].clone());
     }
 
-    // This is not a `for` loop, because an MCP client may get extra runs, which are queued below.
+    // `runs.len()` is the index of the next setup. A `for` loop would not do, because the queue can grow below.
     let mut runs: Vec<RunSummary> = Vec::new();
     while let Some(setup) = queue.get(runs.len()) {
         _ = writeln!(stderr(), "{} of {}: {}", runs.len() + 1, queue.len(), setup.scenario.fault.name);
@@ -55,7 +55,8 @@ pub(super) fn run(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u
         }
     }
 
-    // If the client cannot complete even without a fault, this marks the runs in which it gave up as failed.
+    // If the client gave up under a fault, this may run it again without a fault. If the client does not complete even
+    // then, the runs in which it gave up are marked as failed.
     fault_free::rerun_if_client_gave_up(options, lab, signals, &mut runs)?;
     if let Some(status) = signals.status() {
         return Ok(status);

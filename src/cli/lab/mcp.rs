@@ -13,7 +13,7 @@ use retryscope_core::trace::feed::Feed as _;
 
 use super::countdown::Countdown;
 use super::{LabFormat, LabOptions};
-use crate::cli::output::{EXIT_FAILED, EXIT_OK, Failure, print, written};
+use crate::cli::output::{EXIT_FAILED, EXIT_OK, Failure, ignore_closed_pipe, print};
 use crate::cli::terminal::{self, appearance, on_a_terminal, runtime_with_saving};
 use crate::lab::engine::{LossMode, Setup};
 use crate::lab::event_log::EventLog;
@@ -98,7 +98,8 @@ pub(super) fn serve_stdio(options: &LabOptions, setup: Setup) -> Result<u8, Fail
     let lab = StdioLab::open_with(setup, server, options.engine_options()?)
         .map_err(|error| format!("cannot start the lab: {}", cause(&error)))?;
     let record = options.out.as_deref().map(|file| RecordFile::begin(file, &lab.engine)).transpose()?;
-    _ = match &lab.unwatched {
+    let watch_error = &lab.unwatched;
+    _ = match watch_error {
         None => writeln!(stderr(), "Watch it in another terminal: retryscope lab --watch"),
         Some(problem) => writeln!(stderr(), "--watch is unavailable: {problem}"),
     };
@@ -156,7 +157,7 @@ pub(super) fn watch(options: &LabOptions) -> Result<u8, Failure> {
         let printed = log.follow(|trace, run_number| lab.catch_up(trace, run_number));
         let is_over = printed.is_err() || lab.ended().is_some() || signals.status().is_some();
         // A closed pipe, as with `| head`, ends the loop without an error.
-        written(printed)?;
+        ignore_closed_pipe(printed)?;
         if is_over {
             return Ok(signals.status().unwrap_or(EXIT_OK));
         }

@@ -2,6 +2,9 @@
 //!
 //! The lab is either a *mock* of a service, or a *proxy* for a real service, the *upstream*. A mock knows its own
 //! effects. A proxy learns them from a *count*, such as `--count "GET /orders"`, or infers them from the responses.
+//!
+//! The *client command* follows `--`, as in `retryscope lab -- node pay.js`. Normally the lab's verdict sets the exit
+//! status only if the lab runs such a client. With `--expect`, `--strict` or `--at-most-once`, it always does.
 
 mod fault_list;
 
@@ -77,6 +80,8 @@ pub struct LabOptions {
     /// Inject one fault, and show the run [default: none]
     #[arg(long, value_name = "FAULT", value_parser = fault_parser(), help_heading = FAULTS)]
     fault: Option<Fault>,
+    // Two of the modes are for MCP. `session` resets the connection and also ends the MCP session. `resume` closes the
+    // response's stream, and sends the response when the client reconnects.
     /// A lost response is: hold (a timeout), reset, session or resume
     ///
     /// The default is hold. With --faults all, the default is both hold and reset.
@@ -152,6 +157,7 @@ pub struct LabOptions {
     /// JSON pointer to the counted list or number
     #[arg(long, value_name = "POINTER", requires = "counter", help_heading = VERDICT)]
     pointer: Option<String>,
+    // A response "leaves the effect open" if it does not show whether the write happened.
     /// Wait until the count is unchanged for TIME
     ///
     /// For services that write after responding. By default the lab waits 2 to 10 s, and only if a response leaves the
@@ -164,6 +170,7 @@ pub struct LabOptions {
     /// the task took effect. The verdict then also sets the exit status without a client command, and with --mcp-stdio.
     #[arg(long, help_heading = VERDICT)]
     strict: bool,
+    // A client reports `completed`, `failed` or `unknown`. Below, `none` is the name of the fault that injects nothing.
     /// For APIs without keys: require at most one effect and a true report
     ///
     /// A task may then stay undone. The report completed is true only with an effect, failed only without one, and
@@ -313,7 +320,8 @@ impl LabOptions {
             Scenario { contract, ..Scenario::new(unused_strategy, fault) }
         };
 
-        // Remove the simulated latency if no scenario file asks for it, or if `--upstream` adds a real network.
+        // The lab adds latency only if a scenario file asks for it. With `--upstream`, it never adds any, because the
+        // requests cross a real network.
         if self.scenario.is_none() || self.upstream.is_some() {
             scenario.network.latency = SimDuration::ZERO;
         }
@@ -331,8 +339,10 @@ impl LabOptions {
         Ok(scenario)
     }
 
-    /// The contract without `--contract`. `--at-most-once --any-path` mocks an API without keys, so the mock ignores
-    /// them. Otherwise a client that resends under a key would pass here, and duplicate in production.
+    /// The mock's contract if the user gave no `--contract`.
+    ///
+    /// Normally the mock honours keys. But `--at-most-once --any-path` stands in for a vendor that does not support
+    /// keys. If that mock honoured keys, a client that relies on them would pass here, and duplicate in production.
     fn default_contract(&self) -> Contract {
         if self.at_most_once && self.any_path.is_some() {
             Contract { name: Text::new("no keys"), keys: Keys::Ignored, ..Contract::default() }
@@ -358,8 +368,7 @@ impl LabOptions {
             options.any_path_writes = parse_patterns(&self.patterns)?;
         }
 
-        // `Options` has no public fields for the following. With `has_match` and `contract`, the lab's hints can avoid
-        // suggesting an option that the user has already given.
+        // The remaining fields of `Options` are private, and are set through `CommandOptions`.
         let command_options = CommandOptions {
             at_most_once: self.at_most_once,
             error_body: self.error_body.as_deref().map(text_or_file).transpose()?,
@@ -370,7 +379,10 @@ impl LabOptions {
         Ok(options)
     }
 
-    /// `keyed` is the default, but naming it also lets `--any-path` deduplicate by a field such as `--key order_id`.
+    /// Tells an omitted contract from an explicit `--contract keyed`, although `keyed` is the default.
+    ///
+    /// The difference matters with `--any-path --key order_id`. By default, `order_id` only tells the lab which
+    /// requests belong to one task. If the user adds `--contract keyed`, the mock also deduplicates by `order_id`.
     fn contract_choice(&self) -> ContractChoice {
         match &self.contract {
             None if self.scenario.is_none() => ContractChoice::Omitted,
@@ -390,7 +402,7 @@ impl LabOptions {
             }
             None => None,
         };
-        // `struck` selects the requests that can get a fault.
+        // `struck` lists the requests into which the lab may inject a fault.
         Ok(Some(Upstream { address, struck: write_patterns, count, key: self.key.clone() }))
     }
 

@@ -1,8 +1,10 @@
-//! How the model of a scenario file rewords its call, for `lesson new --full --scenario`. For example, the first call
-//! says "March invoice", and the retry "Invoice for March".
+//! Reads from a scenario file how the language model rewords its call, for `lesson new --full --scenario`. For example,
+//! the first call says "March invoice", and the retry "Invoice for March".
 //!
-//! A file can state that in two fields: `model-rewords` in `whatIf`, which wins, or `strategy.drift`, which changes
-//! only the retry. The rest of the file may be missing.
+//! Two fields can describe a rewording. `strategy.drift` changes only the retry. `model-rewords`, in the list `whatIf`,
+//! can also change the first call. If a file has both fields, `model-rewords` wins.
+//!
+//! The file may be an incomplete scenario, so only these two fields are read.
 
 use retryscope_core::model::json::{Document, Errors};
 use serde::Deserialize;

@@ -48,7 +48,11 @@ pub(super) fn message_with_file_name(error: &Error, arguments: &Options) -> Stri
 /// Bodies are sent as UTF-8. A file in Windows-1252, as Windows PowerShell's `Set-Content` writes it, is converted.
 fn read_body(file: &Path, headers: &[String]) -> Result<String, String> {
     let bytes = input::read_text_bytes(file)?;
-    let Some(text) = as_windows_1252(&bytes) else { return input::decode_utf8(file, bytes) };
+    let Some(text) = as_windows_1252(&bytes) else {
+        // The usual case: the file needs no conversion.
+        return input::decode_utf8(file, bytes);
+    };
+
     let name = input::shown(file);
     if declares_other_encoding(headers, &text) {
         return Err(format!(

@@ -96,8 +96,8 @@ fn side_by_side(before: &[Row<'_>], after: &[Row<'_>], topic_width: usize) -> St
     _ = writeln!(text, "{:topic_width$}  {:>6}  {:>6}", "Total", percent(total_before), percent(total_after));
     _ = writeln!(text, "\n{}", conclusion(total_before, total_after));
 
-    let has_unanswered_question = score_pairs.iter().flatten().any(|score| score.of == 0);
-    if total_before.is_some() && has_unanswered_question {
+    let has_question_nobody_answered = score_pairs.iter().flatten().any(|score| score.of == 0);
+    if total_before.is_some() && has_question_nobody_answered {
         text.push_str("The totals include only the questions that were answered both times.\n");
     }
     text

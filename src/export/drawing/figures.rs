@@ -107,7 +107,7 @@ impl Figures {
         self.push(Piece { x, y, width: right - x, height: bottom - y, ..cell });
     }
 
-    /// A light line, with a branch at a right angle in the cell's pen.
+    /// A junction such as `├`. The line that runs through is always light. The branch uses the cell's pen.
     fn add_tee(&mut self, cell: Piece, branch: Direction) {
         let (from, to) = if matches!(branch, LEFT | RIGHT) { (UP, DOWN) } else { (LEFT, RIGHT) };
         self.add_line(Piece { pen: Pen::LightLine, ..cell }, from, to);
@@ -166,6 +166,7 @@ impl Figures {
 
     pub(super) fn into_shapes(mut self, corners: Corners) -> Vec<Shape> {
         // Merge along rows, and then along columns. Sorting puts each piece directly after the one that it continues.
+        // In `dedup_by`, `last` grows to cover `next` if it can, and `next` is then removed.
         self.pieces.sort_by_key(|piece| (piece.pen, piece.colour, piece.y, piece.height, piece.x));
         self.pieces.dedup_by(|next, last| last.extend_right(*next));
         self.pieces.sort_by_key(|piece| (piece.pen, piece.colour, piece.x, piece.width, piece.y));

@@ -1,5 +1,5 @@
 //! A seat's screen as vector shapes, for the player's browser. A shape that the previous picture already had is sent
-//! only as its index in that picture.
+//! only as its index in that picture. All lengths are in SVG units.
 
 use std::collections::HashMap;
 
@@ -60,7 +60,8 @@ impl Stream {
     pub(crate) fn encode(&mut self, picture: &Picture, window_rows: u16) -> Drawing {
         let (columns, rows) = picture.size();
         let stretched_height = ROW_HEIGHT * i32::from(window_rows) / i32::from(rows);
-        // A format's row height must be a multiple of 4, so that quarter blocks and dashes divide it evenly.
+        // Round the row height down to a multiple of 4, so that the parts of characters such as `▘` and `┊` divide a
+        // row evenly.
         let format = Format { columns, rows, row_height: stretched_height / 4 * 4 };
         // The first cell always belongs to the title bar, which has the background colour of the whole screen.
         let background = picture.row(0).next().map(|(.., style)| style.ground).unwrap_or_default();

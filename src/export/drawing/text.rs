@@ -70,7 +70,8 @@ impl Label {
         self.script != Script::Monospace && !self.is_single_symbol()
     }
 
-    /// The CSS classes, each with a leading space.
+    /// The CSS classes, each with a leading space: `b` for bold, `u` for underlined, and `m` for anchored in the
+    /// middle.
     pub(super) fn classes(&self) -> String {
         let classes = [(self.is_bold, " b"), (self.is_underlined, " u"), (self.is_single_symbol(), " m")];
         classes.into_iter().filter(|(applies, _)| *applies).map(|(_, class)| class).collect()

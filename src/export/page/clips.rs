@@ -52,8 +52,8 @@ impl Clips {
             staging,
         };
 
-        // A page with code gets its own clip. A step holds the index of the executing line, and the code is a diff
-        // against earlier pages, so the same run can need other indices on another page.
+        // A step highlights the executing line of code by its index. Each page shows its code as a diff against earlier
+        // pages, so the same line can have another index on another page. A page with code therefore gets its own clip.
         let is_shareable = subject.staging.code.is_none();
         if is_shareable && let Some((_, clip)) = self.recorded.iter().find(|(known, _)| *known == subject) {
             return *clip;
@@ -79,12 +79,14 @@ pub(super) fn capture_step(app: &mut App, film: &mut Film, frame: Frame) -> Step
     }
 
     // A caption describes everything that happens at an instant, and what the agent believes. That is too much if the
-    // page shows only a chat, asks a question, or has stopped between a timeout and the retry at the same instant.
+    // page hides a column, shows only a chat, or asks a question. It is also too much if the page has stopped between
+    // two events of one instant, such as a timeout and its retry.
     let shows_chat = lesson.staging().chat.is_some();
     let is_question = lesson.page().kind == PageKind::Question;
     let is_stopped_within_instant = frame.position.event_limit.is_some();
     let caption_reveals_too_much = hides_column || shows_chat || is_question || is_stopped_within_instant;
-    if caption_reveals_too_much || app.screen != Screen::Run {
+    let shows_single_run = app.screen == Screen::Run;
+    if caption_reveals_too_much || !shows_single_run {
         step.caption = String::new();
         step.tone = "";
     }

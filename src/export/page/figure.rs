@@ -26,7 +26,8 @@ pub(super) fn of_page(app: &App) -> Option<Element> {
     }
 }
 
-/// The page's code with its numbered steps. If the page lists the recipe's decisions, the code is folded below them.
+/// The page's code with its numbered steps. The recipe's page also has a table of *decisions*, which says what the
+/// harness does after each kind of response. On that page, the code is folded below the table.
 fn code_figure(app: &App) -> Option<Element> {
     let staging = app.lesson_state().staging();
     let code_steps = staging.code.as_ref().map(steps).unwrap_or_default();

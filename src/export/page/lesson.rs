@@ -15,7 +15,7 @@
 //!
 //! The content comes from `beat()`, the page's entry in the lesson file, and from `staging()`, which says how it looks.
 
-use retryscope_core::internal::lesson::{bars, setup, stop};
+use retryscope_core::internal::lesson::{bars, setup, stop as stop_of};
 use retryscope_core::internal::recipe;
 use retryscope_core::lesson::{Lesson, Slide};
 use retryscope_core::model::Text;
@@ -46,7 +46,7 @@ const KEYS: Keys = &[
     ("Esc", "Back to the summary"),
 ];
 
-/// Renders a lesson as one HTML page. The advanced chapters, if any, are linked from its last page.
+/// Renders a lesson as one HTML file. The main lesson's last page links to the advanced chapters, if any.
 pub fn lesson(state: &LessonState, ascii: bool) -> Result<String, String> {
     let mut recording =
         Recording { film: Film::new(Rows::SHARED_WINDOW), clips: Clips::default(), summaries: Summaries::new(ascii) };
@@ -168,7 +168,7 @@ fn cues(app: &App) -> Option<Element> {
     if let Some(sentence) = setup_sentence(app) {
         parts.push(element("p").class("cue setup").prose(sentence));
     }
-    if let Some(stop) = stop(app.lesson_state().staging()) {
+    if let Some(stop) = stop_of(app.lesson_state().staging()) {
         parts.push(element("p").class("cue stop").prose(&stop.say));
     }
     if is_summary(app) {
@@ -200,7 +200,7 @@ pub(super) fn text(app: &App) -> Element {
 }
 
 /// A question page shows its question. Any other page shows its own headline, or else the question that it answers, or
-/// else the lesson's title if it is the title page.
+/// else the lesson's title if it is the first of several pages.
 fn headline(app: &App) -> Option<&Text> {
     let state = app.lesson_state();
     let question = state.beat().question.as_ref().map(|question| &question.ask);

@@ -19,7 +19,7 @@ use crate::tui::grid::{Cell, Grid};
 #[derive(Clone, Copy)]
 pub(super) enum ShowReports {
     Always,
-    /// A small window hides the line, for example because all cells report the same. The CSS class is `same-report`.
+    /// The line is hidden in a small window. Use this if the line adds little, as when all cells report the same.
     InLargeWindows,
 }
 
@@ -92,7 +92,8 @@ fn with_outcome(content: Element, grid: &Grid, cell: Cell) -> Element {
     let has_caveat = grid.run(cell).is_some_and(|run| caveat::of_run(run).is_some());
     let (class, mark) = if has_caveat { ("other", "?") } else { class_and_mark(kind) };
 
-    // A run with several operations has a count for each, as in `1/2 charges`.
+    // A run with several operations has a count for each. `1/2 charges` means 1 for the first operation, and 2 for the
+    // second.
     let counts = tally.charged_each(&grid.base);
     let number = counts.iter().map(u32::to_string).collect::<Vec<_>>().join("/");
     let effect = grid.base.task.effect();

@@ -71,7 +71,7 @@ impl RunState<'_> {
         let noun = if count == 1 { effect.noun.as_str() } else { effect.plural.as_str() };
         let all_reports: Option<Vec<_>> = self.reports().map(|report| report.map(names::of_report)).collect();
 
-        let (tone, noun) = if self.snapshot.is_duplicate() {
+        let (css_class, words_after_count) = if self.snapshot.is_duplicate() {
             ("bad", noun)
         } else if all_reports.is_some() && self.requests_in_flight() > 0 {
             // Every agent has reported, but a late request may still charge. The cell reads "1 so far".
@@ -83,6 +83,6 @@ impl RunState<'_> {
             Some(reports) => format!("reported: {}", reports.join(" / ")),
             None => "no report yet".to_owned(),
         };
-        Some(CellProgress { tone, count, noun: noun.to_owned(), status })
+        Some(CellProgress { tone: css_class, count, noun: words_after_count.to_owned(), status })
     }
 }

@@ -62,9 +62,9 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
     let grid = Grid::around(runs[0].clone());
     let (duplicates, quiet) = report::duplicates(&runs);
     let totals = format!("{duplicates} of {} runs charge twice, and {quiet} of these report success.", runs.len());
-    let marks_nothing = |_| false;
-    let table =
-        outcomes::table(&grid, ShowReports::Always, marks_nothing, |cell| Some(section_id(&grid.scenario(cell))));
+    let is_highlighted = |_cell| false;
+    let link_target = |cell| Some(section_id(&grid.scenario(cell)));
+    let table = outcomes::table(&grid, ShowReports::Always, is_highlighted, link_target);
 
     let aside = element("nav").attribute("id", "runs").attribute("aria-label", "Runs");
     let page = Page {
@@ -87,7 +87,7 @@ fn section_id(scenario: &Scenario) -> String {
 pub(super) fn film_section(film: &mut Film, run: &Trace, title: &str, ascii: bool) -> Result<Element, String> {
     let mut app = App::showing(run.clone(), LessonState::built_in(), Appearance { ascii, ..Appearance::default() });
     app.medium = Medium::Page;
-    let frames = run_frames(run, Ticks::Every)?;
+    let frames = run_frames(run, Ticks::ForStepping)?;
     let steps: Vec<_> = frames.into_iter().map(|frame| film.capture(&mut app, frame)).collect();
 
     let caption = steps.last().map(|last| element("p").class(format!("caption {}", last.tone)).text(&last.caption));

@@ -18,8 +18,11 @@ use crate::tui::app::App;
 
 const ARGUMENT_COLUMNS_MAX: usize = 60;
 
-/// The paragraph for the open page. If the stage shows a copy of a request, the paragraph instead explains that
-/// copy's label, such as `1c` for a copy of request 1.
+/// The paragraph for the open page. It holds the first of these that the stage shows:
+///
+/// 1. A chat between the user and the agent.
+/// 2. A copied request, whose label the paragraph explains: `1c` is a copy of request 1.
+/// 3. The model's calls.
 pub(super) fn paragraph(app: &App) -> Option<Element> {
     // A slide has no stage.
     if app.slide().is_some() {

@@ -6,7 +6,7 @@
 //! A still holds only what the projector has shown by that moment, so nobody can read ahead. It also leaves out the
 //! question and the options of a vote, which the phone shows as a ballot.
 
-use retryscope_core::internal::lesson::{hides_picture, stop};
+use retryscope_core::internal::lesson::{hides_picture, stop as stop_of};
 use retryscope_screen::internal::{Moment, Still, page_schedule, still as current_still};
 use serde_json::json;
 
@@ -46,7 +46,7 @@ fn moments(app: &App) -> Vec<Moment> {
     if app.slide().is_none() {
         moments.push(Moment::Start);
     }
-    if stop(app.lesson_state().staging()).is_some() {
+    if stop_of(app.lesson_state().staging()).is_some() {
         moments.push(Moment::Stop);
     }
     moments.push(Moment::End);
@@ -109,7 +109,7 @@ fn unfinished_section(app: &App, moment: Moment) -> Element {
 fn projected_sentence(app: &App, moment: Moment) -> Option<&str> {
     let state = app.lesson_state();
     if moment == Moment::Stop
-        && let Some(stop) = stop(state.staging())
+        && let Some(stop) = stop_of(state.staging())
     {
         return Some(stop.say.as_str());
     }

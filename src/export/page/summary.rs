@@ -34,7 +34,11 @@ impl Summaries {
         for cell in grid.cells() {
             self.record_run(film, grid, cell, summary_id);
         }
-        table(app, |cell| self.section_index(grid.run(cell)?.spec()).map(section_id))
+        let link_of_cell = |cell| {
+            let run = grid.run(cell)?;
+            self.section_index(run.spec()).map(section_id)
+        };
+        table(app, link_of_cell)
     }
 
     pub(super) fn into_sections(self) -> Vec<Element> {
@@ -45,7 +49,7 @@ impl Summaries {
         self.specs.iter().position(|known| known == spec)
     }
 
-    /// A run with too many events gets no section, so its cell is not a link.
+    /// Adds a section that plays the cell's run, unless the run already has one.
     fn record_run(&mut self, film: &mut Film, grid: &Grid, cell: Cell, summary_id: &str) {
         let Some(run) = grid.run(cell) else { return };
         let is_recorded = self.section_index(run.spec()).is_some();
@@ -53,6 +57,7 @@ impl Summaries {
             return;
         }
 
+        // A run with too many events gets no section, so its cell is not a link.
         let Ok(section) = runs::film_section(film, run, &names::of_run(run), self.ascii) else { return };
         let label = element("span").text("Back to the summary");
         let back = element("a").class("return").attribute("href", format!("#{summary_id}")).child(label);

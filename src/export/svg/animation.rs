@@ -47,7 +47,7 @@ const CAPTION_LINES: usize = 2;
 ///
 /// Fails if the run has too many events to animate.
 pub fn animation(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &str) -> Result<String, String> {
-    let frames = run_frames(app.trace(), Ticks::Sampled)?;
+    let frames = run_frames(app.trace(), Ticks::ForPlayback)?;
     let (columns, image_rows) = size;
     let (_, rows_min) = SIZE_MIN;
     let rows = image_rows.saturating_sub(HEADER_ROWS).max(rows_min);

@@ -38,7 +38,7 @@ pub(super) fn next_events(
     Ok(events)
 }
 
-/// Key presses that arrived together, and that text could have produced.
+/// Character keys that arrived together.
 #[derive(Default)]
 struct Burst {
     keys: Vec<KeyEvent>,
@@ -52,7 +52,9 @@ impl Burst {
             // Letters never count as held, because a pasted `qq` would then quit.
             let is_letter = character(key).is_some_and(char::is_alphabetic);
             let is_held_key = *previous == key && !is_letter;
-            self.is_paste |= !is_held_key;
+            if !is_held_key {
+                self.is_paste = true;
+            }
         }
         if self.keys.len() < PASTE_MAX {
             self.keys.push(key);

@@ -1,11 +1,11 @@
-//! The addresses on Linux, where the kernel lists its routes in a file.
+//! This computer's IP addresses on Linux, where the kernel lists its routes in a file.
 
 use std::fs;
 use std::path::Path;
 
 use super::InterfaceAddress;
 
-/// The addresses, including those of the loopback interface.
+/// This computer's IP addresses, including those of the loopback interface.
 pub fn addresses() -> Vec<InterfaceAddress> {
     let routes = fs::read_to_string("/proc/net/route").unwrap_or_default();
     let interfaces = if_addrs::get_if_addrs().unwrap_or_default();

@@ -17,9 +17,7 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Blocks and passes each event to `deliver` until it returns false or reading fails.
 pub(crate) fn read_events(mut deliver: impl FnMut(InputEvent) -> bool) -> io::Result<()> {
-    // `DoubleSizeLines` says that the terminal can draw text in double size. xterm may draw garbage instead, so
-    // the event is dropped. The decoder already does that if xterm sends its name. Versions before 354 send none,
-    // so check the environment too.
+    // Versions of xterm before 354 do not report their name, so recognise xterm by its environment.
     let is_xterm = std::env::var_os("XTERM_VERSION").is_some();
     let mut decoder = Decoder::default();
     let mut bytes = [0; 1024];
@@ -31,6 +29,8 @@ pub(crate) fn read_events(mut deliver: impl FnMut(InputEvent) -> bool) -> io::Re
             ReadOutcome::Interrupted => continue,
         };
         for event in events {
+            // With this event, the terminal answers our query whether it can draw text in double size. xterm says that
+            // it can, but may draw garbage, so its answer is ignored.
             if is_xterm && event == InputEvent::DoubleSizeLines {
                 continue;
             }
@@ -58,7 +58,8 @@ fn read(limit: Option<Duration>, bytes: &mut [u8]) -> io::Result<ReadOutcome> {
     match poll(&mut terminals, timeout.as_ref()) {
         Ok(0) => return Ok(ReadOutcome::TimedOut),
         Err(Errno::INTR) => return Ok(ReadOutcome::Interrupted),
-        ready => _ = ready?,
+        Err(error) => return Err(error.into()),
+        Ok(_) => {}
     }
 
     let has_flag = |flags| terminals.iter().any(|fd| fd.revents().intersects(flags));

@@ -89,6 +89,7 @@ fn double_line_support(name_and_version: &str) -> DoubleLineSupport {
         Some(("WezTerm", _)) => DoubleLineSupport::Supported,
         Some(("iTerm2", version)) => {
             let numbers = version.split(|c: char| !c.is_ascii_digit()).map_while(|number| number.parse::<u32>().ok());
+            // `ge` compares number by number, so 3.10 is later than 3.7.
             if numbers.ge(ITERM_DOUBLES_FROM) { DoubleLineSupport::Supported } else { DoubleLineSupport::Unsupported }
         }
         _ => DoubleLineSupport::Unknown,

@@ -70,7 +70,8 @@ pub fn has_job_control() -> bool {
     let parent_session = getppid().and_then(|parent| getsid(Some(parent)).ok());
     // A shell with job control runs each command in the shell's own session, but in a new process group. A
     // session has the same ID as its leader's process group.
-    let is_in_new_group = Some(getpgrp()) != session;
+    let leader_group = session;
+    let is_in_new_group = Some(getpgrp()) != leader_group;
     parent_session == session && is_in_new_group
 }
 

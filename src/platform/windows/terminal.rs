@@ -27,8 +27,8 @@ pub fn enter_raw_mode() -> io::Result<()> {
 
 /// Leaves raw mode and stops mouse reports.
 pub fn leave_raw_mode() -> io::Result<()> {
-    // The mouse comes first, because crossterm restores the raw console mode that it saved when capture began.
-    // This fails harmlessly if the mouse was never captured.
+    // When mouse capture ends, crossterm restores the console mode from when capture began, which is raw mode. So end
+    // the capture first, or it would turn raw mode back on. This fails harmlessly if the mouse was never captured.
     _ = capture_mouse(false);
     crossterm::terminal::disable_raw_mode()
 }

@@ -114,7 +114,7 @@ impl StateFile {
             version: u32,
         }
 
-        // Opening a pipe would wait for ever.
+        // The path might be a named pipe, and opening one blocks until it has a writer.
         if !self.path.is_file() {
             return Err(Unusable::Damaged);
         }

@@ -31,7 +31,7 @@ pub(super) struct LessonOutline {
 impl LessonOutline {
     pub(super) fn of(lesson: &LessonState, is_short: bool) -> Self {
         let mut questions = Vec::new();
-        for (_, question, _) in lesson.items() {
+        for (_beat, question, _poll) in lesson.items() {
             let options: Vec<&str> = question.options.iter().map(|option| option.text.as_str()).collect();
             questions.push((question.ask.as_str(), options));
         }

@@ -8,8 +8,9 @@
 //! | from another lesson | It is kept, and resumes when the host starts that lesson again |
 //! | too old, or damaged | It is *set aside*: renamed, so that later starts ignore it |
 //!
-//! The host may have edited the lesson meanwhile. Each *round* of voting takes its number from its question's beat, so
-//! if a question has moved from beat 2 to beat 3, its rounds are renumbered.
+//! The host may have edited the lesson meanwhile, and moved a question to another beat. Votes are saved by *round* (one
+//! vote of the audience on one question), and a round's number is derived from the question's beat. So the rounds of a
+//! moved question are renumbered.
 
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
@@ -22,22 +23,31 @@ use super::first_format;
 use super::lesson::{LessonOutline, SavedLesson};
 use crate::room::Room;
 use crate::room::ballot::Votes;
+use crate::room::gate::Signer;
 use crate::tui::app::App;
 
 /// A saved workshop that has the same questions as the open lesson.
 struct Candidate {
     file: StateFile,
     saved: SavedWorkshop,
-    /// The beats at which the questions were when the workshop was saved.
+    /// Each question's beat at the time of saving.
     old_beats: QuestionBeats,
+}
+
+struct FolderContents {
+    candidates: Vec<Candidate>,
+    /// The key with which a saved workshop of another lesson signed its phones' cookies, if there is such a workshop.
+    cookie_key_of_other_lesson: Option<Signer>,
 }
 
 /// A saved workshop's votes or position do not fit its lesson.
 struct Inconsistent;
 
-/// Resumes the newest workshop of this lesson, if any. Returns the lesson's state files, to be removed when it ends.
+/// Resumes the newest workshop of this lesson, if any. Returns all state files of this lesson, which the caller removes
+/// when the workshop ends.
 ///
-/// `bind` is the current `--bind` option. The notice mentions the saved option if it differs.
+/// `bind` is the `--bind` option: the address on which the room listens. If the saved workshop had another address, the
+/// first screen says so.
 pub(super) fn resume_newest(
     folder: &Folder,
     room: &Room,
@@ -46,7 +56,15 @@ pub(super) fn resume_newest(
     bind: Option<IpAddr>,
 ) -> Vec<StateFile> {
     let mut notice = JoinNotice::default();
-    let candidates = find_candidates(folder, room, app, lesson, &mut notice.sentences);
+    let FolderContents { candidates, cookie_key_of_other_lesson } =
+        read_folder(folder, app, lesson, &mut notice.sentences);
+
+    // A phone's votes are saved under its ID, which the phone keeps in a signed cookie. With a new signing key, every
+    // phone would get a new ID, and lose its votes in the other lesson's workshop. So start with that workshop's key.
+    // A workshop that resumes below takes priority, and brings its own key.
+    if let Some(key) = cookie_key_of_other_lesson {
+        room.state.lock().signer = key;
+    }
 
     let newest = candidates.iter().max_by_key(|candidate| (candidate.saved.saved_at, candidate.saved.version));
     if let Some(newest) = newest {
@@ -64,14 +82,9 @@ pub(super) fn resume_newest(
     candidates.into_iter().map(|candidate| candidate.file).collect()
 }
 
-/// Returns the saved workshops of this lesson, and explains in `notices` why each other file does not resume.
-fn find_candidates(
-    folder: &Folder,
-    room: &Room,
-    app: &App,
-    lesson: &LessonOutline,
-    notices: &mut Vec<String>,
-) -> Vec<Candidate> {
+/// Reads every file, and sets the unusable ones aside. Adds a sentence to `notices` for each file that cannot resume.
+fn read_folder(folder: &Folder, app: &App, lesson: &LessonOutline, notices: &mut Vec<String>) -> FolderContents {
+    let mut cookie_key_of_other_lesson = None;
     let mut candidates = Vec::new();
     for file in folder.files() {
         match file.read() {
@@ -79,9 +92,7 @@ fn find_candidates(
                 if let Some(old_beats) = old_question_beats(&saved, app, lesson) {
                     candidates.push(Candidate { file, saved, old_beats });
                 } else {
-                    // The workshop is from another lesson. Keep signing cookies with its key, or phones would get new
-                    // IDs, and lose their votes in that workshop. A later file or `restore` may replace the key.
-                    room.state.lock().signer = saved.state.cookie_key;
+                    cookie_key_of_other_lesson = Some(saved.state.cookie_key);
                     notices.push(other_lesson_notice(&saved.lesson, lesson));
                 }
             }
@@ -93,10 +104,10 @@ fn find_candidates(
     }
     notices.sort_unstable();
     notices.dedup();
-    candidates
+    FolderContents { candidates, cookie_key_of_other_lesson }
 }
 
-/// The beats at which the questions of `lesson` were in `saved`. `None` if `saved` is from another lesson.
+/// Each question's beat at the time of saving. `None` if `saved` is from another lesson.
 fn old_question_beats(saved: &SavedWorkshop, app: &App, lesson: &LessonOutline) -> Option<QuestionBeats> {
     match &saved.lesson {
         SavedLesson::Outline(outline) if outline.id == lesson.id => Some(outline.question_beats.clone()),

@@ -31,9 +31,9 @@ const WRONG_SIZE: Rejection = (StatusCode::BAD_REQUEST, "A frame has 44 to 132 c
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Turn {
-    /// The seat's count of applied turns, from the latest reply. `None` if the page has just been loaded.
+    /// The seat's count of applied turns, from the latest reply. `None` if the browser has just loaded the game.
     pub(super) count: Option<u64>,
-    /// The number of the frame that the page shows.
+    /// The number of the frame that the browser shows.
     pub(super) frame: Option<u64>,
     /// Columns and rows.
     pub(super) size: (u16, u16),
@@ -46,7 +46,7 @@ pub(super) struct Turn {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Purpose {
-    /// The page has just been loaded. The device gets a new seat, unless it already has one.
+    /// The browser has just loaded the game. The device gets a new seat, unless it already has one.
     Open,
     /// Sends the player's inputs.
     Play,
@@ -80,14 +80,14 @@ impl Turn {
 
 #[derive(Serialize)]
 pub(super) struct Reply {
-    /// The seat's count of applied turns, which the page sends back in its next turn.
+    /// The seat's count of applied turns, which the browser sends back in its next turn.
     pub(super) count: u64,
     /// The number of the latest frame.
     pub(super) frame: u64,
     /// The milliseconds until the picture changes by itself, as in an animation. `None` if it will not.
-    #[serde(serialize_with = "milliseconds")]
-    pub(super) wake: Option<Duration>,
-    /// `None` if the page already shows the frame.
+    #[serde(rename = "wake", serialize_with = "milliseconds")]
+    pub(super) next_frame_in: Option<Duration>,
+    /// `None` if the browser already shows the frame.
     pub(super) screen: Option<Screen>,
 }
 
@@ -99,13 +99,13 @@ pub(super) struct Screen {
     buttons: Vec<SeatButton>,
     /// The text for screen readers.
     announcement: Announcement,
-    /// Whether a swipe or a wheel stands for the arrow keys.
+    /// Whether the screen is a list, in which a swipe or the mouse wheel stands for the arrow keys.
     is_list: bool,
     /// The advice on screen, as text to copy.
     advice: Option<String>,
 }
 
-/// An item of a list, which the page covers with an invisible button.
+/// An item of a list, which the browser covers with an invisible button.
 #[derive(Serialize)]
 struct Target {
     column: u16,
@@ -150,6 +150,6 @@ fn text_in(picture: &Picture, area: Rect) -> String {
 }
 
 #[expect(clippy::ref_option, reason = "serde passes a reference to the field")]
-fn milliseconds<S: serde::Serializer>(wake: &Option<Duration>, serializer: S) -> Result<S::Ok, S::Error> {
-    wake.map(|wake| wake.as_millis()).serialize(serializer)
+fn milliseconds<S: serde::Serializer>(next_frame_in: &Option<Duration>, serializer: S) -> Result<S::Ok, S::Error> {
+    next_frame_in.map(|time| time.as_millis()).serialize(serializer)
 }

@@ -185,7 +185,8 @@ impl Registry {
     pub(super) fn standings(&self, now: Instant) -> Vec<Standing> {
         let seated = self.seats.values().map(|seat| {
             let is_present = now.saturating_duration_since(seat.last_turn) < AWAY_AFTER;
-            Standing { open: if is_present { seat.standing.open } else { None }, marks: seat.standing.marks.clone() }
+            let open_challenge = if is_present { seat.standing.open } else { None };
+            Standing { open: open_challenge, marks: seat.standing.marks.clone() }
         });
         let expected = self.expected_players.values().map(|standing| Standing { open: None, ..standing.clone() });
         seated.chain(expected).collect()

@@ -170,6 +170,7 @@ mod tests {
             ..SearchAccount::default()
         }));
         let mut seat = Seat::new(template, Theme::Dark, searches.spawner(&account));
+        // The first Enter opens the level, and each further one submits it.
         for key in ["Esc", level, "Enter", "Enter", "Enter", "Enter"] {
             seat.input(&SeatInput::Key(key.to_owned()));
         }
@@ -203,6 +204,7 @@ mod tests {
         let since = least_used.lock().running.unwrap().started_at;
         let overdue = || [15, 16, 61].map(|secs| searches.is_overdue(&least_used, since + Duration::from_secs(secs)));
         assert_eq!(overdue(), [false, true, true]);
+        // Dropping a seat cancels its job.
         drop(on_other_level);
         assert_eq!(overdue(), [false, false, true]);
     }

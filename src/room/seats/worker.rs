@@ -1,14 +1,14 @@
 //! A thread that owns some of the players' seats. A seat cannot move between threads, so it stays with one worker.
 //!
-//! A seat's page sends requests, called *turns*. The worker applies a turn's inputs, and replies with a drawing of the
+//! A browser sends requests, called *turns*. The worker applies a turn's inputs, and replies with a drawing of the
 //! screen. Slow work, such as grading a player's fix, runs on other threads as a *search*.
 //!
 //! Each reply has a `count` of applied turns and a `frame` number, which the next turn repeats. They make a retry safe:
 //!
-//! | The page sends | The seat has | Result |
+//! | The browser sends | The seat has | Result |
 //! |---|---|---|
-//! | Count 4, frame 9, a key | Count 4, frame 9 | The key applies. The reply (count 5, frame 10) is lost. |
-//! | The same turn again | Count 5, frame 10 | The key is ignored. Frame 11 is sent in full. |
+//! | Count 4, frame 9, a key press | Count 4, frame 9 | The key press applies. The reply (count 5, frame 10) is lost. |
+//! | The same turn again | Count 5, frame 10 | The key press is ignored. Frame 11 is sent in full. |
 
 use std::collections::HashMap;
 use std::io;
@@ -115,7 +115,7 @@ impl WorkerState {
         let delay = DELAY_PER_WAITING_TURN * u32::try_from(registry.unfinished_turns()).unwrap_or(u32::MAX);
         drop(registry);
 
-        reply.wake = reply.wake.map(|time_until_next_frame| time_until_next_frame + delay);
+        reply.next_frame_in = reply.next_frame_in.map(|time| time + delay);
         if let Ok(json) = serde_json::to_string(&reply) {
             // This fails if the browser has disconnected.
             _ = reply_to.send(json);
@@ -166,7 +166,7 @@ impl WorkerState {
     }
 }
 
-/// A seat, with the state of its exchange with the player's page.
+/// A seat, with the state of its exchange with the player's browser.
 struct SeatSession {
     seat: Seat,
     ticket: Ticket,
@@ -187,17 +187,17 @@ struct SeatSession {
 impl SeatSession {
     fn play(&mut self, turn: &Turn) -> Reply {
         let has_drawn = self.frame_number > 0;
-        let page_has_latest_frame = has_drawn && turn.frame == Some(self.frame_number);
+        let browser_has_latest_frame = has_drawn && turn.frame == Some(self.frame_number);
 
         // A turn with an old count is a resend, whose inputs must not apply twice.
         let has_current_count = turn.count == Some(self.applied_turns);
         // Inputs that arrive before the first frame were meant for a screen from before the program restarted.
         let inputs = if has_current_count && has_drawn { &turn.inputs[..] } else { &[] };
 
-        // Skip drawing if the page is up to date, and the screen is not changing by itself, as in an animation.
+        // Skip drawing if the browser is up to date, and the screen is not changing by itself, as in an animation.
         let is_only_polling = inputs.is_empty() && turn.size == self.size;
-        if page_has_latest_frame && is_only_polling && self.seat.time_until_change().is_none() {
-            return Reply { count: self.applied_turns, frame: self.frame_number, wake: None, screen: None };
+        if browser_has_latest_frame && is_only_polling && self.seat.time_until_change().is_none() {
+            return Reply { count: self.applied_turns, frame: self.frame_number, next_frame_in: None, screen: None };
         }
 
         let elapsed = std::mem::replace(&mut self.clock_advanced_at, Instant::now()).elapsed();
@@ -209,8 +209,8 @@ impl SeatSession {
             self.applied_turns += 1;
         }
 
-        // The page lacks the previous frame, so it needs every shape again.
-        if !page_has_latest_frame {
+        // The browser lacks the previous frame, so it needs every shape again.
+        if !browser_has_latest_frame {
             self.sent_shapes = Stream::default();
         }
         self.frame_number += 1;
@@ -219,7 +219,7 @@ impl SeatSession {
         Reply {
             count: self.applied_turns,
             frame: self.frame_number,
-            wake: self.seat.time_until_change(),
+            next_frame_in: self.seat.time_until_change(),
             screen: Some(screen),
         }
     }
@@ -248,7 +248,7 @@ mod tests {
             WorkerState { template, registry: Arc::default(), searches: Arc::default(), sessions: HashMap::new() };
         assert!(load(&mut worker, 1) && load(&mut worker, 2));
 
-        // The number of the next frame overflows.
+        // Device 1 has seat 1. Make that seat panic, by letting the number of its next frame overflow.
         worker.sessions.get_mut(&1).unwrap().frame_number = u64::MAX;
         assert!(!load(&mut worker, 1) && load(&mut worker, 2));
         assert_eq!(worker.registry.lock().standings(Instant::now()).len(), 1);

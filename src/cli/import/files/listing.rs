@@ -103,6 +103,7 @@ fn starts_like_json(path: &Path) -> bool {
         return false;
     }
     let Ok(file) = fs::File::open(path) else { return false };
+    // `decode` decompresses the file if necessary, and converts it to UTF-8.
     let Ok(text) = import::decode(file.take(HEAD_BYTES)) else { return false };
 
     let mut start = Vec::new();

@@ -27,6 +27,7 @@ impl LabOptions {
         };
         let mut runs: Vec<Setup> = selected.iter().map(|fault| setup_with(fault.clone(), setup.lost)).collect();
         if self.lost.is_none() && self.asks_for_all_faults() {
+            // `for_reset` returns `None` if a reset would change nothing, as for a fault that loses no message.
             runs.extend(selected.iter().filter_map(faults::for_reset).map(|fault| setup_with(fault, LossMode::Reset)));
         }
         runs
@@ -38,8 +39,8 @@ impl LabOptions {
         if !self.asks_for_all_faults() {
             return Vec::new();
         }
-        // An early reset needs a `--lost` mode that resets the connection. `Session` does, and also ends the MCP
-        // session. `Hold` keeps the connection open, and `Resume` closes a stream that has already begun.
+        // Only two modes of `--lost` reset the connection: `Reset`, and `Session`, which also ends the MCP session.
+        // `Hold` keeps the connection open, and `Resume` closes a stream that has already begun.
         let lost = match self.lost {
             None => LossMode::Reset,
             Some(lost @ (LossMode::Reset | LossMode::Session)) => lost,

@@ -58,6 +58,7 @@ pub(super) fn csi_key(parameters: &[u8], final_byte: u8) -> Option<InputEvent> {
     let code = match (final_byte, key_number, code_point) {
         // `M` is Enter only after `ESC O`. Here it ends a mouse report.
         (b'M', ..) => None,
+        // If a letter names the key, the key's number is either missing (0) or the placeholder 1.
         (b'Z', 0 | 1, 0) => Some(KeyCode::BackTab),
         (b'A'..=b'S', 0 | 1, 0) => final_key(final_byte),
         (b'~', 1 | 7, 0) => Some(KeyCode::Home),
@@ -110,6 +111,8 @@ fn character_key(number: u16) -> Option<KeyCode> {
 fn modifiers(number: u16) -> Option<KeyModifiers> {
     let bits = u8::try_from(number.saturating_sub(1)).ok()?;
     // crossterm has Ctrl 2 and Alt 4, so swap those two bits.
-    let alt_and_ctrl = (bits & 0b010) << 1 | (bits & 0b100) >> 1;
-    Some(KeyModifiers::from_bits_truncate((bits & !0b110) | alt_and_ctrl))
+    let alt = (bits & 0b010) << 1;
+    let ctrl = (bits & 0b100) >> 1;
+    let others = bits & !0b110;
+    Some(KeyModifiers::from_bits_truncate(others | alt | ctrl))
 }
