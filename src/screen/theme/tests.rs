@@ -101,6 +101,7 @@ fn styles(appearance: Appearance) -> Vec<(String, Style)> {
 fn illegible(theme: Theme, terminals: &[Terminal]) -> Vec<String> {
     let mut failures = Vec::new();
     for terminal in terminals {
+        // In these palettes, the lighter of the two colours is the larger number.
         let on_light = terminal.background > terminal.text;
         for (name, style) in styles(Appearance { theme, ascii: false, on_light }) {
             let contrast = terminal.contrast(style);

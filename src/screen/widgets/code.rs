@@ -11,8 +11,6 @@
 //! diff. A *flaw* is a short note beside a line that has duplicated or lost an effect. If the area has too few rows,
 //! the least important lines are left out before the listing scrolls. A line with `▸` or a flaw is kept.
 
-use std::cmp::Reverse;
-
 use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
 use ratatui::style::Modifier;
@@ -34,6 +32,7 @@ pub(crate) const GENERATED_COLUMNS: u16 = 49;
 pub(crate) const MARKER_COLUMNS: usize = 4;
 /// The columns of the glyph and the spaces around a flaw's text.
 const FLAW_MARGINS: usize = 6;
+const RIGHT_MARGIN: u16 = 1;
 /// The least distance between a line of code and the listing's title in the same row.
 const CAPTION_GAP: u16 = 2;
 /// The words that are coloured as keywords.
@@ -43,7 +42,7 @@ const KEYWORDS: [&str; 15] =
 /// The size of the whole listing.
 pub(crate) fn size(code: &CodeView, is_generated: bool) -> Size {
     let widest = capped_u16(code.lines.iter().map(width_with_flaw).max().unwrap_or(0) + MARKER_COLUMNS);
-    let columns = if is_generated { widest.max(GENERATED_COLUMNS) } else { widest + 1 };
+    let columns = if is_generated { widest.max(GENERATED_COLUMNS) } else { widest + RIGHT_MARGIN };
     Size::new(columns, capped_u16(code.lines.len()))
 }
 
@@ -159,8 +158,8 @@ fn farthest_from_a_change(lines: &[&CodeLine]) -> Option<usize> {
     let ranked = context.filter_map(|(index, line)| {
         // A listing that is not a diff has no changes, so no line is chosen.
         let distance = changes.iter().map(|change| change.abs_diff(index)).min()?;
-        let is_structure = line.text.ends_with(':') || line.text.contains("return");
-        Some((distance, Reverse(is_structure), index))
+        let is_ordinary = !line.text.ends_with(':') && !line.text.contains("return");
+        Some((distance, is_ordinary, index))
     });
     ranked.max().map(|(.., index)| index)
 }

@@ -38,6 +38,7 @@ fn add_in_style(block: &mut TextBlock, appearance: Appearance, headline: &str, c
     if !block.is_tall {
         return block.add(Priority::Required, compact);
     }
+    // The block uses the padded lines if it has room, and otherwise the compact ones.
     block.add_expandable(Priority::Required, compact, padded_lines(headline, columns, style));
 }
 

@@ -10,7 +10,7 @@ use ratatui::style::{Modifier, Style};
 use super::lines::{capped_u16, put};
 use crate::theme::Appearance;
 
-/// The height of a character. Its lowest half row is blank.
+/// A character is 7 pixels high, which takes 4 rows of cells.
 pub(crate) const ROWS: u16 = 4;
 
 /// The rows of pixels, separated by spaces.

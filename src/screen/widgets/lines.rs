@@ -31,7 +31,8 @@ pub(crate) fn best_fit(appearance: Appearance, texts: &[impl AsRef<str>], column
     best.map_or_else(String::new, |text| truncate(appearance, text.as_ref(), columns))
 }
 
-/// Truncates text with an ellipsis, at a word boundary if that keeps most of it.
+/// Truncates text with an ellipsis. The cut moves back to a space or a hyphen if that keeps most of the text. For
+/// example, `github-create` in 11 columns becomes `github…`, but `a verylongword` in 8 becomes `a veryl…`.
 pub(crate) fn truncate(appearance: Appearance, text: &str, columns: usize) -> String {
     let ellipsis = appearance.glyph(Glyph::Ellipsis);
     let truncated = fit(text, columns, ellipsis);
@@ -214,8 +215,8 @@ pub(crate) fn capped_u16(cells: usize) -> u16 {
 pub(crate) fn precise_duration(span: SimDuration) -> String {
     let seconds = span.as_ms() / 1_000;
     if seconds < 120 {
-        let unit_ms = if seconds == 0 { 1 } else { 100 };
-        return round_to(span, unit_ms).human();
+        let precision_ms = if seconds == 0 { 1 } else { 100 };
+        return round_to(span, precision_ms).human();
     }
     let parts = [(seconds / 3_600, "h"), (seconds / 60 % 60, "min"), (seconds % 60, "s")];
     let parts = parts.into_iter().filter(|(count, _)| *count > 0).map(|(count, unit)| format!("{count} {unit}"));
@@ -230,7 +231,7 @@ pub(crate) fn short_duration(duration: SimDuration) -> String {
     const DAY: u64 = 24 * HOUR;
 
     let ms = duration.as_ms();
-    let unit = if ms < SECOND {
+    let precision_ms = if ms < SECOND {
         1
     } else if ms < 10 * SECOND {
         SECOND / 10
@@ -243,12 +244,12 @@ pub(crate) fn short_duration(duration: SimDuration) -> String {
     } else {
         DAY
     };
-    let rounded = round_to(duration, unit);
+    let rounded = round_to(duration, precision_ms);
     format!("{}{}", if rounded == duration { "" } else { "~" }, rounded.human())
 }
 
-fn round_to(duration: SimDuration, unit_ms: u64) -> SimDuration {
-    SimDuration::ms((duration.as_ms() + unit_ms / 2) / unit_ms * unit_ms)
+fn round_to(duration: SimDuration, precision_ms: u64) -> SimDuration {
+    SimDuration::ms((duration.as_ms() + precision_ms / 2) / precision_ms * precision_ms)
 }
 
 /// Formats a percentage, with a decimal near 0 and 100.

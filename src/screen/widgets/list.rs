@@ -1,4 +1,4 @@
-//! A scrolling list with a selection. If some rows do not fit, the last row of the area counts them.
+//! A scrolling list with a selection. If some rows do not fit, the last row of the area says how many are hidden.
 //!
 //! ```text
 //!  lost-ack

@@ -119,7 +119,8 @@ impl<'a> Listing<'a> {
             lines = double_spaced(lines);
         }
         let height = capped_u16(lines.len()) + BORDER_ROWS + 2 * spacing.padding;
-        let title = code::caption(self.code, self.code.lines.len());
+        let visible_lines = self.code.lines.len();
+        let title = code::caption(self.code, visible_lines);
         let inner = Border::new(self.appearance, &title).draw(frame, Rect { height, ..area });
         write_all(frame, inner.inner(Margin::new(1, spacing.padding)), lines);
         height
@@ -134,11 +135,12 @@ impl<'a> Listing<'a> {
             return area.height;
         }
 
-        let title = code::caption(self.code, self.code.lines.len());
+        let visible_lines = self.code.lines.len();
+        let title = code::caption(self.code, visible_lines);
         let mut lines = vec![Line::styled(title, self.appearance.style(StyleRole::Dim))];
         lines.extend(self.code_lines(area.width));
 
-        // If the code is too tall, its blank lines go first, and then its comment lines.
+        // If the code is too tall, drop its blank lines, and then its comment lines.
         if lines.len() > area.height.into() {
             lines.retain(has_text);
         }

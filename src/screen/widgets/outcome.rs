@@ -3,7 +3,7 @@
 //! An outcome compares the ledger with the agent's report. For example, a duplicate is *quiet* if the agent reports
 //! "completed", and a *false success* is that report without any effect.
 //!
-//! Some roles, such as `Request` and `Unknown`, are borrowed for their colours, whatever their names say.
+//! Some [`StyleRole`]s, such as `Request` and `Unknown`, are borrowed for their colours, whatever their names say.
 
 use std::fmt::Display;
 
@@ -79,13 +79,14 @@ pub(crate) fn effect_count_text(trace: &Trace) -> String {
     scenario.task.effect().counted_each(&trace.tally().charged_each(scenario))
 }
 
-/// The style of a cell in a map of outcomes. Correct outcomes get no solid background, so that they differ from wrong
+/// The style of a cell in a map of outcomes. `Good` outcomes get no solid background, so that they differ from wrong
 /// ones by more than red and green.
 pub(crate) fn map_cell_style(appearance: Appearance, role: StyleRole) -> Style {
     let style = appearance.style(role);
     match role {
         StyleRole::Dim => style,
         StyleRole::Good => style.remove_modifier(Modifier::BOLD),
+        // An honest "unknown" or "failed" normally gets a background. Without colours, it would then look wrong.
         StyleRole::Honest | StyleRole::Request if appearance.theme == Theme::Mono => {
             style.remove_modifier(Modifier::BOLD)
         }

@@ -80,7 +80,7 @@ fn draw_edge(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, turn: u8
 /// Fills an area with a one-column symbol.
 pub(crate) fn fill(frame: &mut Frame<'_>, area: Rect, symbol: &str, style: Style) {
     let style = replacing_modifiers(style);
-    // Declaring the symbol's width saves ratatui a lookup when it compares frames.
+    // When ratatui compares frames, it looks up the width of each non-ASCII symbol. This option saves that lookup.
     let diff_option = diff_option(symbol.is_ascii());
     for row in area.intersection(frame.area()).rows() {
         for cell in row_cells(frame.buffer_mut(), row) {

@@ -76,7 +76,7 @@ impl Picture {
     }
 
     fn ansi_row(&self, y: u16) -> String {
-        // The text must not move the cursor. The cells are passed as neighbours from the top left, so that the backend
+        // The text must not move the cursor. The cells are given consecutive positions on row 0, so that the backend
         // emits only one move, `HOME`, which is then stripped.
         let encoded = encode((0..).zip(self.cells(y)).map(|(x, (_, cell))| (x, 0, cell)));
         encoded.strip_prefix(HOME).unwrap_or(&encoded).to_owned() + "\n"

@@ -85,20 +85,18 @@ struct SplitCell {
 }
 
 impl SplitCell {
-    /// Chooses the background of the cell below `above`. A terminal may show the background in a gap at the cell's top
-    /// and bottom, which a scanner could take for an extra stripe. For a light module over a dark one:
+    /// Makes the cell below `above`, and chooses its background.
     ///
-    /// ```text
-    ///                light background         dark background
-    /// top gap        light                    dark: a stripe, unless the cell above ends dark
-    /// upper module   light                    light
-    /// lower module   dark                     dark
-    /// bottom gap     light: may be a stripe   dark
-    /// ```
-    ///
-    /// So the lower module's shade is the better background, but only if the cell above ends in that shade.
+    /// A terminal may show the background in a thin gap at the top of the cell, and in another at the bottom. A gap is
+    /// invisible if it touches an area of its own shade. Otherwise a scanner could take the gap for an extra stripe.
     fn below(above: Self, upper: Shade, lower: Shade) -> Self {
-        let background = if above.ends_in(lower) { lower } else { upper };
+        let background = if above.ends_in(lower) {
+            // This hides both gaps. The top gap blends into the cell above, and the bottom gap into the lower module.
+            lower
+        } else {
+            // This hides at least the top gap, which blends into the upper module.
+            upper
+        };
         Self { upper, lower, background }
     }
 
@@ -151,15 +149,22 @@ mod tests {
         }
     }
 
-    /// A scanner finds a code by the sequence dark, light, dark, light, dark through three of its corners.
+    /// A scanner locates a code by its *finder patterns*, the nested squares in three of its corners. A line through
+    /// the centre of a pattern must read dark, light, dark, light, dark.
     #[test]
     fn gaps_between_lines_add_no_stripe_to_a_finder_pattern() {
+        const MARGIN_COLUMNS: usize = 2;
+        const MARGIN_ROWS: usize = 1;
+        const FINDER_COLUMNS: usize = 7;
+        const FINDER_ROWS: usize = 4;
+
         let code = renderings(Appearance::default(), ADDRESS).pop().unwrap();
-        let last = code[0].width() - 1;
-        // The margin is one row or two columns, so a pattern's centre is five columns from the edge.
-        let top = &code[1..5];
-        let bottom = &code[code.len() - 5..code.len() - 1];
-        for (rows, centre) in [(top, 5), (top, last - 5), (bottom, 5)] {
+        let left_centre = MARGIN_COLUMNS + FINDER_COLUMNS / 2;
+        let right_centre = code[0].width() - 1 - left_centre;
+        let inside_margin = &code[MARGIN_ROWS..code.len() - MARGIN_ROWS];
+        let top = &inside_margin[..FINDER_ROWS];
+        let bottom = &inside_margin[inside_margin.len() - FINDER_ROWS..];
+        for (rows, centre) in [(top, left_centre), (top, right_centre), (bottom, left_centre)] {
             for x in centre - 1..=centre + 1 {
                 let mut colours: Vec<bool> = rows.iter().flat_map(|row| stripes(&row.spans[x])).collect();
                 // The pattern has seven modules, so it ends in the middle of its fourth row.

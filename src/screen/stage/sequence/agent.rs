@@ -46,9 +46,9 @@ impl Stage<'_> {
 
     /// The label of a row's entry, if the clock has reached the entry and it is worth showing.
     fn agent_label(&self, index: usize, row: &Row) -> Option<Label> {
-        let cell = row.agent.filter(|cell| cell.at <= self.scene.revealed_until())?;
+        let cell = row.agent_cell.filter(|cell| cell.at <= self.scene.revealed_until())?;
         // An entry with a cause number is always shown.
-        let is_numbered = self.cause_number_in(index, Pane::Agent).is_some();
+        let is_numbered = self.lowest_cause_number_in(index, Pane::Agent).is_some();
         if self.only_repeats_arrow(cell) && !is_numbered { None } else { self.entry_label(row, cell) }
     }
 
@@ -69,7 +69,7 @@ impl Stage<'_> {
     /// The label beside a wait's bar: the saved arguments that the attempt above resends, or the length of the wait.
     fn label_beside_wait_bar(&self, index: usize, row: &Row) -> Option<Label> {
         let above = self.diagram.rows.get(index.checked_sub(1)?)?;
-        if let Some(attempt) = above.agent
+        if let Some(attempt) = above.agent_cell
             && let Some(args) = above.resent_arguments()
         {
             if attempt.at > self.scene.revealed_until() {

@@ -79,7 +79,7 @@ impl Stage<'_> {
                 None => false,
             };
             if !has_arrow && let Some(label) = self.remark(row_index, &passing) {
-                write(frame, label_area, &label.whole_or_nothing().fit(label_area.width).line());
+                write(frame, label_area, &label.omitting_parts_that_overflow().fit(label_area.width).line());
             }
 
             // If a lane starts or ends in this row, the arrow has drawn its corner.

@@ -148,12 +148,12 @@ impl Columns {
     }
 
     /// The rows between the borders, across the whole stage.
-    pub(super) const fn rows(&self) -> Rect {
+    pub(super) const fn content_area(&self) -> Rect {
         self.area.inner(Margin::new(0, 1))
     }
 
     pub(super) const fn gutter(&self) -> Rect {
-        Rect { width: self.agent.x - self.area.x, ..self.rows() }
+        Rect { width: self.agent.x - self.area.x, ..self.content_area() }
     }
 
     pub(crate) fn agent_text(&self) -> Rect {

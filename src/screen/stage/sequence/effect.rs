@@ -7,11 +7,10 @@
 //! │▌▌ch_2 acme $49.00 DUPLICATE 00:33 │      │▌▌ch_2 $49 DUPLICATE 00:33│
 //! ```
 //!
-//! An effect's *summary* is its ID and as many of its [`values`] as fit, here the name `acme` and the amount. The
-//! operation's first call decides which fit, so a duplicate lists the same values even if a retry made one longer.
+//! An effect's *summary* is its ID and as many of its [`values`] as fit. Here those are the *name* `acme` and the
+//! *amount* `$49.00`.
 //!
-//! A duplicate also has the *flag* `DUPLICATE`. If its first line is too short for everything, the time moves to the
-//! second line, and then the values do. The flag is shortened last.
+//! A duplicate also has the *flag* `DUPLICATE`, which leaves less room for its summary.
 //!
 //! A *chip* is the coloured `key 25D8`. Optional words are dropped from a narrow line, lowest [`Rank`] first.
 
@@ -21,7 +20,7 @@ use ratatui::style::Modifier;
 use retryscope_core::model::text::width;
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{EventKind, Key};
-use values::Values;
+use values::{Value, Values};
 
 use super::Stage;
 use super::diagram::LedgerEntry;
@@ -68,7 +67,7 @@ impl Stage<'_> {
     /// `ch_1 acme $49, key 25D8`. `None` if the effect has no key, or the key needs a line of its own.
     fn summary_with_key(&self, row_index: usize, charge: &Charge, columns: u16) -> Option<Label> {
         let key = charge.key?;
-        // The second line is needed to say `ignored`.
+        // If the service ignores keys, the key gets its own line, which reads `with key 25D8 ignored`.
         if self.is_known_to_ignore_keys() {
             return None;
         }
@@ -85,45 +84,66 @@ impl Stage<'_> {
         Some(self.with_stored_key(label, row_index, key))
     }
 
-    /// A whole line has `columns`, and a line that ends with the time has `beside_time` left.
+    /// `columns` is the width of a whole line. `beside_time` is the width that remains if the line also shows the time.
     fn duplicate_entry(&self, row_index: usize, charge: &Charge, columns: u16, beside_time: u16) -> EntryText {
-        let is_time_below = self.flagged_summary(charge, beside_time, FLAG).is_none();
-        let first_line_columns = if is_time_below { columns } else { beside_time };
-        let id_and_flag = format!("{} {FLAG}", self.scene.trace.effect_id(charge.id));
+        let in_red = |text: String| self.empty_label().with(StyleRole::Alarm, [text]);
 
-        let (first, second) = if let Some(summary) = self.flagged_summary(charge, first_line_columns, FLAG) {
-            (summary, self.key_line(row_index, charge))
-        } else if width(&id_and_flag) <= first_line_columns.into() {
-            (id_and_flag, Some(self.line_below_flag(row_index, charge)))
-        } else {
-            (self.summary_with_short_flag(charge, first_line_columns), self.key_line(row_index, charge))
-        };
-        EntryText { first: self.empty_label().with(StyleRole::Alarm, [first]), second, is_time_below }
+        // Everything fits in the first line: `ch_2 $49 DUPLICATE 00:33`.
+        if let Some(summary) = self.flagged_summary(charge, beside_time, FLAG) {
+            return EntryText {
+                first: in_red(summary),
+                second: self.key_line(row_index, charge),
+                is_time_below: false,
+            };
+        }
+
+        // Move the time to the second line, which leaves `ch_2 $49 DUPLICATE`.
+        if let Some(summary) = self.flagged_summary(charge, columns, FLAG) {
+            return EntryText { first: in_red(summary), second: self.key_line(row_index, charge), is_time_below: true };
+        }
+
+        // Move the amount to the second line too, which leaves `ch_2 DUPLICATE`.
+        let id_and_flag = format!("{} {FLAG}", self.scene.trace.effect_id(charge.id));
+        if width(&id_and_flag) <= columns.into() {
+            let second = Some(self.line_below_flag(row_index, charge));
+            return EntryText { first: in_red(id_and_flag), second, is_time_below: true };
+        }
+
+        // As a last resort, shorten the flag: `ch_2 $49 DUP`.
+        let summary = self.summary_with_short_flag(charge, columns);
+        EntryText { first: in_red(summary), second: self.key_line(row_index, charge), is_time_below: true }
     }
 
-    /// The longest that fits of `ch_2 acme $49.00 DUPLICATE`, `ch_2 $49.00 DUPLICATE` and `ch_2 $49 DUPLICATE`.
-    ///
-    /// `None` if the amount does not fit. An effect without an amount needs room for its name instead.
+    /// A duplicate's summary, followed by `flag`. `None` if the two do not fit in `columns`.
     fn flagged_summary(&self, charge: &Charge, columns: u16, flag: &str) -> Option<String> {
         let summary_columns = columns_beside(flag, columns)?;
-        let id = self.scene.trace.effect_id(charge.id);
-        let values = self.committed_values(charge);
-        let Some(amount) = values.amount() else {
-            let name_fits =
-                self.first_call_values(charge).fits_with_shortest_name(columns_beside(&id, summary_columns)?);
-            if !name_fits {
-                return None;
-            }
-            return Some(format!("{} {flag}", self.effect_summary(charge, summary_columns)));
+        let summary = match self.committed_values(charge).amount() {
+            Some(amount) => self.summary_keeping_amount(charge, amount, summary_columns)?,
+            None => self.summary_keeping_name(charge, summary_columns)?,
         };
-
-        // If room is short, the usual summary is `ch_2 acme $49`, but a duplicate prefers `ch_2 $49.00`. So the usual
-        // summary is a candidate only if it still has its cents.
-        let usual = self.effect_summary(charge, summary_columns);
-        let usual_with_cents = if usual.ends_with(amount.longest_form()) { Some(usual) } else { None };
-        let only_amount = amount.forms.iter().map(|amount| format!("{id} {amount}"));
-        let summary = first_fitting(usual_with_cents.into_iter().chain(only_amount), summary_columns.into())?;
         Some(format!("{summary} {flag}"))
+    }
+
+    /// The first that fits of `ch_2 acme $49.00`, `ch_2 $49.00` and `ch_2 $49`.
+    fn summary_keeping_amount(&self, charge: &Charge, amount: &Value, columns: u16) -> Option<String> {
+        let summary = self.effect_summary(charge, columns);
+        let has_full_amount = summary.ends_with(amount.longest_form());
+        if has_full_amount && width(&summary) <= columns.into() {
+            return Some(summary);
+        }
+
+        let id = self.scene.trace.effect_id(charge.id);
+        let without_name = amount.forms.iter().map(|amount| format!("{id} {amount}"));
+        first_fitting(without_name, columns.into())
+    }
+
+    /// The summary of an effect that has no amount, such as an e-mail. `None` if its name does not fit.
+    fn summary_keeping_name(&self, charge: &Charge, columns: u16) -> Option<String> {
+        let value_columns = columns_beside(&self.scene.trace.effect_id(charge.id), columns)?;
+        if !self.first_call_values(charge).fits_with_shortest_name(value_columns) {
+            return None;
+        }
+        Some(self.effect_summary(charge, columns))
     }
 
     /// `ch_2 $49 DUP`, or else `× ch_2 $49`.
@@ -131,7 +151,8 @@ impl Stage<'_> {
         if let Some(summary) = self.flagged_summary(charge, columns, SHORT_FLAG) {
             return summary;
         }
-        // The cross and its space take two columns. They go first, because `$49 ×` would read as a multiplication.
+        // The cross and its space take two columns. The cross precedes the ID, because `$49 ×` would read as a
+        // multiplication.
         let summary = self.effect_summary(charge, columns.saturating_sub(2));
         format!("{} {summary}", self.scene.appearance.glyph(Glyph::Failed))
     }
@@ -178,8 +199,8 @@ impl Stage<'_> {
         self.scene.trace.knows_contract() && !self.scene.trace.scenario().contract.stores_keys()
     }
 
-    /// Adds the key of an entry. It has a solid background while its row is the latest event, and again once the
-    /// service has recognised the key in a later request.
+    /// Adds the chip of an entry's key. The chip has a solid background while its row is the latest event. The
+    /// background returns once the service has recognised the key in a later request.
     fn with_stored_key(&self, label: Label, row_index: usize, key: Key) -> Label {
         let is_latest_event = self.is_row_in_focus(row_index) && !self.scene.is_finished();
         let is_recognised = self.rows_in_view().filter_map(|(_, row)| row.ledger).any(|cell| match cell.entry {
@@ -189,7 +210,7 @@ impl Stage<'_> {
             _ => false,
         });
 
-        let solid = self.chip_style(key);
+        let solid = self.key_style(key);
         let style = if is_latest_event || is_recognised { solid } else { solid.remove_modifier(Modifier::REVERSED) };
         label.with_styled(Rank::High, style, self.chip_forms(key))
     }
@@ -202,7 +223,8 @@ impl Stage<'_> {
         format!("{id} {values}").trim_end().to_owned()
     }
 
-    /// The values that decide how much fits, for every effect of this operation.
+    /// The values of the operation's first call. They decide which values a summary has room for, so that the choice
+    /// stays the same if a retry makes a value longer.
     fn first_call_values(&self, charge: &Charge) -> Values {
         let trace = self.scene.trace;
         let (_tool, args) = trace.tool_call_of(charge.agent);

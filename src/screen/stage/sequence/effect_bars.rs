@@ -7,7 +7,11 @@
 //! │▌▌ch_2 $49 DUPLICATE  │
 //! ```
 //!
-//! The *diagram* of a long run has only the rows around the clock, and the *view* is the part of it that is on screen.
+//! The column has room for only a few bars of effects. Any further effects share the last bar, which turns red if one
+//! of them is a duplicate.
+//!
+//! The *diagram* is the list of the stage's rows, and the *view* is the part that is on screen. For a long run, the
+//! diagram holds only the rows near the current playback time. Playback *reveals* the rows from the top down.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -22,22 +26,24 @@ use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::widgets::geometry::split_at_column;
 use crate::widgets::lines::{capped_u16, precise_duration, put, short_duration, write};
 
-/// Effects that do not fit share the last bar, which is red if one is a duplicate. Of those that have scrolled out of
-/// view, only this many are checked.
+/// To colour the shared last bar, the effects above the view are searched for a duplicate. Only this many of the latest
+/// effects are searched, which limits the cost of a frame.
 const SEARCHED_EFFECTS_MAX: usize = 64;
 /// The most bars of work side by side. Further requests share the last bar.
 const WORK_BARS_MAX: usize = 3;
 
 impl Stage<'_> {
-    /// Draws each effect's bar from its entry down to the present, also if that entry has scrolled out of view.
+    /// Draws each effect's bar from its entry down to the last revealed row. An effect keeps its bar after its entry
+    /// has scrolled out of view.
     pub(super) fn draw_effect_bars(&self, frame: &mut Frame<'_>, area: Rect) {
         let appearance = self.scene.appearance;
-        let reached_row = self.last_reached_row();
-        let bottom_of_bars = if self.has_second_line(reached_row) { reached_row + 1 } else { reached_row };
+        let last_row = self.last_reached_row();
+        // A ledger entry can wrap onto the next row. The bars then run beside both of its lines.
+        let bottom_of_bars = if self.has_second_line(last_row) { last_row + 1 } else { last_row };
 
         let mut bars = self.bars_from_above_view(area.width.into());
         for (index, row) in self.rows_in_view().take_while(|(index, _)| *index <= bottom_of_bars) {
-            if let Some(effect) = self.shown_effect(row) {
+            if let Some(effect) = self.revealed_effect(row) {
                 bars.add(effect);
             }
             let line = self.line_of(area, index);
@@ -56,17 +62,17 @@ impl Stage<'_> {
         let count_above = self.diagram.totals_above_row(self.first_row_in_view).map_or(0, |totals| totals.effects);
         let above_view = &made_in_run[..count_above.min(made_in_run.len())];
         let (with_own_bar, sharing_last_bar) = above_view.split_at(above_view.len().min(capacity));
-        let colouring_last_bar = sharing_last_bar.iter().rev().take(SEARCHED_EFFECTS_MAX);
+        let searched_for_duplicate = sharing_last_bar.iter().rev().take(SEARCHED_EFFECTS_MAX);
 
         let mut bars = Bars { roles: Vec::new(), capacity };
-        for effect in with_own_bar.iter().chain(colouring_last_bar) {
+        for effect in with_own_bar.iter().chain(searched_for_duplicate) {
             bars.add(effect);
         }
         bars
     }
 
-    /// The effect in a row, once the picture shows it.
-    fn shown_effect(&self, row: &Row) -> Option<&Charge> {
+    /// The effect in a row. `None` if the row has no effect, or the effect is not revealed yet.
+    fn revealed_effect(&self, row: &Row) -> Option<&Charge> {
         if row.ledger?.at > self.scene.revealed_until() {
             return None;
         }
@@ -76,7 +82,7 @@ impl Stage<'_> {
     /// The number of effects up to and including a row. The row's text starts to the right of their bars.
     pub(super) fn effects_until(&self, index: usize) -> usize {
         let before_diagram = self.diagram.totals_before_start.map_or(0, |totals| totals.effects);
-        before_diagram + self.diagram.rows.iter().take(index + 1).filter_map(|row| self.shown_effect(row)).count()
+        before_diagram + self.diagram.rows.iter().take(index + 1).filter_map(|row| self.revealed_effect(row)).count()
     }
 
     /// Draws a bar below each request on which the service is working, and says how long that has taken.
@@ -99,7 +105,8 @@ impl Stage<'_> {
         }
     }
 
-    /// Draws the bars of the `running` work in one row, and labels the first work that has no label yet.
+    /// Draws one row of the bars of the `running` requests. A row has room for one label, such as `works 150 s`, which
+    /// goes to the first request that has no label yet.
     fn draw_work_row(&self, frame: &mut Frame<'_>, index: usize, running: &mut [Work]) {
         let appearance = self.scene.appearance;
         let now = self.scene.revealed_until();
@@ -113,7 +120,7 @@ impl Stage<'_> {
             return;
         }
         let Some(work) = running.iter().find(|work| !work.is_labelled) else { return };
-        let label = self.empty_label().with(StyleRole::Late, work.words(now)).whole_or_nothing();
+        let label = self.empty_label().with(StyleRole::Late, work.words(now)).omitting_parts_that_overflow();
         write(frame, label_area, &label.fit(label_area.width).line());
 
         // One label serves all requests that have taken equally long.
@@ -131,7 +138,6 @@ struct Bars {
 }
 
 impl Bars {
-    /// Effects beyond the capacity share the last bar, which is red if any of them is a duplicate.
     fn add(&mut self, effect: &Charge) {
         let is_duplicate = effect.nth > 1;
         if self.roles.len() < self.capacity {

@@ -1,4 +1,5 @@
-//! Where the eye should look: the row that the clock is in, and the rows that are *in focus* (in colour, not grey).
+//! Where the eye should look: the *present row*, which is highlighted across the stage, and the rows that are *in
+//! focus* (in colour, not grey).
 //!
 //! While a run goes on, its latest event is in focus and earlier steps are grey. At its end, the causes of the outcome
 //! are in focus. Faults, timeouts, keys and effects keep their colour in any row.
@@ -28,16 +29,17 @@ impl Default for Focus {
     }
 }
 
-/// The index of the row that the clock is in.
+/// The index of the row to highlight.
 ///
-/// The clock moves on to a message's row as soon as the arrow starts to cross that row. With a latency of 2 s, the row
-/// in which a late request lands at 01:30 is the present from 01:28 on.
+/// This is normally the row that the clock's time falls in. But an arrow is animated before its message arrives. With a
+/// latency of 2 s, a request that lands at 01:30 starts to cross its row at 01:28. That row is highlighted from 01:28,
+/// so that the highlight is where the movement is.
 pub(super) fn present_row(diagram: &Diagram, scene: &Scene<'_>) -> usize {
     let clock_row = diagram.row_at(scene.snapshot.at);
-    // During playback, `animated_at` runs ahead of the clock by a part of a tick.
+    // The clock, `snapshot.at`, advances in steps. Arrows move smoothly, so their time can be slightly ahead.
     let animated_now = scene.animated_at.max(scene.snapshot.at);
     let Some(row) = diagram.rows.get(clock_row) else { return clock_row };
-    // Any row that is not an event is blank, or part of a wait.
+    // An event's row can span some time, as from a request's departure to its arrival. Stay until that time is over.
     let is_event_in_progress = row.is_event() && animated_now <= row.until;
     if is_event_in_progress {
         return clock_row;
@@ -47,8 +49,12 @@ pub(super) fn present_row(diagram: &Diagram, scene: &Scene<'_>) -> usize {
     let Some(next) = next_event else { return clock_row };
     let Some(id) = diagram.message_in(&diagram.rows[next]) else { return clock_row };
     let message = scene.trace.message(id);
-    let has_started_to_cross =
-        message.sent_at <= scene.snapshot.at && starts_crossing_at(scene.trace, message) < animated_now;
+    // A message is not drawn until the clock has reached its departure.
+    if message.sent_at > scene.snapshot.at {
+        return clock_row;
+    }
+
+    let has_started_to_cross = starts_crossing_at(scene.trace, message) < animated_now;
     if has_started_to_cross { next } else { clock_row }
 }
 
@@ -68,8 +74,8 @@ impl Stage<'_> {
         self.event_rows(|index, row| index <= self.present_row && (row.at == latest.at || row.until == latest.at))
     }
 
-    /// The rows of the causes and of the ledger's entries, with the rows that lead up to them at the same instant.
-    /// `None` if the outcome has no causes.
+    /// The rows of the outcome's causes and of the ledger's entries. Any other event at the same time as one of those
+    /// rows is included. `None` if the outcome has no causes.
     fn rows_of_causes(&self) -> Option<Vec<usize>> {
         let Scene { trace, snapshot, causes, .. } = self.scene;
         // A scene lists its causes only if they are numbered on the stage. Otherwise they are worked out here.
@@ -111,7 +117,7 @@ impl Stage<'_> {
         if self.is_row_in_focus(index) { label } else { label.faded() }
     }
 
-    /// Marks the row of the present across `columns`, until the picture is finished.
+    /// Highlights the present row across `columns`. A finished picture has no highlight.
     pub(super) fn highlight_present_row(&self, frame: &mut Frame<'_>, columns: Rect) {
         if self.scene.is_finished() {
             return;

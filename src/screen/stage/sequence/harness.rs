@@ -1,5 +1,4 @@
-//! The steps of a harness with a pinned key, one row each. Under a rewording, [`record`](super::record) draws the
-//! saved arguments too.
+//! The steps of a harness that saves each call in a record before sending, one row each.
 //!
 //! ```text
 //! │ model wants a charge           │
@@ -17,7 +16,6 @@ use retryscope_core::trace::Key;
 
 use super::Stage;
 use super::label::{Label, Rank};
-use super::record::RECORD_ROLE;
 use crate::theme::StyleRole;
 
 impl Stage<'_> {
@@ -38,29 +36,34 @@ impl Stage<'_> {
         label.with(StyleRole::Title, ["model"]).with_optional(Rank::High, StyleRole::Text, forms)
     }
 
-    /// Adds `harness saves and sends` if the record `is_new`, and otherwise `harness finds it, resends`.
-    pub(super) fn mentions_record_label(&self, label: Label, key: Option<Key>, is_new: bool) -> Label {
-        // The stage has this column if a person is asked about an unknown outcome.
-        let has_person_column = self.columns.person.is_some();
-        let forms: &[&str] = if !is_new {
+    /// Adds the text of an attempt that sends the saved call, such as `harness saves and sends`.
+    ///
+    /// `key` is `None` if the request carries no key. The harness still saves a record, by which it recognises a
+    /// repeat.
+    pub(super) fn sends_saved_call_label(&self, label: Label, key: Option<Key>, is_record_new: bool) -> Label {
+        let shows_person = self.columns.person.is_some();
+        let forms: &[&str] = if !is_record_new {
             &["finds it, resends", "resends"]
         } else if key.is_some() {
             &["saves and sends", "saves"]
-        } else if has_person_column {
+        } else if shows_person {
+            // The stage shows a person who decides unknown outcomes. The missing key explains why that person is
+            // needed: without a key, the harness cannot safely resend.
             &["sends without a key", "sends, no key", "sends"]
         } else {
             &["saves the call, and sends", "saves it, sends", "sends"]
         };
-        self.with_word_harness(label).with(RECORD_ROLE, forms.iter().copied())
+        self.with_harness_prefix(label).with(StyleRole::RECORD, forms.iter().copied())
     }
 
     /// A step after which the harness sends nothing, at least for now.
     pub(super) fn step_label(&self, label: Label, step: &HarnessStep) -> Label {
-        let label = self.with_word_harness(label);
+        let label = self.with_harness_prefix(label);
         // A blocked call decides the outcome of its run, so it gets a solid background, as `DUPLICATE` does.
         let is_block = matches!(step.what, StepKind::Blocks | StepKind::Refuses(_));
         let appearance = self.scene.appearance;
-        let style = if is_block { appearance.filled(RECORD_ROLE) } else { appearance.line_style(RECORD_ROLE) };
+        let style =
+            if is_block { appearance.filled(StyleRole::RECORD) } else { appearance.line_style(StyleRole::RECORD) };
         match step.changed_argument(self.scene.trace) {
             Some(name) => {
                 let forms = [
@@ -75,8 +78,9 @@ impl Stage<'_> {
         }
     }
 
-    pub(super) fn with_word_harness(&self, label: Label) -> Label {
-        // With several agents, the row starts with the agent's name, so this word is the first to be dropped.
+    pub(super) fn with_harness_prefix(&self, label: Label) -> Label {
+        // With several agents, the row already starts with the agent's name. If room is short, the word `harness` is
+        // then dropped before any other part, which is what `Rank::Low` means.
         let rank = if self.scene.trace.agents().len() > 1 { Rank::Low } else { Rank::High };
         label.with_optional(rank, StyleRole::Title, ["harness"])
     }
@@ -86,7 +90,7 @@ impl Stage<'_> {
 pub(super) const fn step_words(step: StepKind) -> &'static [&'static str] {
     match step {
         StepKind::Waits(_) => &["finds it in flight, and waits", "finds it, waits", "waits"],
-        // `Stores` gets a row only if another agent's attempt has completed the record meanwhile.
+        // The second pattern is a record that another agent's attempt has completed in the meantime.
         StepKind::ReturnsStoredResult(RecordState::Completed) | StepKind::Stores(_, RecordState::Completed) => {
             &["finds it done, sends nothing", "finds it done", "is done"]
         }

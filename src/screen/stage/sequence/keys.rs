@@ -29,9 +29,9 @@ use crate::runs::schedule::FRAME;
 use crate::theme::StyleRole;
 
 /// The width of an In flight column in which even a long name, such as a lost request's, fits beside a key.
-const LONG_NAME_BESIDE_KEY_FROM: u16 = 30;
+const LONG_NAME_AND_KEY_WIDTH: u16 = 30;
 /// The width of an In flight column that holds `req 1 no key` beside one lane.
-const SHORT_NAME_BESIDE_KEY_FROM: u16 = 19;
+const SHORT_NAME_AND_KEY_WIDTH: u16 = 19;
 
 /// A row in which a request with a key crosses, leaves or lands.
 #[derive(Clone, Copy)]
@@ -55,8 +55,9 @@ impl Stage<'_> {
         }
     }
 
-    /// Whether the arrow of a request shows its key, or that it has none. Otherwise the Agent column does.
-    pub(super) fn arrow_shows_key(&self, message: &Message) -> bool {
+    /// Whether a request's arrow has a place for the key beside the request's name. A request without a key can say
+    /// `no key` in that place. If the arrow has no such place, the Agent column shows the key.
+    pub(super) fn arrow_has_place_for_key(&self, message: &Message) -> bool {
         let trace = self.scene.trace;
         if !matches!(message.payload, Payload::Request { .. }) || !self.shows(Pane::Wire) {
             return false;
@@ -73,19 +74,19 @@ impl Stage<'_> {
         let is_resend = !is_network_copy(message) && names::is_repeat(trace, message.id);
         let has_long_name = message.arrives_at().is_none() || is_resend || trace.agents().len() > 1;
         let is_crowded = has_long_name || self.diagram.lanes.len() > 1;
-        let needed_columns = if is_crowded { LONG_NAME_BESIDE_KEY_FROM } else { SHORT_NAME_BESIDE_KEY_FROM };
+        let needed_columns = if is_crowded { LONG_NAME_AND_KEY_WIDTH } else { SHORT_NAME_AND_KEY_WIDTH };
         self.columns.in_flight.width >= needed_columns
     }
 
-    /// [`Self::arrow_shows_key`] for the message in `row`.
+    /// [`Self::arrow_has_place_for_key`] for the message in `row`.
     pub(super) fn has_key_on_arrow(&self, row: &Row) -> bool {
-        self.diagram.message_in(row).is_some_and(|id| self.arrow_shows_key(self.scene.trace.message(id)))
+        self.diagram.message_in(row).is_some_and(|id| self.arrow_has_place_for_key(self.scene.trace.message(id)))
     }
 
     /// Whether a request leaves at the moment of a question, to which its key would be the answer.
     pub(super) fn is_key_withheld(&self, message: &Message) -> bool {
-        // While the page plays towards its question, the clock passes the departure of each earlier request. Those keys
-        // must not be hidden as they leave, so first check that less than a frame of playback is left.
+        // On its way to the question, playback passes the departures of earlier requests, whose keys must stay visible.
+        // Playback has reached the question only if it has stopped, or has less than one frame left to play.
         let is_at_question = self.scene.is_question && self.scene.playback.is_none_or(|position| position.left < FRAME);
         is_at_question && message.sent_at == self.scene.revealed_until() && self.compared_key(message).is_some()
     }
@@ -100,19 +101,20 @@ impl Stage<'_> {
         if !self.compares_keys() {
             return None;
         }
+        let is_hashed = self.scene.trace.spec().key().is_hashed();
         match key? {
             Key::Attempt(..) if attempt == 1 => Some(&["makes a key", "new key"]),
             Key::Attempt(..) => Some(&["makes a new key", "new key"]),
-            // A hash is either derived from the arguments (`Intent`) or stored as text in the trace (`Given`).
-            Key::Intent(_) | Key::Given(_) if self.scene.trace.spec().key().is_hashed() => {
-                Some(&["hashes the call", "hashed key"])
-            }
-            // Any other key is reused between attempts (a `Run` key until a restart), or comes from a real client.
-            Key::Intent(_) | Key::Run(..) | Key::Given(_) => None,
+            Key::Intent(_) | Key::Given(_) if is_hashed => Some(&["hashes the call", "hashed key"]),
+            // Any other key is reused between attempts, or comes from a real client.
+            _ => None,
         }
     }
 
-    /// The label of a request's arrow with its key. In order of rank, each part takes its longest form that fits.
+    /// Adds two parts to the label of a request's arrow: the request's name and its key, as in `req 1  6E9C`.
+    ///
+    /// Each part has alternative texts, called *forms*. The key is `Rank::Required`, so it is laid out first, in its
+    /// longest form that fits. The name gets the remaining width.
     pub(super) fn keyed_label(&self, label: Label, message: &Message, key: Key, role: StyleRole) -> Label {
         if self.highlight == Highlight::LargeKeys {
             // A card covers the arrow, and names the request itself.
@@ -120,17 +122,17 @@ impl Stage<'_> {
         }
 
         let columns = self.columns.in_flight.width;
-        let style = self.chip_style(key);
+        let style = self.key_style(key);
         // A page that compares keys shows them even in a column that has no room for the name as well.
-        if self.compares_keys() && columns < SHORT_NAME_BESIDE_KEY_FROM {
+        if self.compares_keys() && columns < SHORT_NAME_AND_KEY_WIDTH {
             return label.with_styled(Rank::Required, style, self.chip_forms(key));
         }
 
         let label = label.with_optional(Rank::High, role, self.names_beside_key(message));
-        if columns >= LONG_NAME_BESIDE_KEY_FROM {
+        if columns >= LONG_NAME_AND_KEY_WIDTH {
             label.with_styled(Rank::Required, style, self.chip_forms(key))
         } else {
-            // The key gets its columns before the name does, so skip its longest form, `key 6E9C`.
+            // The key's longest form, `key 6E9C`, would crowd out the name. Start with the next form, `6E9C`.
             label.with_styled(Rank::Required, style, self.chip_forms(key).skip(1))
         }
     }

@@ -24,8 +24,8 @@ pub(super) struct Label {
 struct Field {
     /// Alternative texts, longest first.
     forms: Vec<String>,
-    /// Still shorter texts, longest first. They keep the required fields from being cut, but unlike a short form they
-    /// are never used to make room for an optional field. For example, `…-42` for `invoice-42`.
+    /// Still shorter texts, longest first, such as `…-42` for `invoice-42`. They are used only if the required fields
+    /// would otherwise be cut.
     last_resorts: Vec<String>,
     style: Style,
     /// Whether [`Label::faded`] turns the field grey.
@@ -75,7 +75,7 @@ impl Label {
         self.with_field(rank, style, fades, forms)
     }
 
-    /// Adds a field that keeps its style in every row.
+    /// Adds a field with a fixed style, which [`Label::faded`] leaves alone.
     pub(super) fn with_styled(self, rank: Rank, style: Style, forms: impl IntoIterator<Item: Into<String>>) -> Self {
         self.with_field(rank, style, false, forms)
     }
@@ -111,7 +111,7 @@ impl Label {
     }
 
     /// Makes every field optional, so that one which does not fit is left out instead of being cut.
-    pub(super) fn whole_or_nothing(mut self) -> Self {
+    pub(super) fn omitting_parts_that_overflow(mut self) -> Self {
         for field in &mut self.fields {
             field.rank = field.rank.demoted();
         }

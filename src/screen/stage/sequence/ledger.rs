@@ -77,7 +77,7 @@ impl Stage<'_> {
 
         // The words share their line with the cause number and the time. Each `+ 1` is the space before one of those.
         let number_columns =
-            if self.cause_number_in(index, Pane::Ledger).is_some() { CAUSE_NUMBER_COLUMNS + 1 } else { 0 };
+            if self.lowest_cause_number_in(index, Pane::Ledger).is_some() { CAUSE_NUMBER_COLUMNS + 1 } else { 0 };
         let columns = self.ledger_text_area(index).width.saturating_sub(number_columns);
         let time_columns = self.entry_time(index).map_or(0, |time| capped_u16(time.len()) + 1);
         match cell.entry {
@@ -117,7 +117,8 @@ impl Stage<'_> {
         }
     }
 
-    /// A time in the second line reads `at 00:33` if there is room, because the axis may show a later time beside it.
+    /// Draws an entry's second line. That line lies in the next row, for which the axis may show a later time. To tie
+    /// the entry's own time to its words, the time reads `at 00:33` if there is room.
     fn draw_second_line(&self, frame: &mut Frame<'_>, line: Rect, label: Label, time: Option<String>) {
         if let Some(time) = &time {
             // Shorten the words to leave room for `00:33`. If `at` then fits too, write `no new charge at 00:33`.

@@ -38,7 +38,7 @@ pub(super) fn is_lost(trace: &Trace, message: &Message) -> bool {
 }
 
 impl Stage<'_> {
-    /// The colour of a message that is not delayed. An ordinary one turns grey once it is in the past.
+    /// The colour of a message's arrow. An ordinary request or response turns grey once it is in the past.
     pub(super) fn message_role(&self, message: &Message) -> StyleRole {
         match self.unfaded_role(message) {
             StyleRole::Request | StyleRole::Response if !self.is_message_in_focus(message) => StyleRole::Dim,
@@ -56,8 +56,10 @@ impl Stage<'_> {
         }
 
         match message.payload {
+            // A network copy borrows the colour of late messages, even if it is on time.
             Payload::Request { copy_of: Some(_), .. } => StyleRole::Late,
             Payload::Response { answer: Response::Success { .. }, .. } => StyleRole::Response,
+            // An error borrows the colour of lost messages.
             Payload::Response { .. } | Payload::LookupFailed { .. } => StyleRole::Lost,
             Payload::Request { .. } | Payload::Lookup { .. } | Payload::Finding { .. } | Payload::Notice { .. } => {
                 StyleRole::Request
@@ -71,8 +73,8 @@ impl Stage<'_> {
         has_arrived && !message.is_outbound() && self.diagram.unread_messages.contains(&message.id)
     }
 
-    /// The label of a message in one row. `row_names_agent` means that the Agent column has an entry of the message's
-    /// agent in the same row.
+    /// The label of a message in one row. `row_names_agent` is true if the Agent column already shows, in this row,
+    /// which agent the message belongs to.
     pub(super) fn message_label(
         &self,
         message: &Message,
@@ -86,11 +88,11 @@ impl Stage<'_> {
 
         // The name and the key's short form: `req 2  25D8`
         if let Payload::Request { key: Some(key), .. } = message.payload
-            && self.arrow_shows_key(message)
+            && self.arrow_has_place_for_key(message)
         {
             return self.keyed_label(label, message, key, role);
         }
-        // Only the key: `25D8`
+        // On a phone, the key may replace the name: `25D8`
         if let Some(key) = self.key_in_place_of_name(message) {
             return self.with_key_chip(label, Rank::Required, key);
         }
@@ -105,7 +107,7 @@ impl Stage<'_> {
         let is_keyless = matches!(message.payload, Payload::Request { key: None, copy_of: None, .. });
         // A slow request has already said `no key` in the row where it left.
         let is_first_row = !matches!(arrow, Arrow::Landing(_));
-        if is_keyless && is_first_row && self.scene.mentions_keys && self.arrow_shows_key(message) {
+        if is_keyless && is_first_row && self.scene.mentions_keys && self.arrow_has_place_for_key(message) {
             let remark_role = if role == StyleRole::Dim { StyleRole::Dim } else { StyleRole::Text };
             label.with_optional(Rank::High, remark_role, ["no key"])
         } else {
@@ -113,24 +115,26 @@ impl Stage<'_> {
         }
     }
 
-    /// Starts the label of an arrow. Several agents each have a `req 1`, so the arrow has to say whose it is.
+    /// Starts the label of an arrow. If a run has several agents, each has a `req 1`, so the label starts with the
+    /// agent's name. That name is an operation ID, such as `invoice-8`, or else a number, such as `#2`.
     fn agent_name_on_arrow(&self, message: &Message, row_names_agent: bool) -> Label {
-        if !row_names_agent {
-            return self.label_with_agent_name(message.agent);
+        if row_names_agent {
+            // A response's arrow points straight at the name in the Agent column, so it need not repeat the name.
+            if !message.is_outbound() {
+                return self.empty_label();
+            }
+            // A request repeats the name. Unlike a number, an ID can be long, so it is repeated only if there is room.
+            if let Some(id) = self.id_naming_agent(message.agent) {
+                return self.empty_label().with_optional(Rank::High, StyleRole::Text, [id]);
+            }
         }
-        // The arrow points at the name of the agent that receives it, so the label starts empty.
-        if !message.is_outbound() {
-            return self.empty_label();
-        }
-        match self.operation_name(message.agent) {
-            // Agents with different operations are named by ID, such as `invoice-8`. The Agent column has that ID too,
-            // so the arrow may drop it.
-            Some(id) => self.empty_label().with_optional(Rank::High, StyleRole::Text, [id]),
-            None => self.label_with_agent_name(message.agent),
-        }
+        self.label_with_agent_name(message.agent)
     }
 
-    /// On a phone, `harness resends` fills the Agent column, so the arrow shows the pinned key in place of `req 2`.
+    /// The key to show on an arrow in place of a name such as `req 2`. `None` if the arrow keeps its name.
+    ///
+    /// This applies to pinned keys on a phone. There, the words `harness resends` fill the Agent column, and leave no
+    /// room for the key.
     fn key_in_place_of_name(&self, message: &Message) -> Option<Key> {
         let Payload::Request { key, copy_of: None, .. } = message.payload else { return None };
         let Scene { trace, is_game, causes, .. } = self.scene;

@@ -14,6 +14,9 @@
 //!
 //! Each row is a [`Label`] with several *forms*, of which the longest that fits is drawn. For example,
 //! `retries in other words` shrinks to `rewords`. If room is still short, the parts with a low [`Rank`] are dropped.
+//!
+//! A shortened value must still show how the original call and the reworded call differ. The functions that shorten a
+//! value therefore also take the `other_calls_value`.
 
 mod arguments;
 mod call_text;
@@ -40,8 +43,9 @@ const MODEL: &str = "model";
 const IGNORED: &str = "ignored";
 /// The width of the Agent column's text from which changed words start with `≠`.
 const DIFFERS_SIGN_WIDTH_MIN: u16 = 33;
-/// Successive keys alternate between these two colours, so each wording matches the key that is made from it.
-const ORIGINAL_ROLE: StyleRole = StyleRole::Other;
+/// The colours of the original words and of the reworded ones. Each matches the colour of the key that is made from
+/// those words.
+const ORIGINAL_ROLE: StyleRole = StyleRole::IDEMPOTENCY_KEY;
 const REWORDED_ROLE: StyleRole = StyleRole::Title;
 
 /// Whether an agent's model can depart from the original arguments of its operation.
@@ -87,15 +91,15 @@ impl Stage<'_> {
             return self.differs_sign_if(is_reworded).with(role, self.scripted_forms(agent, call, text));
         }
         if self.compares_keys() {
-            return self.with_words(self.empty_label(), role, self.bare_wording_forms(agent, call));
+            return self.with_words(self.empty_label(), role, self.wording_value_forms(agent, call));
         }
 
         let mut label = self.differs_sign_if(is_reworded);
         let arguments = arguments::changeable(self.scene.trace, agent, call.args).take(FIELDS_MAX);
-        for (index, ChangeableArgument { name, value, alternative_value, .. }) in arguments.enumerate() {
+        for (index, ChangeableArgument { name, value, other_calls_value, .. }) in arguments.enumerate() {
             let forms = match &value {
                 Some(value) => {
-                    ArgumentText { name: Some(&name), value }.forms(self.scene.appearance, alternative_value.as_deref())
+                    ArgumentText { name: Some(&name), value }.forms(self.scene.appearance, other_calls_value.as_deref())
                 }
                 None => vec![format!("no {name} yet"), format!("no {name}")],
             };
@@ -114,11 +118,11 @@ impl Stage<'_> {
         }
     }
 
-    /// The forms of a scripted text. A whole call drops all its arguments at once: `pay(acme)`, and then `pay(…)`.
+    /// The forms of a scripted text. If the text is a whole call, such as `pay(acme)`, its short form is `pay(…)`.
     fn scripted_forms(&self, agent: AgentId, call: ModelCall, text: &Text) -> Vec<String> {
         let appearance = self.scene.appearance;
         let Some(tool) = tool_of(text) else {
-            return ArgumentText::parse(text).forms(appearance, self.contrasting_value(agent, text));
+            return ArgumentText::parse(text).forms(appearance, self.other_calls_value(agent, text));
         };
 
         let ellipsis = appearance.glyph(Glyph::Ellipsis);
@@ -139,8 +143,10 @@ impl Stage<'_> {
         Some(self.empty_label().with(ORIGINAL_ROLE, forms.iter().map(|form| format!(" {form})"))))
     }
 
-    /// `model writes "March invoice"`. A run that draws its saved record in a box gives each call only this row. The
-    /// verb is dropped before the words shrink.
+    /// A call's heading and words in a single row: `model writes "March invoice"`. This is used if the stage also draws
+    /// the saved record of a pinned key.
+    ///
+    /// If room is short, `writes` is dropped first, and then the words are shortened.
     pub(super) fn one_row_call_label(&self, agent: AgentId, call: ModelCall) -> Label {
         let label = self.label_with_agent_name(agent).with(StyleRole::Title, [MODEL]);
         let words = self.words_that_fit(agent, call, label.required_columns() + " ".len());
@@ -155,7 +161,8 @@ impl Stage<'_> {
     /// words are struck out too, but not every terminal draws that.
     pub(super) fn ignored_call_label(&self, agent: AgentId, call: ModelCall) -> Label {
         let label = self.label_with_agent_name(agent).with(StyleRole::Title, [MODEL]);
-        // A phone has no room for `ignored`, without which the new words would seem to be sent. So they are left out.
+        // A phone has no room for the word `ignored`. Without that word, the new text would look as if it were sent. So
+        // the row only says `model rewords`.
         if self.columns.is_for_phone {
             return label.with(StyleRole::Text, ["rewords", "edits"]);
         }
@@ -173,31 +180,31 @@ impl Stage<'_> {
     /// The longest form of a call's words that fits in the Agent column beside `used_columns`, or else the shortest.
     fn words_that_fit(&self, agent: AgentId, call: ModelCall, used_columns: usize) -> Option<String> {
         let room = usize::from(self.columns.agent_text().width).saturating_sub(used_columns);
-        let forms = self.bare_wording_forms(agent, call);
+        let forms = self.wording_value_forms(agent, call);
         first_fitting(&forms, room).or(forms.last()).cloned()
     }
 
     /// The forms of a call's words without the argument's name, such as `"March invoice"`. A bare `2` would mean
     /// nothing, so a value that is neither text nor money keeps the name.
-    pub(super) fn bare_wording_forms(&self, agent: AgentId, call: ModelCall) -> Vec<String> {
+    pub(super) fn wording_value_forms(&self, agent: AgentId, call: ModelCall) -> Vec<String> {
         let appearance = self.scene.appearance;
         if let Some(text) = self.scripted_text(agent, call) {
             return forms_showing_difference(
                 appearance,
                 ArgumentText::parse(text).value,
-                self.contrasting_value(agent, text),
+                self.other_calls_value(agent, text),
             );
         }
 
         let Some(argument) = arguments::changeable(self.scene.trace, agent, call.args).next() else {
             return Vec::new();
         };
-        let ChangeableArgument { name, value, alternative_value, needs_name } = argument;
+        let ChangeableArgument { name, value, other_calls_value, needs_name } = argument;
         match &value {
             Some(value) if needs_name => {
-                ArgumentText { name: Some(&name), value }.forms(appearance, alternative_value.as_deref())
+                ArgumentText { name: Some(&name), value }.forms(appearance, other_calls_value.as_deref())
             }
-            Some(value) => forms_showing_difference(appearance, value, alternative_value.as_deref()),
+            Some(value) => forms_showing_difference(appearance, value, other_calls_value.as_deref()),
             None => vec![format!("no {name}")],
         }
     }
@@ -232,6 +239,7 @@ impl Stage<'_> {
 
         // Attempts count from 1, so `attempt` is also the index of the next attempt's text.
         let is_next_scripted = self.script(agent).len() > attempt as usize;
+        // A run's rewording changes the words only once, between the first attempt and the second.
         let is_next_reworded = attempt == 1 && trace.spec().rewording().is_some();
         // A strategy's `drift` gives the arguments other values from a certain attempt on.
         let drift = strategy.drift.as_ref().filter(|drift| !drift.args.is_empty());
@@ -251,6 +259,7 @@ impl Stage<'_> {
     /// Whether the model changes free text such as a description, and not a value such as the amount.
     pub(super) fn changes_only_free_text(&self, agent: AgentId, call: ModelCall) -> bool {
         let trace = self.scene.trace;
+        // A script and a rewording always count as free text. Only a drift is checked for which arguments it changes.
         self.scripted_text(agent, call).is_some()
             || trace.spec().rewording().is_some()
             || trace.strategy_of(agent).drift.as_ref().is_some_and(changes_only_prose)
@@ -265,8 +274,8 @@ impl Stage<'_> {
         self.script(agent).get(call.attempt as usize - 1)
     }
 
-    /// The value in the first scripted text that differs from `text`. Shortening must keep the two apart.
-    fn contrasting_value(&self, agent: AgentId, text: &Text) -> Option<&str> {
+    /// The value with which the audience compares `text`. It comes from the first scripted text that differs.
+    fn other_calls_value(&self, agent: AgentId, text: &Text) -> Option<&str> {
         let other = self.script(agent).iter().find(|other| *other != text)?;
         Some(ArgumentText::parse(other).value)
     }

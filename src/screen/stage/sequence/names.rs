@@ -15,13 +15,13 @@ use crate::explain::wording::distinguishing_operation_id;
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::last_chars;
 
-/// The width of the Agent column's text from which agents go by `agent 2`, and not by `#2`.
-const FULL_NAMES_FROM: u16 = 34;
+/// The least width of the Agent column's text for names such as `agent 2`. A narrower column uses `#2`.
+const FULL_NAMES_WIDTH_MIN: u16 = 34;
 /// With less room than this for an operation ID, agents go by their numbers.
-const ID_COLUMNS_MIN: usize = 7;
-const ID_COLUMNS_MAX: usize = 24;
-/// The columns of an operation ID that has to make room for the words after it, most first.
-const ID_ENDING_COLUMNS: [usize; 3] = [4, 3, 2];
+const ID_WIDTH_MIN: usize = 7;
+const ID_WIDTH_MAX: usize = 24;
+/// The widths to which an operation ID shrinks, step by step, to make room for the words after it.
+const ID_ENDING_WIDTHS: [usize; 3] = [4, 3, 2];
 
 impl Stage<'_> {
     /// Starts a label with the name of its agent, if there are several. The name is the same in every column, except
@@ -31,13 +31,13 @@ impl Stage<'_> {
             return self.empty_label();
         }
         let number = format!("#{}", agent.index() + 1);
-        let Some(id) = self.operation_name(agent) else {
+        let Some(id) = self.id_naming_agent(agent) else {
             let name = if self.has_full_agent_names() { format!("{agent}:") } else { number };
             return self.empty_label().with(StyleRole::Text, [name]);
         };
 
         let mut label = self.empty_label().with(StyleRole::Text, [id]);
-        for columns in ID_ENDING_COLUMNS {
+        for columns in ID_ENDING_WIDTHS {
             let ending = self.distinct_id(agent, columns).unwrap_or_else(|| number.clone());
             label = label.or_as_last_resort(ending);
         }
@@ -45,11 +45,11 @@ impl Stage<'_> {
     }
 
     pub(super) fn has_full_agent_names(&self) -> bool {
-        self.scene.trace.agents().len() > 1 && self.columns.agent_text().width >= FULL_NAMES_FROM
+        self.scene.trace.agents().len() > 1 && self.columns.agent_text().width >= FULL_NAMES_WIDTH_MIN
     }
 
     /// The operation ID that names an agent. `None` if IDs cannot tell the agents apart in the available width.
-    pub(super) fn operation_name(&self, agent: AgentId) -> Option<String> {
+    pub(super) fn id_naming_agent(&self, agent: AgentId) -> Option<String> {
         let trace = self.scene.trace;
         let each_has_own_operation = distinguishing_operation_id(trace, agent).is_some();
         // In one of several runs side by side, an ID would be cut to a fragment.
@@ -59,8 +59,8 @@ impl Stage<'_> {
         }
 
         // The ID may take just over half of the Agent column.
-        let columns = usize::from(self.columns.agent_text().width / 2 + 1).min(ID_COLUMNS_MAX);
-        if columns < ID_COLUMNS_MIN {
+        let columns = usize::from(self.columns.agent_text().width / 2 + 1).min(ID_WIDTH_MAX);
+        if columns < ID_WIDTH_MIN {
             return None;
         }
 
@@ -95,7 +95,7 @@ impl Stage<'_> {
     pub(super) fn with_operation_id(&self, label: Label, agent: AgentId) -> Label {
         let trace = self.scene.trace;
         let has_several_operations = trace.agents().any(|other| trace.task_id_of(other) != trace.task_id_of(agent));
-        if !has_several_operations || self.operation_name(agent).is_some() {
+        if !has_several_operations || self.id_naming_agent(agent).is_some() {
             return label;
         }
         label.with_optional(Rank::Medium, StyleRole::Text, [trace.task_of(agent).id.to_string()])

@@ -14,7 +14,8 @@
 //! ```
 //!
 //! A [`Diagram`] is a list of rows, and a [`Stage`] draws one. Each run has a diagram, and so does the axis, which has
-//! only times and is drawn in the *gutter* at the left. All have the same rows.
+//! only times and is drawn in the *gutter* at the left. All have the same rows. If the runs are long, the diagrams
+//! cover only the part near the current time, and so may start or end *midway*.
 //!
 //! A reworded retry has two more rows, which say that the model rewords, and which words the harness sends.
 //!
@@ -54,7 +55,7 @@ const SQUEEZED_COLUMNS_MIN: u16 = COLUMNS_MIN - 2;
 /// The two corners of a run's top border, and a space on each side of its title.
 const AROUND_TITLE_COLUMNS: usize = 4;
 /// Runs at least this wide have a gap between them.
-const GAP_FROM_RUN_COLUMNS: u16 = 24;
+const RUN_COLUMNS_MIN_FOR_GAP: u16 = 24;
 /// The width of the time axis of a short run in a narrow terminal.
 const GUTTER_MIN: u16 = 6;
 /// In a window at least this wide, the axis has its full margins.
@@ -97,8 +98,11 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     for (run, diagram) in runs.iter().zip(diagrams) {
         let [run_area, others] = split_at_column(remaining, run_columns);
         remaining = others;
-        let run_area =
-            if run_columns >= GAP_FROM_RUN_COLUMNS { Rect { width: run_area.width - 1, ..run_area } } else { run_area };
+        let run_area = if run_columns >= RUN_COLUMNS_MIN_FOR_GAP {
+            Rect { width: run_area.width - 1, ..run_area }
+        } else {
+            run_area
+        };
         let inside = draw_frame(frame, run_area, run);
 
         // A run has no gutter of its own.
@@ -113,7 +117,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
 
     axis_stage.draw_axis(frame, area.x + gutter_columns);
     let total_columns = gutter_columns + run_columns * capped_u16(runs.len());
-    axis_stage.highlight_present_row(frame, Rect { width: total_columns, ..axis_stage.columns.rows() });
+    axis_stage.highlight_present_row(frame, Rect { width: total_columns, ..axis_stage.columns.content_area() });
     if is_scrolled {
         let appearance = longest.appearance;
         put(frame, (area.x + 2, area.y), appearance.arrowhead(UP), 1, appearance.style(StyleRole::Text));

@@ -3,9 +3,9 @@
 //! The Why screen lists the *causes* of an outcome. If the first is a lost response, the arrow of that response gets a
 //! `1` on a coloured background, a *badge*.
 //!
-//! A cause is located by its row and its `Pane`: Agent, Wire (the In flight column) or Ledger. The Person column is not
-//! a `Pane`, so a person's decision is always located in `Pane::Agent`. If the stage has room for the Person column,
-//! the decision's badge is drawn there instead of in the Agent column.
+//! A cause is located by its row and its `Pane`: Agent, Wire (the In flight column) or Ledger. A person's decision is
+//! located in `Pane::Agent`. A wide stage shows that person in a fourth column, Person, which is not a `Pane`. The
+//! decision's badge is then drawn in the Person column instead.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -48,12 +48,11 @@ impl Stage<'_> {
     }
 
     fn has_decision_in_person_column(&self, row_index: usize) -> bool {
-        let entry = self.diagram.rows.get(row_index).and_then(|row| row.agent).map(|cell| cell.entry);
+        let entry = self.diagram.rows.get(row_index).and_then(|row| row.agent_cell).map(|cell| cell.entry);
         self.columns.person.is_some() && matches!(entry, Some(AgentEntry::PersonDecides { .. }))
     }
 
-    /// The lowest number among the causes in one row of a pane.
-    pub(super) fn cause_number_in(&self, row_index: usize, pane: Pane) -> Option<usize> {
+    pub(super) fn lowest_cause_number_in(&self, row_index: usize, pane: Pane) -> Option<usize> {
         self.numbers_in(row_index, pane).next()
     }
 
@@ -87,7 +86,7 @@ impl Stage<'_> {
             }),
             // The agent's entry from which a request leaves, such as `attempt 2`.
             StageAnchor::Sender(id) => {
-                rows.position(|row| row.agent.is_some() && self.diagram.message_in(row) == Some(id))
+                rows.position(|row| row.agent_cell.is_some() && self.diagram.message_in(row) == Some(id))
             }
             // One request can have several entries in the ledger: the service starts processing it, and then crashes.
             // This anchor means the last of them, so search from the bottom.
@@ -115,7 +114,7 @@ impl Stage<'_> {
 
         let mut shared_row = None;
         for (row_index, row) in self.diagram.rows.iter().enumerate() {
-            if let Some(cell) = row.agent
+            if let Some(cell) = row.agent_cell
                 && cell.agent == event.agent
                 && cell.at == event.at
             {

@@ -79,7 +79,7 @@ impl Stage<'_> {
             return self.person_wait_label(row, pause.from);
         }
 
-        let cell = row.agent.filter(|cell| cell.at <= now)?;
+        let cell = row.agent_cell.filter(|cell| cell.at <= now)?;
         match cell.entry {
             AgentEntry::Event(EventKind::Reported(Report::UnknownEscalate)) => {
                 let is_asked =
@@ -103,8 +103,9 @@ impl Stage<'_> {
 
     /// `waits 10 s`, if `row` is the one row that says so.
     ///
-    /// The stage draws a long pause between two events as `Wait` rows, one of which `shows_duration`. If a late request
-    /// arrives while the person waits, their wait spans two such pauses. Only the first in view gets these words.
+    /// A *pause* is a long time between two events. The stage draws it as several rows, of which one `shows_duration`.
+    /// The person's wait can span two pauses, as when a late request arrives in the middle. The words appear only once,
+    /// in the first of those pauses that is in view.
     fn person_wait_label(&self, row: &Row, pause_start: Time) -> Option<Label> {
         let now = self.scene.revealed_until();
         let Range { start: asked_at, end: until } = self.waits_of_person().find(|wait| wait.contains(&pause_start))?;

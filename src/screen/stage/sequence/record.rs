@@ -28,8 +28,6 @@ use super::{Stage, row_options};
 use crate::theme::StyleRole;
 use crate::widgets::lines::first_fitting;
 
-/// The record has the colour of keys.
-pub(super) const RECORD_ROLE: StyleRole = StyleRole::Other;
 /// The columns that an operation ID leaves for the text before it.
 const COLUMNS_BEFORE_ID: usize = 10;
 /// An operation ID is not shortened to less than this.
@@ -64,19 +62,23 @@ impl Stage<'_> {
 
     /// Whether the harness has resent its record in place of the reworded `call` that the model wrote at `at`.
     fn is_replaced_by_record(&self, agent: AgentId, at: Time, call: ModelCall) -> bool {
-        let cells_of_agent = self.diagram.rows.iter().filter_map(|row| row.agent).filter(|cell| cell.agent == agent);
-        let mut since_call = cells_of_agent.filter(|cell| (at..=self.scene.revealed_until()).contains(&cell.at));
-        let next_attempt = since_call.find_map(|cell| match cell.entry {
-            AgentEntry::Attempt { text, .. } => Some(text),
-            _ => None,
-        });
+        let next_attempt = self.next_drawn_attempt(agent, at);
         let resends_record = matches!(next_attempt, Some(AttemptText::SendsBoxedRecord { is_new: false, .. }));
         resends_record && self.is_reworded(agent, call)
     }
 
+    /// The agent's first attempt at or after `from`. `None` if playback has not reached such an attempt.
+    fn next_drawn_attempt(&self, agent: AgentId, from: Time) -> Option<AttemptText> {
+        let period = from..=self.scene.revealed_until();
+        self.diagram.rows.iter().filter_map(|row| row.agent_cell).find_map(|cell| match cell.entry {
+            AgentEntry::Attempt { text, .. } if cell.agent == agent && period.contains(&cell.at) => Some(text),
+            _ => None,
+        })
+    }
+
     /// Adds the text of an attempt that sends the record. `is_new` means that the record was saved in the rows above.
     pub(super) fn sends_boxed_record_label(&self, label: Label, is_new: bool) -> Label {
-        let label = self.with_word_harness(label);
+        let label = self.with_harness_prefix(label);
         if is_new {
             label.with(StyleRole::Text, ["then sends it", "sends"])
         } else {
@@ -94,24 +96,27 @@ impl Stage<'_> {
     pub(super) fn saved_arguments_label(&self, agent: AgentId, args: ArgsId) -> Label {
         let trace = self.scene.trace;
         let saved = trace.args(args);
-        let wording_forms = self.bare_wording_forms(agent, ModelCall { attempt: 1, args });
+        let wording_forms = self.wording_value_forms(agent, ModelCall { attempt: 1, args });
 
         // If the ledger shows the wording too, it must not be listed twice.
         let mut arguments = Argument::all(trace.task_of(agent).effect(), saved);
         if let Some(wording) = wording_forms.first() {
             arguments.retain(|argument| !is_same_text(wording, &argument.value));
         }
-        let mut fields = arguments.iter().map(|argument| self.saved_argument_forms(argument, saved)).peekable();
+        let mut forms_by_argument =
+            arguments.iter().map(|argument| self.saved_argument_forms(argument, saved)).peekable();
 
-        // The wording matters most, because the retry changes it. It is shortened to make room for the first argument,
-        // such as a recipient, but not for any other.
-        let shortest_first_argument = fields.peek().and_then(|forms| forms.last());
+        // A long wording could fill the whole box. Shorten it enough to leave room for the first argument, such as the
+        // recipient.
+        let shortest_first_argument = forms_by_argument.peek().and_then(|forms| forms.last());
         let reserved_columns = shortest_first_argument.map_or(0, |text| width(text) + " ".len());
         let wording = self.fitted_wording(&wording_forms, reserved_columns);
 
-        let label =
-            fields.fold(self.empty_label(), |label, forms| label.with_optional(Rank::High, StyleRole::Text, forms));
-        label.with(RECORD_ROLE, wording)
+        // The arguments are optional, and are dropped if they do not fit. The wording is always drawn, because it is
+        // what the retry changes.
+        let label = forms_by_argument
+            .fold(self.empty_label(), |label, forms| label.with_optional(Rank::High, StyleRole::Text, forms));
+        label.with(StyleRole::RECORD, wording)
     }
 
     /// The usual forms of an argument, and also `$49` for `$49.00`.
@@ -125,7 +130,8 @@ impl Stage<'_> {
         forms
     }
 
-    /// The longest form that fits in the box beside `reserved_columns`, or else alone. If none fits, the shortest.
+    /// The longest form that leaves `reserved_columns` of the box free. Failing that, the longest form that fits in the
+    /// box at all, and failing that, the shortest form.
     fn fitted_wording<'f>(&self, forms: &'f [String], reserved_columns: usize) -> Option<&'f String> {
         let box_columns = self.columns.agent_text().width.min(BOX_COLUMNS_MAX);
         let inner_columns = usize::from(box_columns).saturating_sub(BOX_SIDES_COLUMNS);

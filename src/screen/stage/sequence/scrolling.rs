@@ -27,7 +27,8 @@ pub(super) fn first_row_in_view(diagram: &Diagram, scene: &Scene<'_>, height: us
         return first_row_in_view;
     }
 
-    // A challenge has ended in a duplicate. Scroll back to its first effect if all effects fit, or else show the last.
+    // The flag is set when a challenge ends in a duplicate. If all effects fit in the view, scroll back to the first
+    // effect. Otherwise show the last effect.
     let effects = diagram.rows_of_effects();
     if effects.len() <= height { first_row_in_view.min(effects.start) } else { effects.end - height }
 }
@@ -38,7 +39,8 @@ fn scroll_limit(diagram: &Diagram, scene: &Scene<'_>) -> usize {
     if diagram.ends_midway || is_growing(scene) {
         return usize::MAX;
     }
-    // A speaker can step beyond the end of a page.
+    // Scrolling stops at the end of the lesson page. If there is no page, or the speaker has stepped beyond its end,
+    // scrolling stops at the end of the whole picture, `scene.until`.
     let end = match scene.page_end {
         Some(page_end) if scene.snapshot.at <= page_end => page_end,
         _ => scene.until,

@@ -9,10 +9,10 @@
 //!  00:30   ┊ ◷ timeout                    the deadline
 //! ```
 //!
-//! Other waits have no attempt's row to write in. They get a *status* beside the bar, such as `backs off: 4 s left`.
+//! A wait that does not belong to an attempt gets a *status* beside the bar, such as `backs off: 4 s left`.
 //!
-//! Every `index` is a row of the diagram, and `present_row` is the one that the clock is in. A row's `agent` is its
-//! entry in the Agent column, if it has one. Its `wait()` is `Some` if the row only shows time passing.
+//! Every `index` is a row of the diagram, and `present_row` is the row that the clock is in. A row's `wait()` is `Some`
+//! if the row only shows time passing.
 
 mod deadlines;
 
@@ -55,7 +55,8 @@ impl PendingAttempt {
 impl Stage<'_> {
     pub(super) fn draw_wait_bars(&self, frame: &mut Frame<'_>) {
         let latest_row = self.last_reached_row();
-        for (index, row) in self.rows_in_view().filter(|(index, row)| *index <= latest_row && row.agent.is_none()) {
+        for (index, row) in self.rows_in_view().filter(|(index, row)| *index <= latest_row && row.agent_cell.is_none())
+        {
             for agent in self.scene.trace.agents().filter(|agent| row.activities_before.is_waiting(*agent)) {
                 self.draw_bar_cell(frame, index, agent, Stroke::Heavy);
             }
@@ -109,7 +110,7 @@ impl Stage<'_> {
         }
 
         let (index, _) = self.rows_in_view().find(|(_, row)| {
-            let cell = row.agent.filter(|cell| cell.agent == agent && cell.at == attempt.started_at);
+            let cell = row.agent_cell.filter(|cell| cell.agent == agent && cell.at == attempt.started_at);
             cell.is_some_and(|cell| matches!(cell.entry, AgentEntry::Attempt { .. }))
         })?;
         Some(index)
@@ -117,7 +118,7 @@ impl Stage<'_> {
 
     /// Fits a row's label into `columns`, followed by a countdown if its attempt is pending.
     pub(super) fn with_countdown(&self, label: Label, index: usize, columns: u16) -> LineBuilder {
-        if let Some(cell) = self.diagram.rows[index].agent
+        if let Some(cell) = self.diagram.rows[index].agent_cell
             && self.row_of_countdown(cell.agent) == Some(index)
             && let Some(attempt) = self.pending_attempt(cell.agent)
         {
@@ -136,18 +137,27 @@ impl Stage<'_> {
             return label.fit(columns);
         }
 
-        // On a page that compares keys, reserve room for the gauge. Without it, `makes a new key 18 s` would read as
-        // one phrase.
+        // The label normally gets its width first, and the gauge takes what remains. But on a page that compares keys,
+        // the label and the time would read as one phrase: `makes a new key 18 s`. Such a page reserves room for a
+        // gauge between the two: `new key ▰▰▱ 18 s`.
         let reserved_for_gauge = if self.compares_keys() { " ".len() + GAUGE_CELLS_MIN } else { 0 };
         let before_time = usize::from(columns) - width(&time);
         let label_columns = before_time.saturating_sub(reserved_for_gauge).max(label.required_columns());
         let line = label.fit(capped_u16(label_columns));
 
-        let gauge_and_word_columns = before_time.saturating_sub(line.width() + " ".len());
-        let word = if gauge_and_word_columns >= GAUGE_CELLS_BESIDE_WORD + " left".len() { " left" } else { "" };
-        let cells = (gauge_and_word_columns - word.len()).min(GAUGE_CELLS_MAX);
+        let spare_columns = before_time.saturating_sub(line.width() + " ".len());
+        line.styled_text(
+            self.gauge_and_time(attempt, &time, spare_columns),
+            self.scene.appearance.line_style(WAIT_ROLE),
+        )
+    }
+
+    /// Puts a gauge before `time` and the word "left" after it, as far as they fit in `spare_columns`.
+    fn gauge_and_time(&self, attempt: PendingAttempt, time: &str, spare_columns: usize) -> String {
+        let word = if spare_columns >= GAUGE_CELLS_BESIDE_WORD + " left".len() { " left" } else { "" };
+        let cells = (spare_columns - word.len()).min(GAUGE_CELLS_MAX);
         let gauge = if cells >= GAUGE_CELLS_MIN { self.gauge(attempt, cells) } else { String::new() };
-        line.styled_text(gauge + &time + word, self.scene.appearance.line_style(WAIT_ROLE))
+        gauge + time + word
     }
 
     /// A space and `cells` cells. The full cells show the share of the timeout that is left, rounded up.
@@ -187,18 +197,21 @@ impl Stage<'_> {
         }
     }
 
-    /// Whether there is a row of waiting between the Agent column's latest entry and the clock. The clock itself may
-    /// be in the row of a late charge, which the agent cannot see, and which therefore does not end the wait.
     fn is_clock_in_wait(&self) -> bool {
         let Some(present) = self.diagram.rows.get(self.present_row) else { return false };
+        if present.wait().is_some() {
+            return true;
+        }
+
+        // The clock may be in the row of an event that the agent cannot see, such as a late charge. That event does not
+        // end the agent's wait, so look further up, as far as the agent's latest entry.
         let mut since_agent_acted =
-            self.diagram.rows[..=self.present_row].iter().rev().take_while(|row| row.agent.is_none());
-        present.wait().is_some() || since_agent_acted.any(|row| row.wait().is_some())
+            self.diagram.rows[..=self.present_row].iter().rev().take_while(|row| row.agent_cell.is_none());
+        since_agent_acted.any(|row| row.wait().is_some())
     }
 
-    /// A long run scrolls to keep two blank rows below the clock, but it never scrolls past its own last row. So those
-    /// blank rows run out as the end nears. A deadline is drawn in them, and its position would tell the audience
-    /// whether the run is about to end.
+    /// A run that has scrolled shows no deadlines, because their position would tell the audience that the end is near.
+    /// Deadlines go in the rows below the clock, and a scrolling stage has fewer of those rows just before its end.
     ///
     /// A game has no ending to give away, because the player has yet to decide it.
     fn deadlines_would_reveal_end(&self) -> bool {

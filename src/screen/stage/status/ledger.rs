@@ -16,7 +16,7 @@ use crate::widgets::outcome::WITH_CAVEAT;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Placement {
-    /// `meant 1, got 2` is beside the bar, and already says what is wrong with a single operation.
+    /// `meant 1, got 2` is beside the bar. If the run has one operation, that text already says what is wrong.
     BesideComparison,
     Alone,
 }
@@ -68,7 +68,8 @@ pub(super) fn status_bar(scene: &Scene<'_>, placement: Placement) -> StatusBar {
     }
     if let Some(reason) = scene.trace.unknown_verdict_reason() {
         let texts = vec![format!("unknown: {reason}"), "unknown".to_owned()];
-        return StatusBar::undecided(StyleRole::Unknown, texts, vec!["unknown".to_owned(), "?".to_owned()]);
+        let banner_texts = vec!["unknown".to_owned(), "?".to_owned()];
+        return StatusBar::undecided(StyleRole::Unknown, texts, banner_texts);
     }
     // One operation has a duplicate and another has no effect, so the total could look right.
     if let Some(texts) = scene.uneven_counts() {
@@ -78,10 +79,12 @@ pub(super) fn status_bar(scene: &Scene<'_>, placement: Placement) -> StatusBar {
     let state = CountState::of(scene);
     let has_charges = scene.snapshot.charged() > 0;
     let has_report = scene.snapshot.report.is_some();
+    // `Title` is the neutral colour, for a count that is neither good nor bad.
     let role = match state {
         CountState::Wrong(_) => StyleRole::Bad,
         CountState::WithCaveat(_) => WITH_CAVEAT.role,
-        CountState::Provisional if has_report => StyleRole::Late,
+        // The agent has reported, but the count may still change.
+        CountState::Provisional if has_report => StyleRole::WARNING,
         CountState::Provisional | CountState::SilentlyProvisional if has_charges => StyleRole::Title,
         CountState::Provisional | CountState::SilentlyProvisional => StyleRole::Dim,
         CountState::Settled if has_charges => StyleRole::Good,
@@ -188,7 +191,7 @@ fn banner_texts(scene: &Scene<'_>, state: CountState) -> Vec<String> {
     }
 
     // Several operations with at most one charge each read `2 of 3`, because `2 charges` would look like a duplicate.
-    // A count of 0 fails only once the run has ended.
+    // An operation counts as missing only once the run has ended.
     let missing = counts.into_iter().filter(|&count| count == 0 && scene.failing_verdict(count).is_some()).count();
     if missing > 0 {
         vec![format!("{missing} missing"), format!("{number} of {operations}"), number]

@@ -9,7 +9,8 @@
 //!
 //! A report of "failed" that the ledger contradicts is flagged as a false failure instead.
 //!
-//! Each list of texts holds alternatives, of which the bar shows the first that fits.
+//! Each list of texts holds alternatives, of which the bar shows the first that fits. A tall bar, the *banner*, also
+//! shows a word or two in block letters.
 
 use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::internal::{names, outcome};
@@ -29,8 +30,9 @@ pub(super) fn status_bar(scene: &Scene<'_>) -> StatusBar {
         scene.agents_so_far().map(|agent| scene.snapshot.report_of(agent).map(|(_, report)| report)).collect();
     let missing = missing_report_text(scene);
     let short_reports = join_values(reports.iter().map(|report| report.map_or(missing, names::of_report).to_owned()));
-    // Any other report is worse than "completed". `None` if no agent has reported.
-    let worst = reports.iter().flatten().max_by_key(|report| **report != Report::Completed);
+    let first_report = reports.iter().flatten().next();
+    // "failed" and "unknown" are both worse than "completed". `None` if no agent has reported.
+    let worst = reports.iter().flatten().rfind(|report| **report != Report::Completed).or(first_report);
     let choice = choice_of_person(scene);
 
     // Only a false "failed" is flagged here. A duplicate or a missing effect is flagged in the ledger's bar.
@@ -88,7 +90,7 @@ fn report_texts(
     };
     texts.push(short_reports.to_owned());
 
-    // The decision replaces the longest text, which may still say "asks a person".
+    // Three texts with the decision replace the first text, which may still say "asks a person".
     if let Some(choice) = choice {
         let with_choice = [
             format!("Reported: {short_reports}; the person chose \"{choice}\""),

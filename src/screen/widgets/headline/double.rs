@@ -1,8 +1,8 @@
 //! Rearranges a finished frame for a terminal that can draw a line in double size.
 //!
-//! Such a line takes two rows, which must hold the same text, and only the left half of their cells is visible. So a
-//! headline of up to 58 characters fits in 120 columns. Views always lay a headline out in normal size, and only mark
-//! its cells. Nothing else moves when it is enlarged.
+//! Such a line takes two rows, which must hold the same text, and only the left half of their cells is visible. So 120
+//! columns hold a headline of 58 characters, with a cell of padding on each side. Views always lay a headline out in
+//! normal size, and only mark its cells. Nothing else moves when the headline is enlarged.
 //!
 //! ```text
 //! before                  after, for the terminal to stretch

@@ -11,6 +11,7 @@ use ratatui::style::{Modifier, Style};
 use ratatui::text::Line;
 use retryscope_core::model::text::{plain_width, width};
 
+const ONE_COLUMN: NonZeroU16 = NonZeroU16::MIN;
 const ELLIPSIS: &str = "\u{2026}";
 const ELLIPSIS_AND_SPACE: &str = "\u{2026} ";
 
@@ -87,7 +88,7 @@ fn put_graphemes(buffer: &mut Buffer, (x, y): (u16, u16), text: &str, max_column
 /// The diff option for a symbol that is one column wide. ratatui needs each symbol's width when it compares two frames.
 /// Declaring the width of a non-ASCII symbol saves that lookup.
 pub(crate) const fn diff_option(is_ascii: bool) -> CellDiffOption {
-    if is_ascii { CellDiffOption::None } else { CellDiffOption::ForcedWidth(NonZeroU16::MIN) }
+    if is_ascii { CellDiffOption::None } else { CellDiffOption::ForcedWidth(ONE_COLUMN) }
 }
 
 /// The cells of one row, as a slice.

@@ -92,7 +92,7 @@ impl Stage<'_> {
             Report::FailedBecause(_) => vec![report.to_string(), "failed".to_owned()],
             Report::Completed => {
                 // An operation ID can take most of a narrow column, so the report then needs a shorter form too.
-                let rows_start_with_operation_id = self.operation_name(AgentId::default()).is_some();
+                let rows_start_with_operation_id = self.id_naming_agent(AgentId::default()).is_some();
                 if rows_start_with_operation_id {
                     vec![report.to_string(), "done".to_owned()]
                 } else {

@@ -49,8 +49,8 @@ impl Stage<'_> {
             }
             AttemptText::MentionsRecord { is_new } => {
                 // If the service does not support keys, the harness still saves a record, but sends no key.
-                // `mentions_record_label` has its own words for that case, so `no key` is not appended.
-                let label = self.mentions_record_label(label, key, is_new);
+                // `sends_saved_call_label` has its own words for that case, so `no key` is not appended.
+                let label = self.sends_saved_call_label(label, key, is_new);
                 let label = if key.is_some() { self.with_key_unless_on_arrow(label, key, row) } else { label };
                 self.with_operation_id(label, agent)
             }

@@ -49,7 +49,7 @@ impl Stage<'_> {
         if until > self.scene.revealed_until() {
             return None;
         }
-        let previous_entry = self.diagram.rows[..index].iter().rev().find_map(|row| row.agent)?;
+        let previous_entry = self.diagram.rows[..index].iter().rev().find_map(|row| row.agent_cell)?;
 
         // The agent keeps waiting after some entries, such as a progress notification. The labels then read
         // `waits 10 s` above the entry, and `waits 20 s more` below it. If the entry comes within `wait_threshold` of
@@ -64,7 +64,7 @@ impl Stage<'_> {
             // In a narrow column, every activity falls back to the shortest verb.
             format!("waits {rounded}{more}"),
         ];
-        Some(self.empty_label().with(StyleRole::Text, forms).whole_or_nothing())
+        Some(self.empty_label().with(StyleRole::Text, forms).omitting_parts_that_overflow())
     }
 
     /// Searches downwards from the wait row at `index`. `None` if the search reaches the end of the diagram.
@@ -77,7 +77,7 @@ impl Stage<'_> {
             {
                 return Some(NextBelow::EndOfActivity(since));
             }
-            if let Some(entry) = row.agent {
+            if let Some(entry) = row.agent_cell {
                 return Some(NextBelow::EndOfActivity(entry.at));
             }
             if row.can_show_wait_duration() {

@@ -85,15 +85,14 @@ impl Stage<'_> {
         };
 
         // With several agents, a label can leave out the agent's name if the Agent column has it in the same row.
-        let row_names_agent = row.agent.is_some_and(|cell| cell.agent == message.agent);
-        // A part of the label that does not fit is left out, instead of being cut.
-        let label = self.message_label(message, arrow, segment.role, row_names_agent).whole_or_nothing();
+        let row_names_agent = row.agent_cell.is_some_and(|cell| cell.agent == message.agent);
+        let label = self.message_label(message, arrow, segment.role, row_names_agent).omitting_parts_that_overflow();
 
         // The Why screen numbers the causes of the outcome. A message normally has its number in its label, but a lost
         // message has it beyond the end of its line. `Pane::Wire` is the In flight column.
         let (label, number_columns) = if !is_lost(message) {
             (self.with_cause_numbers(label, index, Pane::Wire), 0)
-        } else if let Some(number) = self.cause_number_in(index, Pane::Wire) {
+        } else if let Some(number) = self.lowest_cause_number_in(index, Pane::Wire) {
             self.draw_cause_number_of_loss(frame, span, message, number);
             (label, CAUSE_NUMBER_COLUMNS)
         } else {

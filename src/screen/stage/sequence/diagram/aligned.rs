@@ -221,7 +221,7 @@ fn move_onto_axis(mut diagram: Diagram, shown: &[usize], axis: &Diagram, period:
 
     // The rows that were copied from the axis do not say whether this run's agents are waiting. Every row without an
     // entry in the Agent column gets that information from the run's own diagram.
-    for row in rows.iter_mut().filter(|row| row.agent.is_none()) {
+    for row in rows.iter_mut().filter(|row| row.agent_cell.is_none()) {
         row.activities_before = activities_at(&diagram, row.at);
     }
 

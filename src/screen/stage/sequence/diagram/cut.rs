@@ -41,7 +41,7 @@ impl Diagram {
                 postpone_if_now(&mut row.at, now);
                 postpone_if_now(&mut row.until, now);
             }
-            if let Some(cell) = &mut row.agent
+            if let Some(cell) = &mut row.agent_cell
                 && (is_past_cut || pending.agent_entry)
             {
                 postpone_if_now(&mut cell.at, now);
@@ -56,7 +56,7 @@ impl Diagram {
     }
 
     fn pending_parts(&self, scene: &Scene<'_>, row: &Row, event_limit: usize) -> PendingParts {
-        let agent_entry = row.agent.is_some_and(|cell| is_pending_in_agent(scene, cell, event_limit));
+        let agent_entry = row.agent_cell.is_some_and(|cell| is_pending_in_agent(scene, cell, event_limit));
         let ledger_entry = row.ledger.is_some_and(|cell| is_pending_in_ledger(scene, cell));
         let is_message_pending = row.at == scene.snapshot.at && self.has_unsent_message(scene, row);
         let any = agent_entry || ledger_entry || is_message_pending;
@@ -64,7 +64,7 @@ impl Diagram {
         // The stop can divide a row: its request has arrived, but the resulting charge is pending. Such a row stays
         // visible. The ledger's entry happens last in a row, so only the other two parts can keep the row visible.
         let has_visible_message = row.arrow.is_some() && !is_message_pending;
-        let has_visible_agent_entry = row.agent.is_some() && !agent_entry;
+        let has_visible_agent_entry = row.agent_cell.is_some() && !agent_entry;
         let whole_row = any && !has_visible_message && !has_visible_agent_entry;
         PendingParts { agent_entry, ledger_entry, any, whole_row }
     }

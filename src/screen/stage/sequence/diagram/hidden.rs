@@ -17,7 +17,7 @@ impl Diagram {
 
         for row in &mut self.rows {
             if hidden_panes.contains(&Pane::Agent) {
-                row.agent = None;
+                row.agent_cell = None;
                 row.activities_before = AgentActivities::default();
             }
             if hidden_panes.contains(&Pane::Ledger) {
@@ -28,7 +28,7 @@ impl Diagram {
                 row.arrow = None;
                 // A row spans the time from `at` to `until`, which may be the times of the hidden message. Take the
                 // times from the remaining entries instead. The agent's entry happens first, and the ledger's last.
-                row.at = row.agent.map(|cell| cell.at).or(row.ledger.map(|cell| cell.at)).unwrap_or(row.at);
+                row.at = row.agent_cell.map(|cell| cell.at).or(row.ledger.map(|cell| cell.at)).unwrap_or(row.at);
                 row.until = row.ledger.map_or(row.at, |cell| cell.at);
             }
         }
@@ -44,7 +44,7 @@ impl Diagram {
         let mut new_indices = Vec::new();
         let mut kept = 0;
         self.rows.retain(|row| {
-            let is_kept = row.agent.is_some() || row.arrow.is_some() || row.ledger.is_some();
+            let is_kept = row.agent_cell.is_some() || row.arrow.is_some() || row.ledger.is_some();
             new_indices.push(kept);
             if is_kept {
                 kept += 1;

@@ -141,7 +141,7 @@ impl Spreader {
 
     /// Adds a row. If the row would collide with the second line of the entry above, a filler goes in between.
     fn push_below_second_line(&mut self, row: &Row) {
-        let has_agent_text = row.agent.is_some() || row.can_show_wait_duration();
+        let has_agent_text = row.agent_cell.is_some() || row.can_show_wait_duration();
         let is_taken = self.rows.last().is_some_and(|last| {
             let collides_in_ledger = last.has_second_ledger_line && row.ledger.is_some();
             // An attempt that resends saved arguments shows them on a second line.

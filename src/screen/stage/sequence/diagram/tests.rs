@@ -4,7 +4,7 @@
 //! at     agent         arrow     ledger
 //! 00:00  attempt 1     ━━┓                       a slow message departs,
 //! 00:10                  ┃                       and runs down its *lane*
-//! 00:20  waits 30 s      ┃                       these two rows are one *wait*: time in which nothing happens
+//! 00:20  waits 30 s      ┃                       00:10 and 00:20 are one *wait*, in which nothing happens
 //! 00:30  timed out       ┃
 //! 00:31                  ┗━━━▶   ch_1 acme $49   the message lands
 //!                                with key 25D8   the second line of the ledger's entry
@@ -97,7 +97,7 @@ proptest! {
         for diagram in diagrams(&trace) {
             prop_assert!(diagram.rows.is_sorted_by_key(|row| row.at));
             let times = diagram.rows.iter().flat_map(|row| {
-                [Some(row.at), row.agent.map(|cell| cell.at), row.ledger.map(|cell| cell.at)]
+                [Some(row.at), row.agent_cell.map(|cell| cell.at), row.ledger.map(|cell| cell.at)]
             });
             prop_assert!(times.flatten().is_sorted(), "{:#?}", diagram.rows);
         }
@@ -172,13 +172,15 @@ proptest! {
         // page that supplies the text of two calls: one that saves the record, and one that resends it.
         let options = RowOptions { scripted_calls: 2, draws_record_box: true, ..RowOptions::default() };
         for diagram in diagrams_of(LayoutInput { options, ..input(&trace) }) {
-            let entry = |index: usize| diagram.rows[index].agent.map(|cell| cell.entry);
+            let entry = |index: usize| diagram.rows[index].agent_cell.map(|cell| cell.entry);
             for index in 0..diagram.rows.len() {
                 let Some(AgentEntry::Attempt { text, key, .. }) = entry(index) else { continue };
                 let AttemptText::SendsBoxedRecord { args, is_new } = text else { continue };
                 if is_new {
                     let record = [RecordRow::Top(key), RecordRow::Saved(args), RecordRow::Bottom];
-                    prop_assert!((index - 3..index).map(entry).eq(record.map(|row| Some(AgentEntry::Record(row)))));
+                    let expected = record.map(|row| Some(AgentEntry::Record(row)));
+                    let three_rows_above = (index - 3..index).map(entry);
+                    prop_assert!(three_rows_above.eq(expected));
                 } else {
                     // A resend lists the saved arguments in the next row, which must not cover an entry or
                     // `waits 30 s`.
@@ -202,6 +204,7 @@ proptest! {
     fn a_run_that_fits_compactly_also_fits_with_its_spacing(trace in trace(), height in 1_usize..60) {
         let Some(compact) = Diagram::compact(input(&trace), height) else { return Ok(()) };
         let fitted = fitted_alone(&trace, height, Time::ZERO);
+        // Even the compact diagram can be taller than the stage. The spacing must then add no rows.
         prop_assert!(fitted.rows.len() <= height.max(compact.rows.len()));
     }
 }
@@ -223,7 +226,7 @@ fn a_window_of_a_long_run_has_the_rows_of_the_whole_run() {
             let rows_before_clock = diagram.first_unfinished_row(now);
             let top = rows_before_clock.saturating_sub(height);
             let rows: Vec<_> =
-                diagram.rows[top..rows_before_clock].iter().map(|row| (row.at, row.agent, row.ledger)).collect();
+                diagram.rows[top..rows_before_clock].iter().map(|row| (row.at, row.agent_cell, row.ledger)).collect();
             (rows, diagram.totals_above_row(top))
         };
         assert_eq!(on_screen(&part), on_screen(&whole), "at {now}");

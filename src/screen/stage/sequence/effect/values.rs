@@ -13,7 +13,7 @@ use crate::stage::sequence::label::{Label, Rank, argument_forms};
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::truncate;
 
-/// Only the amount has this rank. Every other value is less important.
+/// A value's *rank* says how important it is. Only the amount is `High`, and other values are `Medium` or `Low`.
 const AMOUNT_RANK: Rank = Rank::High;
 /// Three letters and an ellipsis. Fewer letters would not identify anyone.
 const CUT_NAME_COLUMNS_MIN: usize = 4;
@@ -50,24 +50,37 @@ impl Values {
 
     /// The values that fit in `columns`, with spaces between them.
     ///
-    /// The operation's `first_call` decides which values are shown. A duplicate therefore lists the same arguments as
-    /// its original, even if a retry has made one of them longer. If the first call has room only for `acme $49.00`,
-    /// the duplicate omits its description too, however short that is.
+    /// A duplicate should list the same arguments as its original, even if a retry has changed their lengths. So the
+    /// values of the operation's `first_call` are measured, and `self` follows the result. For example, if the first
+    /// call's description does not fit, the duplicate omits its own description too, however short that is.
     pub(super) fn fitted_like(mut self, mut first_call: Self, columns: u16) -> String {
-        // Do not shorten the name just to make room for one more value.
+        // Do not shorten the name just to make room for one more value. This rule affects which values fit, so it must
+        // also apply when `first_call` is measured.
         if first_call.fits_with_whole_name(columns) && self.fits_with_whole_name(columns) {
             first_call.keep_name_whole();
             self.keep_name_whole();
         }
 
-        if !first_call.fits_with_shortest_name(columns) {
+        if first_call.fits_with_shortest_name(columns) {
+            self.keep_values_shown_in(&first_call, columns);
+        } else {
+            // The original's entry has room only for a cut name and the amount, so this entry shows no more.
             self.reduce_to_cut_name_and_amount(columns);
-        } else if self.list.len() == first_call.list.len() {
-            // Values are matched by position, so `first_call` can decide only if both lists are equally long.
-            let mut is_shown_in_first_call = first_call.label().shown_in(columns).into_iter();
-            self.list.retain(|_| is_shown_in_first_call.next() == Some(true));
         }
         self.label().fit(columns).line().to_string()
+    }
+
+    /// Removes each value that `first_call` has no room to show in `columns`.
+    fn keep_values_shown_in(&mut self, first_call: &Self, columns: u16) {
+        // Values are matched by position, which is impossible if a retry has added or removed an argument.
+        if self.list.len() != first_call.list.len() {
+            return;
+        }
+        for (index, is_shown) in first_call.label().shown_in(columns).into_iter().enumerate().rev() {
+            if !is_shown {
+                self.list.remove(index);
+            }
+        }
     }
 
     /// Whether the name and the amount both fit in their shortest forms. A value that the effect lacks always fits.
@@ -96,7 +109,7 @@ impl Values {
 
     fn name_index(&self) -> Option<usize> {
         let others = self.list.iter().enumerate().filter(|(_, value)| value.rank != AMOUNT_RANK);
-        // The most important rank sorts first.
+        // Ranks are ordered like places in a race, so the most important value has the minimum rank.
         others.min_by_key(|(_, value)| value.rank).map(|(index, _)| index)
     }
 

@@ -18,7 +18,7 @@ const FULL_KEY_COLUMNS_MAX: usize = 40;
 impl Stage<'_> {
     /// Appends a chip. A label that is too long drops its parts of the lowest `rank` first.
     pub(in crate::stage::sequence) fn with_key_chip(&self, label: Label, rank: Rank, key: Key) -> Label {
-        label.with_styled(rank, self.chip_style(key), self.chip_forms(key))
+        label.with_styled(rank, self.key_style(key), self.chip_forms(key))
     }
 
     /// The alternative texts of a chip, longest first.
@@ -35,23 +35,23 @@ impl Stage<'_> {
         full.into_iter().chain(usual).chain(unpadded)
     }
 
-    pub(in crate::stage::sequence) fn chip_style(&self, key: Key) -> Style {
-        // Even numbers get the first colour. Indices count from 0, but an agent's attempts and its starts (`Key::Run`)
-        // count from 1. Adding 1 to those gives the first key an even number too. Adding the agent's index makes two
-        // agents start with different colours.
-        let number = match key {
+    pub(in crate::stage::sequence) fn key_style(&self, key: Key) -> Style {
+        // An even index selects the first colour, and an odd index the second.
+        let colour_index = match key {
             Key::Intent(args) => args.index(),
+            // `number` counts an agent's keys from 1, so adding 1 makes the first key even. Adding the agent's index
+            // makes two agents start with different colours.
             Key::Attempt(agent, number) => agent.index() + number as usize + 1,
             Key::Run(agent, number) => agent.index() + usize::from(number) + 1,
             Key::Given(id) => id.index(),
         };
-        // On a page that compares arguments, operation IDs already have the colour of odd keys. Those keys then
-        // borrow the colour of late messages.
-        let clashes_with_ids = self.highlight == Highlight::Arguments && number % 2 == 1;
+        // On a page that compares arguments, operation IDs already use the second colour. Keys then use the colour of
+        // late messages in its place.
+        let clashes_with_ids = self.highlight == Highlight::Arguments && colour_index % 2 == 1;
         if clashes_with_ids {
             self.scene.appearance.filled(StyleRole::Late)
         } else {
-            self.scene.appearance.key_chip(number)
+            self.scene.appearance.key_chip(colour_index)
         }
     }
 }

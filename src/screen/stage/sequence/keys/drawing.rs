@@ -98,7 +98,7 @@ impl Stage<'_> {
 
     fn draw_card(&self, frame: &mut Frame<'_>, KeyRow { index, message, key }: KeyRow<'_>) {
         let card = self.card_area(index);
-        let style = replacing_modifiers(self.chip_style(key).remove_modifier(Modifier::UNDERLINED));
+        let style = replacing_modifiers(self.key_style(key).remove_modifier(Modifier::UNDERLINED));
         fill(frame, card, " ", style);
         self.draw_card_text(frame, card, message, &key_name(self.scene.trace, key), style);
     }

@@ -1,7 +1,7 @@
 //! The words of the ledger entries that are not effects, such as `key 25D8 seen before` or `goes down`.
 //!
-//! Each text is a [`Label`] with several *forms*, of which the longest that fits is drawn. A *chip* is a short text on
-//! a solid background, such as `key 25D8`.
+//! Each text is a [`Label`] with several *forms*, of which the longest that fits is drawn. If room is short, optional
+//! parts are dropped, lowest [`Rank`] first. A *chip* is a short text on a solid background, such as `key 25D8`.
 
 use retryscope_core::internal::names::{self, SERVER_ERROR};
 use retryscope_core::model::contract::StoredOutcomes;
@@ -52,7 +52,8 @@ impl Stage<'_> {
 
         match event {
             EventKind::Replayed { charge: Some(charge), request } => {
-                // A label shortens its words to make room for the key. So `seen` is offered only in a narrow column.
+                // Offer `seen` only in a narrow column. Otherwise the label would shorten `seen before` to `seen` just
+                // to make room for the key.
                 let is_narrow = self.columns.ledger.width < SEEN_BEFORE_COLUMNS;
                 let forms: &[&str] = if is_narrow { &["seen before", "seen"] } else { &["seen before"] };
                 self.label_with_key(request).with(self.replay_role(request, charge), forms.iter().copied())

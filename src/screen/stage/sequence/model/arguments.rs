@@ -1,7 +1,7 @@
 //! The arguments that a simulated model can change, as text for the stage.
 //!
-//! Each has an original value and a changed one, such as "March invoice" and "Bill for March". A call has one of the
-//! two. The other, its *alternative*, is kept too, so that a shortened text can still show where they differ.
+//! Each argument has an original value and a changed one, such as "March invoice" and "Bill for March". A call uses one
+//! of the two. The other call's value is kept too, so that a shortened text can still show where the values differ.
 
 use retryscope_core::internal::circumstance::Rewording;
 use retryscope_core::internal::spec::HasSpec as _;
@@ -15,9 +15,8 @@ pub(super) struct ChangeableArgument {
     pub(super) name: Text,
     /// `None` if this call lacks the argument.
     pub(super) value: Option<String>,
-    /// The original value if this call has the changed one, and otherwise the changed value. `None` if this call has
-    /// the changed value and the original call lacks the argument.
-    pub(super) alternative_value: Option<String>,
+    /// The value that this call does not use. `None` if the model added the argument, so that it has no original value.
+    pub(super) other_calls_value: Option<String>,
     /// Whether the value means nothing without its name, as with a bare `2`. Text and money need no name.
     pub(super) needs_name: bool,
 }
@@ -29,14 +28,14 @@ pub(super) fn changeable(trace: &Trace, agent: AgentId, args: ArgsId) -> impl It
     changed_values(trace, agent).map(move |(name, changed)| {
         let value = args.map().get(name);
         let has_changed_value = value == Some(changed);
-        let alternative = if has_changed_value { original.map().get(name) } else { Some(changed) };
+        let other = if has_changed_value { original.map().get(name) } else { Some(changed) };
         let is_amount = name == "amountCents";
         ChangeableArgument {
             // An amount is shown as money, and no longer in cents.
             name: Text::new(if is_amount { "amount" } else { name }),
-            value: value.map(|value| value_text(name, &near_difference(value, alternative), args)),
-            alternative_value: alternative
-                .map(|alternative| value_text(name, &near_difference(alternative, value), original)),
+            // `value_text` takes all of a call's arguments to find the currency of an amount.
+            value: value.map(|value| value_text(name, &near_difference(value, other), args)),
+            other_calls_value: other.map(|other| value_text(name, &near_difference(other, value), original)),
             needs_name: !changed.is_string() && !is_amount,
         }
     })
@@ -56,7 +55,7 @@ pub(super) fn changed_values(trace: &Trace, agent: AgentId) -> impl Iterator<Ite
 /// Cuts a long string to the part around its first difference from `other`. No row can show more, and formatting the
 /// whole string in every frame would be slow.
 fn near_difference(value: &Value, other: Option<&Value>) -> Value {
-    /// Far more than a row holds, so a character that is cut at either end is never shown.
+    /// A block is far longer than a row. If a block boundary splits a UTF-8 character, the damage is never on screen.
     const BLOCK_BYTES: usize = 512;
     const BLOCKS_BEFORE_DIFFERENCE: usize = 2;
     const BLOCKS_KEPT: usize = 4;

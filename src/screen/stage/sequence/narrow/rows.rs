@@ -7,8 +7,11 @@
 //! │   ┃ ╰───▶ ch_1▌│   an arrival: an arrow from its lane to the ledger's entry at the right edge
 //! ```
 //!
-//! A *lane* is the vertical path of a message in flight. An *outbound* message goes from the agent to the service.
-//! A *late copy* is a duplicate of a request that the network makes and delays.
+//! A *lane* is the vertical path of a message in flight, from the row of its `Departure` to the row of its `Landing`. A
+//! message whose whole path is in a `SingleRow` has no lane.
+//!
+//! An *outbound* message goes from the agent to the service. A *late copy* is a duplicate of a request that the network
+//! makes and delays. The *padding* is a blank column beside each border.
 
 mod arrival;
 mod lanes;
@@ -40,11 +43,11 @@ pub(super) fn padding(inside: Rect) -> u16 {
     u16::from(inside.width >= PADDED_FROM)
 }
 
-/// The parts of one row.
+/// The areas in which one row is drawn.
 struct RowAreas {
-    /// The row without its padding.
-    whole_row: Rect,
-    /// The part to the right of the lanes. It includes the padding if room is short.
+    /// From the agent's symbol to the end of the ledger's entry.
+    without_padding: Rect,
+    /// The area for words, to the right of the lanes. If room is short, it extends into the right padding.
     after_lanes: Rect,
     /// The row's index in the diagram.
     index: usize,
@@ -52,7 +55,7 @@ struct RowAreas {
 
 impl Stage<'_> {
     pub(super) fn draw_narrow_rows(&self, frame: &mut Frame<'_>) {
-        let inside = self.columns.rows();
+        let inside = self.columns.content_area();
         let now = self.scene.revealed_until();
         let visible_lanes = self.visible_lanes(|lane| self.narrow_lane_x(lane));
         // The bar `▌`, which shows that the ledger has an effect, goes into the right padding.
@@ -73,26 +76,31 @@ impl Stage<'_> {
             if !has_drawn_event {
                 self.draw_name_of_late_copy(frame, &areas, &lanes_in_row);
             }
-            self.draw_narrow_wait(frame, areas.whole_row, index);
+            self.draw_narrow_wait(frame, &areas);
             self.draw_narrow_lanes(frame, &areas, past_event.is_some(), &lanes_in_row);
         }
         self.draw_note_on_end(frame, &visible_lanes);
     }
 
     fn narrow_row_areas(&self, index: usize, lanes_in_row: &[&VisibleLane<'_>]) -> RowAreas {
-        let inside = self.columns.rows();
-        let line = self.line_of(inside, index);
-        let text = line.inner(Margin::new(padding(inside), 0));
-        let words_x = lanes_in_row.iter().map(|visible| visible.x).fold(text.x, u16::max) + LANE_TO_WORDS_COLUMNS;
-        let words_right = if text.width < WORDS_USE_PADDING_BELOW { line.right() } else { text.right() };
+        let inside = self.columns.content_area();
+        let with_padding = self.line_of(inside, index);
+        let without_padding = with_padding.inner(Margin::new(padding(inside), 0));
+        let words_x =
+            lanes_in_row.iter().map(|visible| visible.x).fold(without_padding.x, u16::max) + LANE_TO_WORDS_COLUMNS;
+        let words_right = if without_padding.width < WORDS_USE_PADDING_BELOW {
+            with_padding.right()
+        } else {
+            without_padding.right()
+        };
         RowAreas {
-            whole_row: text,
-            after_lanes: Rect { x: words_x, width: words_right.saturating_sub(words_x), ..line },
+            without_padding,
+            after_lanes: Rect { x: words_x, width: words_right.saturating_sub(words_x), ..with_padding },
             index,
         }
     }
 
-    /// Draws a row's arrow and words. Returns `false` if it has none, which leaves room for the word `copy`.
+    /// Draws a row's arrow and words. Returns `false` if there was nothing to draw, so that the row is still free.
     fn draw_narrow_event(&self, frame: &mut Frame<'_>, areas: &RowAreas, row: &Row) -> bool {
         let message = self.diagram.message_in(row).map(|id| self.scene.trace.message(id));
         let lane = match row.arrow {
@@ -102,8 +110,8 @@ impl Stage<'_> {
         let is_departure = matches!(row.arrow, Some(Arrow::Departure(_)));
 
         match (message, lane) {
-            // A message reaches the service, in a row that the agent's words do not need.
-            (Some(message), _) if message.is_outbound() && !is_departure && row.agent.is_none() => {
+            // A message reaches the service, and the agent has no entry in this row.
+            (Some(message), _) if message.is_outbound() && !is_departure && row.agent_cell.is_none() => {
                 self.draw_arrival(frame, areas, row, message, lane);
             }
             // A slow message leaves the service, and runs left to its lane.
@@ -111,8 +119,8 @@ impl Stage<'_> {
                 let (role, stroke) = self.lane_style(lane);
                 self.draw_arrow_shaft(
                     frame,
-                    areas.whole_row,
-                    self.narrow_lane_x(lane)..areas.whole_row.right(),
+                    areas,
+                    self.narrow_lane_x(lane)..areas.without_padding.right(),
                     role,
                     stroke,
                 );
@@ -129,7 +137,7 @@ impl Stage<'_> {
                     // A request and its copies can leave together. The line then reaches the last of their lanes.
                     let end =
                         if is_departure { self.rightmost_x_departing_with(lane) } else { self.narrow_lane_x(lane) };
-                    self.draw_arrow_shaft(frame, areas.whole_row, areas.whole_row.x..end, role, stroke);
+                    self.draw_arrow_shaft(frame, areas, areas.without_padding.x..end, role, stroke);
                 }
                 self.draw_agent_side(frame, areas, side);
             }
@@ -139,10 +147,17 @@ impl Stage<'_> {
 
     fn draw_agent_side(&self, frame: &mut Frame<'_>, areas: &RowAreas, side: AgentSide) {
         let AgentSide { symbol, role, label } = if self.is_row_in_focus(areas.index) { side } else { side.faded() };
-        put(frame, (areas.whole_row.x, areas.whole_row.y), symbol, 1, self.scene.appearance.line_style(role));
+        put(
+            frame,
+            (areas.without_padding.x, areas.without_padding.y),
+            symbol,
+            1,
+            self.scene.appearance.line_style(role),
+        );
 
-        // A key on a solid background starts with a space of its own, so it may use the gap after the lanes.
-        let label = label.whole_or_nothing();
+        // One blank column normally separates the lanes from the words. A key on a solid background already starts with
+        // a space, so a label that starts with a key may begin one column further left.
+        let label = label.omitting_parts_that_overflow();
         let area_with_gap =
             Rect { x: areas.after_lanes.x - 1, width: areas.after_lanes.width + 1, ..areas.after_lanes };
         let wider_line = label.clone().fit(area_with_gap.width).line();
@@ -154,17 +169,25 @@ impl Stage<'_> {
         }
     }
 
-    /// Draws the bar of a wait below the agent's symbols.
-    fn draw_narrow_wait(&self, frame: &mut Frame<'_>, line: Rect, index: usize) {
+    /// While an agent waits for a response, draws a vertical bar below its latest symbol.
+    fn draw_narrow_wait(&self, frame: &mut Frame<'_>, areas: &RowAreas) {
         let appearance = self.scene.appearance;
-        let Some(row) =
-            self.diagram.rows.get(index).filter(|row| row.wait().is_some() && index <= self.last_reached_row())
-        else {
+        let Some(row) = self.diagram.rows.get(areas.index) else { return };
+        let only_shows_time_passing = row.wait().is_some();
+        if !only_shows_time_passing || areas.index > self.last_reached_row() {
             return;
-        };
-        if self.scene.trace.agents().any(|agent| row.activities_before.is_waiting(agent)) {
+        }
+
+        let is_response_awaited = self.scene.trace.agents().any(|agent| row.activities_before.is_waiting(agent));
+        if is_response_awaited {
             let bar = appearance.line_symbol(Stroke::Heavy, UP | DOWN);
-            put(frame, (line.x, line.y), bar, 1, appearance.line_style(StyleRole::Unknown));
+            put(
+                frame,
+                (areas.without_padding.x, areas.without_padding.y),
+                bar,
+                1,
+                appearance.line_style(StyleRole::Unknown),
+            );
         }
     }
 
@@ -172,7 +195,7 @@ impl Stage<'_> {
     /// free row, and is left out if a lane crosses that row.
     fn draw_note_on_end(&self, frame: &mut Frame<'_>, visible_lanes: &[VisibleLane<'_>]) {
         let Scene { trace, snapshot, appearance, .. } = self.scene;
-        if !snapshot.ended || self.rows_in_view().any(|(_, row)| row.agent.is_some() || row.effect().is_some()) {
+        if !snapshot.ended || self.rows_in_view().any(|(_, row)| row.agent_cell.is_some() || row.effect().is_some()) {
             return;
         }
         let last_used = self.rows_in_view().filter(|(_, row)| row.arrow.is_some() || row.ledger.is_some()).last();
@@ -181,7 +204,7 @@ impl Stage<'_> {
             return;
         }
 
-        let inside = self.columns.rows();
+        let inside = self.columns.content_area();
         let text = inside.inner(Margin::new(padding(inside), 0));
         let lines = [format!("{} ended at", appearance.arrowhead(UP)), trace.end().to_string()];
         for (index, words) in (first_free..).zip(lines) {
@@ -190,9 +213,16 @@ impl Stage<'_> {
         }
     }
 
-    fn draw_arrow_shaft(&self, frame: &mut Frame<'_>, row: Rect, columns: Range<u16>, role: StyleRole, stroke: Stroke) {
+    fn draw_arrow_shaft(
+        &self,
+        frame: &mut Frame<'_>,
+        areas: &RowAreas,
+        columns: Range<u16>,
+        role: StyleRole,
+        stroke: Stroke,
+    ) {
         let appearance = self.scene.appearance;
-        let area = Rect { x: columns.start, width: columns.end.saturating_sub(columns.start), ..row };
+        let area = Rect { x: columns.start, width: columns.end.saturating_sub(columns.start), ..areas.without_padding };
         fill(frame, area, appearance.line_symbol(stroke, LEFT | RIGHT), appearance.line_style(role));
     }
 }

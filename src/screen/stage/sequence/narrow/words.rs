@@ -1,8 +1,14 @@
 //! The words of a narrow run, such as `◷ timed out` on the agent's side and `ch_2 DUP` on the ledger's.
 //!
-//! A *narrow run* is one of several that are drawn side by side. [`narrow`](super) has a sketch. Each text is a
-//! [`Label`] with several *forms*, of which the longest that fits is drawn. Optional parts are dropped from a narrow
-//! run, lowest [`Rank`] first.
+//! A *narrow run* is one of several that are drawn side by side:
+//!
+//! ```text
+//! │ ◷ ┃ timed out  │   the agent's side
+//! │   ┗━▶ ch_2 DUP │   the ledger's side
+//! ```
+//!
+//! Each text is a [`Label`] with several *forms*, of which the longest that fits is drawn. If room is short, optional
+//! parts are dropped, lowest [`Rank`] first.
 
 use std::cmp::Reverse;
 
@@ -46,7 +52,7 @@ impl AgentSide {
 impl Stage<'_> {
     /// The agent's side of a row, if it has one. `message` is the one that leaves or arrives in this row.
     pub(super) fn agent_side(&self, row: &Row, message: Option<&Message>) -> Option<AgentSide> {
-        let agent = row.agent.map(|cell| cell.agent).or(message.map(|message| message.agent))?;
+        let agent = row.agent_cell.map(|cell| cell.agent).or(message.map(|message| message.agent))?;
         let label = self.label_with_agent_name(agent);
         if let Some(lost) = message.filter(|sent| is_lost(self.scene.trace, sent)) {
             let label = label.with(StyleRole::Lost, names::loss_captions(self.scene.trace, lost));
@@ -56,7 +62,7 @@ impl Stage<'_> {
         Some(match (row.agent_entry(), message) {
             (Some(AgentEntry::CallHeading { call, .. }), _) => {
                 let (glyph, forms) = if !self.is_reworded(agent, call) {
-                    (Glyph::More, ["model retries", "retries"])
+                    (Glyph::ACTION, ["model retries", "retries"])
                 } else if self.changes_only_free_text(agent, call) {
                     (Glyph::Differs, ["model rewords", "rewords"])
                 } else {
@@ -68,10 +74,10 @@ impl Stage<'_> {
             (Some(AgentEntry::SentArguments(sent)), _) => self.sent_arguments_side(label, agent, sent),
             // An action of the harness, such as blocking a repeat
             (Some(AgentEntry::Step(step)), _) => {
-                self.side_with(label, Glyph::More, StyleRole::Other, step_words(step.what))
+                self.side_with(label, Glyph::ACTION, StyleRole::RECORD, step_words(step.what))
             }
             (Some(entry @ (AgentEntry::PersonLooks(_) | AgentEntry::PersonDecides { .. })), _) => {
-                let symbol = self.scene.appearance.glyph(Glyph::More);
+                let symbol = self.scene.appearance.glyph(Glyph::ACTION);
                 AgentSide { symbol, role: person::ROLE, label: person::with_action(label, self.scene.trace, entry) }
             }
             // `key 8daa`
@@ -87,7 +93,7 @@ impl Stage<'_> {
                 self.side_with(label, glyph, role, forms)
             }
             (None, Some(response)) if self.is_unread(response) => {
-                self.side_with(label, Glyph::Never, StyleRole::Dim, &["response unread", "unread"])
+                self.side_with(label, Glyph::UNREAD, StyleRole::Dim, &["response unread", "unread"])
             }
             _ => return None,
         })
@@ -103,13 +109,13 @@ impl Stage<'_> {
         let trace = self.scene.trace;
         let is_new = *trace.args(sent.args) != trace.task_of(agent).args;
         let (role, verb, age) =
-            if is_new { (StyleRole::Title, "sends", "new") } else { (StyleRole::Other, "resends", "old") };
-        // A lesson page may supply a text for each attempt, and the old words are then the text of attempt 1.
+            if is_new { (StyleRole::Title, "sends", "new") } else { (StyleRole::RECORD, "resends", "old") };
+        // The words to quote are looked up by attempt number. A resend repeats the words of attempt 1.
         let call = if is_new { sent } else { ModelCall { attempt: 1, ..sent } };
 
         let mut forms = Vec::new();
         if self.changes_only_free_text(agent, call)
-            && let Some(quote) = self.bare_wording_forms(agent, call).first()
+            && let Some(quote) = self.wording_value_forms(agent, call).first()
         {
             forms.extend([format!("{verb} {quote}"), format!("{verb} {age} words"), format!("{age} words")]);
         }
@@ -133,7 +139,7 @@ impl Stage<'_> {
     /// A request that leaves: `key 8daa`, `no key`, or `sends` if the lesson has not introduced keys yet.
     fn request_side(&self, label: Label, request: Option<&Message>, key: Option<Key>) -> AgentSide {
         let trace = self.scene.trace;
-        let has_room = self.columns.rows().width >= NAME_AND_KEY_COLUMNS_MIN;
+        let has_room = self.columns.content_area().width >= NAME_AND_KEY_COLUMNS_MIN;
         // Only a slow request is named here. A request that is on time is named in the next row, where it lands.
         let name = request
             .filter(|request| has_room && !trace.is_on_time(request))
@@ -187,7 +193,7 @@ impl Stage<'_> {
                 label.with(StyleRole::Lost, [SERVER_ERROR.long, SERVER_ERROR.short])
             }
             // Other entries, such as an outage, have the same words as on the full stage.
-            _ => self.non_effect_label(row)?.whole_or_nothing(),
+            _ => self.non_effect_label(row)?.omitting_parts_that_overflow(),
         })
     }
 }
@@ -209,7 +215,8 @@ const fn event_words(event: EventKind) -> Option<(Glyph, StyleRole, &'static [&'
         }
         EventKind::Resending { .. } => (Glyph::TimedOut, StyleRole::Unknown, &["SDK timeout", "timeout"]),
         EventKind::NothingToRead { .. } => (Glyph::Trouble, StyleRole::Lost, &["no lookup"]),
-        EventKind::Remembered => (Glyph::More, StyleRole::Title, &["skips it", "skips"]),
+        // The agent remembers an earlier success, and sends nothing.
+        EventKind::Remembered => (Glyph::ACTION, StyleRole::Title, &["skips it", "skips"]),
         EventKind::HarnessCrashed { .. } => (Glyph::Crashed, StyleRole::Bad, &["crashes"]),
         EventKind::HarnessResumed { .. } => (Glyph::Resumed, StyleRole::Title, &["restarts"]),
         _ => return None,

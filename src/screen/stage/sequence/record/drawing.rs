@@ -12,10 +12,11 @@
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 
-use super::{BOX_COLUMNS_MAX, RECORD_ROLE};
+use super::BOX_COLUMNS_MAX;
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::diagram::{AgentEntry, RecordRow, Row};
 use crate::stage::sequence::label::{Label, Rank};
+use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::widgets::geometry::split_at_column;
 use crate::widgets::lines::{capped_u16, put, write};
@@ -60,7 +61,7 @@ impl Stage<'_> {
             Some(AgentEntry::Record(RecordRow::Saved(_))) => {
                 let side = appearance.line_symbol(Stroke::Heavy, UP | DOWN);
                 for x in [line.x, inside.right()] {
-                    put(frame, (x, line.y), side, 1, appearance.style(RECORD_ROLE));
+                    put(frame, (x, line.y), side, 1, appearance.style(StyleRole::RECORD));
                 }
                 write(frame, inside, &label.clone().fit(room).padded().line());
             }
@@ -73,13 +74,13 @@ impl Stage<'_> {
         true
     }
 
-    /// Draws the top edge if `vertical` is `DOWN`, the direction in which its corners turn, or the bottom edge if `UP`.
-    fn draw_record_edge(&self, frame: &mut Frame<'_>, line: Rect, vertical: u8) {
+    /// Draws a horizontal edge. The corners of the top edge point `DOWN`, and those of the bottom edge point `UP`.
+    fn draw_record_edge(&self, frame: &mut Frame<'_>, line: Rect, corner_direction: u8) {
         let appearance = self.scene.appearance;
-        let style = appearance.style(RECORD_ROLE);
+        let style = appearance.style(StyleRole::RECORD);
         fill(frame, line, appearance.line_symbol(Stroke::Heavy, LEFT | RIGHT), style);
         for (x, side) in [(line.x, RIGHT), (line.right() - 1, LEFT)] {
-            put(frame, (x, line.y), appearance.line_symbol(Stroke::Heavy, vertical | side), 1, style);
+            put(frame, (x, line.y), appearance.line_symbol(Stroke::Heavy, corner_direction | side), 1, style);
         }
     }
 }

@@ -108,13 +108,13 @@ impl<'a> Rows<'a> {
     }
 
     fn push_agent_below(&mut self, gap: Gap, cell: Cell<AgentEntry>) {
-        self.push(&Row { agent: Some(cell), ..Row::empty(cell.at, RowKind::Event) }, gap);
+        self.push(&Row { agent_cell: Some(cell), ..Row::empty(cell.at, RowKind::Event) }, gap);
     }
 
     /// Adds a row in which a person reads the ledger.
     pub(super) fn push_person_looking(&mut self, cell: Cell<AgentEntry>, finding: LedgerEntry) {
         let ledger = Some(Cell { at: cell.at, agent: cell.agent, entry: finding });
-        self.push(&Row { agent: Some(cell), ledger, ..Row::empty(cell.at, RowKind::Event) }, Gap::BeforeEvent);
+        self.push(&Row { agent_cell: Some(cell), ledger, ..Row::empty(cell.at, RowKind::Event) }, Gap::BeforeEvent);
     }
 
     /// Adds an entry to the row in which `cause` has just arrived, or else to a new row.
@@ -138,12 +138,12 @@ impl<'a> Rows<'a> {
     }
 
     pub(super) fn last_agent_cell(&self) -> Option<Cell<AgentEntry>> {
-        self.diagram.rows.last()?.agent
+        self.diagram.rows.last()?.agent_cell
     }
 
     pub(super) fn replace_last_agent_cell(&mut self, cell: Cell<AgentEntry>) {
         if let Some(row) = self.diagram.rows.last_mut() {
-            row.agent = Some(cell);
+            row.agent_cell = Some(cell);
         }
     }
 
@@ -233,7 +233,10 @@ impl<'a> Rows<'a> {
         self.awaiting_row.remove(&message.id);
         let lane = self.open_lanes.get(&message.id).copied();
         let arrow = lane.map_or(Arrow::SingleRow(message.id), Arrow::Landing);
-        self.push(&Row { agent: received, arrow: Some(arrow), ..Row::empty(at, RowKind::Event) }, Gap::BeforeEvent);
+        self.push(
+            &Row { agent_cell: received, arrow: Some(arrow), ..Row::empty(at, RowKind::Event) },
+            Gap::BeforeEvent,
+        );
         if let Some(lane) = lane {
             self.open_lanes.remove(&message.id);
             self.diagram.lanes[lane].landing_row = self.last_index();

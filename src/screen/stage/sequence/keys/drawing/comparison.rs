@@ -24,7 +24,6 @@ use crate::widgets::lines::{first_fitting, put, write_centered};
 
 /// The columns between a large `=` or `≠` and its words.
 const SIGN_GAP: u16 = 2;
-const KEY_COLOUR: StyleRole = StyleRole::Other;
 
 /// The ways to state the result of a comparison.
 struct Comparison {
@@ -36,7 +35,7 @@ struct Comparison {
 }
 
 const SAME: Comparison = Comparison {
-    role: KEY_COLOUR,
+    role: StyleRole::IDEMPOTENCY_KEY,
     large_sign: '=',
     beside_large_sign: "the same key",
     one_line: &["= the same key", "= same key", "same key"],
@@ -57,7 +56,7 @@ impl Stage<'_> {
         let style = self.scene.appearance.line_style(comparison.role).add_modifier(Modifier::BOLD);
 
         let margin = if self.has_large_keys() { CARD_MARGIN } else { 0 };
-        let between = first.index + margin + 1..second.index - margin;
+        let between = (first.index + margin + 1)..(second.index - margin);
         let free_lines: Vec<Rect> = between.filter_map(|index| self.free_in_flight_line(index)).collect();
 
         if self.has_large_keys() {

@@ -1,7 +1,8 @@
 //! Draws a message that reaches the service, and the ledger's entry for it, in one of several runs side by side.
 //!
-//! A message usually arrives from its *lane*, the vertical line down which it has run. A quick copy that the network
-//! makes of a request may have no lane. Its arrow starts with a mark instead, to the right of all lanes.
+//! A message usually arrives from its *lane*, the vertical line down which it has run. If the network copies a request,
+//! the copy can leave and arrive within one row, and then has no lane. The copy's arrow starts with the mark `≡`
+//! instead, to the right of all lanes.
 //!
 //! ```text
 //! ┗━┃━━ request 1 ━▶ ch_2     from a lane, passing behind another lane
@@ -35,7 +36,7 @@ impl Stage<'_> {
         lane: Option<&Lane>,
     ) {
         let appearance = self.scene.appearance;
-        let y = areas.whole_row.y;
+        let y = areas.without_padding.y;
 
         if let Some(lane) = lane {
             // The ledger's entry may take all of `after_lanes`, because the arrow's tip fits in the blank column before
@@ -45,9 +46,9 @@ impl Stage<'_> {
             let tip_x = before_entry_x.saturating_sub(1).max(blank_x);
 
             let (role, stroke) = self.lane_style(lane);
-            self.draw_arrow_shaft(frame, areas.whole_row, self.narrow_lane_x(lane)..tip_x, role, stroke);
+            self.draw_arrow_shaft(frame, areas, self.narrow_lane_x(lane)..tip_x, role, stroke);
             put(frame, (tip_x, y), appearance.arrowhead(RIGHT), 1, appearance.line_style(role));
-            self.draw_name_on_shaft(frame, areas.whole_row, areas.after_lanes.x..tip_x, message, role);
+            self.draw_name_on_shaft(frame, areas, areas.after_lanes.x..tip_x, message, role);
         } else {
             // The ledger's entry leaves two columns of `after_lanes`, for the mark and the tip.
             let mark_x = areas.after_lanes.x;
@@ -55,10 +56,10 @@ impl Stage<'_> {
             let tip_x = before_entry_x.saturating_sub(1).max(mark_x);
 
             let role = self.message_role(message);
-            self.draw_arrow_shaft(frame, areas.whole_row, mark_x..tip_x, role, Stroke::Light);
+            self.draw_arrow_shaft(frame, areas, mark_x..tip_x, role, Stroke::Light);
             put(frame, (tip_x, y), appearance.arrowhead(RIGHT), 1, appearance.line_style(role));
             put(frame, (mark_x, y), appearance.glyph(Glyph::COPY), 1, appearance.line_style(role));
-            self.draw_name_on_shaft(frame, areas.whole_row, mark_x + 1..tip_x, message, role);
+            self.draw_name_on_shaft(frame, areas, mark_x + 1..tip_x, message, role);
         }
     }
 
@@ -67,7 +68,7 @@ impl Stage<'_> {
     fn draw_name_on_shaft(
         &self,
         frame: &mut Frame<'_>,
-        line: Rect,
+        areas: &RowAreas,
         shaft: Range<u16>,
         message: &Message,
         role: StyleRole,
@@ -78,7 +79,7 @@ impl Stage<'_> {
         if name.width() <= name_columns.into() {
             let x = shaft.start + (name_columns - capped_u16(name.width())) / 2;
             let padded = LineBuilder::new(self.scene.appearance).text(role, " ").append(name).text(role, " ");
-            write(frame, Rect { x, width: shaft.end - x, ..line }, &padded.line());
+            write(frame, Rect { x, width: shaft.end - x, ..areas.without_padding }, &padded.line());
         }
     }
 
@@ -92,7 +93,7 @@ impl Stage<'_> {
         row: &Row,
         leftmost: u16,
     ) -> u16 {
-        let right = areas.whole_row.right();
+        let right = areas.without_padding.right();
         let room = right.saturating_sub(leftmost + 1);
         let is_beside_arrow = row.arrow.is_some();
         let Some(label) = self.ledger_side(row).map(|label| self.grey_unless_in_focus(label, areas.index)) else {
@@ -101,9 +102,9 @@ impl Stage<'_> {
 
         let words = label.fit(if is_beside_arrow { room.min(ENTRY_COLUMNS) } else { room }).line();
         let start = right - capped_u16(words.width()).min(room);
-        write(frame, Rect { x: start, width: right - start, ..areas.whole_row }, &words);
+        write(frame, Rect { x: start, width: right - start, ..areas.without_padding }, &words);
         if self.is_duplicate(row) {
-            let area = Rect { x: start - 1, width: right + 1 - start, ..areas.whole_row };
+            let area = Rect { x: start - 1, width: right + 1 - start, ..areas.without_padding };
             frame.buffer_mut().set_style(area, replacing_modifiers(self.scene.appearance.style(StyleRole::Alarm)));
         }
         start - 1

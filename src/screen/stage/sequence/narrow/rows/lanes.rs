@@ -19,7 +19,8 @@ use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, UP};
 use crate::widgets::lines::{capped_u16, put, write};
 
-/// The columns that the lanes leave for words. Further lanes are drawn on top of the last one.
+/// The width that is kept free for words such as `no key`. This limits the number of lanes side by side. Lanes that do
+/// not fit are drawn on top of the last lane.
 const WORD_COLUMNS: u16 = 8;
 /// This many lanes are drawn side by side even if the words then get less room.
 const LANES_MIN: u16 = 2;
@@ -57,11 +58,12 @@ impl Stage<'_> {
             } else {
                 appearance.line_symbol(stroke, UP | DOWN)
             };
-            put(frame, (visible.x, areas.whole_row.y), symbol, 1, appearance.line_style(role));
+            put(frame, (visible.x, areas.without_padding.y), symbol, 1, appearance.line_style(role));
         }
     }
 
-    /// A copy can leave in the same row as its original, whose words fill that row. So `copy` goes in the row below.
+    /// Writes `copy` beside the lane of a delayed copy, one row below its departure. The departure row itself may be
+    /// taken by the words of the original request.
     pub(super) fn draw_name_of_late_copy(
         &self,
         frame: &mut Frame<'_>,
@@ -73,14 +75,14 @@ impl Stage<'_> {
             is_late_copy && lane.row_below_departure() == areas.index
         });
         if has_late_copy_just_departed {
-            let label = self.empty_label().with(StyleRole::Late, [names::COPY.short]).whole_or_nothing();
+            let label = self.empty_label().with(StyleRole::Late, [names::COPY.short]).omitting_parts_that_overflow();
             write(frame, areas.after_lanes, &label.fit(areas.after_lanes.width).line());
         }
     }
 
     /// The lanes follow the agent's symbol at equal distances.
     pub(super) fn narrow_lane_x(&self, lane: &Lane) -> u16 {
-        let content_area = self.columns.rows();
+        let content_area = self.columns.content_area();
         // The same gap is the left margin, and separates the lanes.
         let gap = padding(content_area);
         let symbol_x = content_area.x + gap;
