@@ -352,11 +352,7 @@ fn exit_status(searches: &[(Option<Text>, Exploration<'_>)]) -> u8 {
     if searches.iter().any(|(_, search)| search.failure().is_some()) {
         return EXIT_FAILED;
     }
-    let is_incomplete = searches.iter().any(|(_, search)| {
-        // A plan is skipped if its run has too many events, and a circumstance if it needs too many agents.
-        let skipped_plans = search.findings().too_long;
-        skipped_plans > 0 || !search.spec().unsimulated_circumstances().is_empty()
-    });
+    let is_incomplete = searches.iter().any(|(_, search)| search.has_skipped_runs());
     if is_incomplete { EXIT_BAD_INPUT } else { EXIT_OK }
 }
 

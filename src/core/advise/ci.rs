@@ -79,13 +79,7 @@ impl CiSearch {
         while has_more_work && search.failure().is_none() {
             has_more_work = search.advance(CHUNKS_PER_STEP, never_cancelled);
         }
-        if search.failure().is_some() {
-            return false;
-        }
-
-        // Finding no failure proves nothing if part of the search was skipped: a run was cut off for having too many
-        // events (`too_long` counts those runs), or a circumstance could not be simulated.
-        search.findings().too_long == 0 && run.unsimulated_circumstances().is_empty()
+        search.failure().is_none() && !search.has_skipped_runs()
     }
 
     /// The options of the command.

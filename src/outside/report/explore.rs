@@ -13,7 +13,7 @@
 //! |---|---|---|
 //! | `FAIL` | A run ends in an outcome that the user has ruled out with `--forbid`. | An example run and a fix |
 //! | `UNKNOWN` | No run has failed, but the search is incomplete. | The counts so far |
-//! | `pass` | Otherwise | The counts, which are labelled as a *certificate* if no run was skipped |
+//! | `pass` | Otherwise | The counts, which are labelled as a *certificate* |
 //!
 //! An outcome is *wrong* if it is a duplicate or a false report, and otherwise *honest*.
 
@@ -70,7 +70,7 @@ pub(crate) fn text_of_length(file: Option<&str>, search: &Exploration<'_>, lengt
     let summary = summary_line(search);
     if let Some(failure) = &failure {
         report.details([summary, format!("Forbidden: {}.", describe_forbidden_runs(search, failure))]);
-    } else if has_searched_everything(search) {
+    } else if first_gap(search).is_none() {
         report.line(format!("Certificate: {summary}"));
     } else {
         report.line(summary);
@@ -100,7 +100,11 @@ enum Gap {
     },
     /// A circumstance, such as `second-worker`, was not simulated, because it needs more agents than a run can have.
     CircumstanceLeftOut,
+    /// An extra run, such as the one in which every attempt fails, was skipped because it has too many events.
+    ExtraRunsTooLong,
 }
+
+const SHORTER_RUNS_HINT: &str = "For a verdict, lower maxAttempts or list fewer agents in others.";
 
 fn first_gap(search: &Exploration<'_>) -> Option<Gap> {
     if !search.is_done() {
@@ -113,13 +117,10 @@ fn first_gap(search: &Exploration<'_>) -> Option<Gap> {
     if !search.spec().unsimulated_circumstances().is_empty() {
         return Some(Gap::CircumstanceLeftOut);
     }
+    if search.extra_runs().is_partial() {
+        return Some(Gap::ExtraRunsTooLong);
+    }
     None
-}
-
-/// Whether no run at all was skipped, as a certificate requires. This is stricter than the verdict `pass`, which allows
-/// skipped extra runs.
-fn has_searched_everything(search: &Exploration<'_>) -> bool {
-    first_gap(search).is_none() && !search.extra_runs().is_partial()
 }
 
 fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, failure: Option<&Failure>) {
@@ -141,6 +142,9 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
     let forbidden = forbidden_outcomes(search).join(" or ");
     if first_gap(search).is_some() {
         report.line(format!("UNKNOWN {subject}: no plan so far ends in {forbidden}, but the search is incomplete."));
+        if search.extra_runs().is_partial() {
+            report.line(SHORTER_RUNS_HINT);
+        }
     } else if assumed.never_works() {
         // The service refuses every request of this client. The search counts that as a failure only in a full check,
         // in which `--forbid` has both `duplicate` and `false-success`. The user has asked for a narrower check, so the
@@ -277,6 +281,9 @@ pub fn case(file: Option<&str>, search: &Exploration<'_>) -> Case {
                 Found::Error(format!("{} plans have runs with too many events", thousands(plans)))
             }
             Some(Gap::CircumstanceLeftOut) => Found::Error(search.spec().setup().left_out.join("; ")),
+            Some(Gap::ExtraRunsTooLong) => {
+                Found::Error(format!("extra runs have too many events. {SHORTER_RUNS_HINT}"))
+            }
             None => Found::Passed,
         },
     };
@@ -318,7 +325,7 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
         "missing": findings.missing.all(),
         "forbidden": forbidden_count,
         "extraRuns": extra_runs_json(search),
-        "certificate": has_searched_everything(search) && failure.is_none(),
+        "certificate": first_gap(search).is_none() && failure.is_none(),
         "assumptions": assumptions::json(&Assumptions::of(search)),
         "counterexample": failure.as_ref().map(counterexample_json),
     });

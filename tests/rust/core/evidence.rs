@@ -302,11 +302,17 @@ fn explore_writes_junit() {
 }
 
 #[test]
-fn a_skipped_extra_run_leaves_a_pass_without_a_certificate() {
-    let others = vec![json!({ "startsAt": "1s" }); 7];
-    let file = json!({ "strategy": { "key": "pinned", "maxAttempts": 1000 }, "fault": "none", "others": others });
-    for (format, expected) in [("json", r#""certificate": false"#), ("text", "NOT SEARCHED: extra runs")] {
-        let (status, output) = support::run_on_file(&format!("explore --faults 1 --calls 1 --format {format}"), &file);
-        assert!(status == 0 && output.contains(expected) && !output.contains("Certificate"), "{output}");
+fn a_skipped_extra_run_is_unknown_until_the_runs_are_shorter() {
+    let explore = |attempts: u32, on_exhausted: &str, format: &str| {
+        let strategy = json!({ "key": "pinned", "maxAttempts": attempts, "onExhausted": on_exhausted });
+        let file = json!({ "strategy": strategy, "fault": "none", "others": vec![json!({ "startsAt": "1s" }); 7] });
+        support::run_on_file(&format!("explore --faults 1 --calls 1 --format {format}"), &file)
+    };
+    for (format, expected) in [("json", r#""certificate": false"#), ("text", "lower maxAttempts"), ("junit", "<error")]
+    {
+        let (status, output) = explore(1000, "completed", format);
+        assert!(status == 2 && output.contains(expected) && !output.contains("Certificate"), "{output}");
     }
+    assert_eq!(explore(3, "completed", "text").0, 1);
+    assert_eq!(explore(3, "escalate", "text").0, 0);
 }

@@ -64,7 +64,8 @@ impl ChallengeSpec {
             return Grade::unsolved(problem.to_owned()).into();
         }
 
-        let exhaustion_failure = match self.crash_or_exhaustion_failure(spec) {
+        let extra_runs = self.crash_and_exhaustion_runs(spec);
+        let exhaustion_failure = match extra_runs.failure(&all_outcomes()) {
             // A crash is a single fault, so the fix has to survive it.
             Some(crash) if is_crash(&crash) => {
                 let outcome = harm(crash.counterexample.kind);
@@ -77,6 +78,9 @@ impl ChallengeSpec {
         };
         if !ends_by_asking_person(&spec.settings().strategy) {
             return Grade::unsolved(why_ask_a_person(spec).to_owned()).into();
+        }
+        if extra_runs.is_partial() || self.ordinary_runs(spec).is_partial() {
+            return Grade::unsolved("Unknown: some runs had too many events. Allow fewer attempts.".to_owned()).into();
         }
         self.grade_correct_fix(spec, run_count, exhaustion_failure)
     }
@@ -136,20 +140,23 @@ impl ChallengeSpec {
         offers_safe_lifetime && lifetime::lacks_margin(policy)
     }
 
-    /// Simulates runs in which an agent crashes, and then runs in which every attempt fails (*exhaustion*). Returns the
-    /// first run that ends in a duplicate or a false report.
-    fn crash_or_exhaustion_failure(&self, spec: &RunSpec) -> Option<Failure> {
-        ExtraRuns::for_challenge(spec, &self.search_bounds()).failure(&all_outcomes())
+    /// Simulates runs in which an agent crashes, and then runs in which every attempt fails (*exhaustion*).
+    fn crash_and_exhaustion_runs(&self, spec: &RunSpec) -> ExtraRuns {
+        ExtraRuns::for_challenge(spec, &self.search_bounds())
     }
 
     /// The first wrong run among the ordinary events that the rules do not exclude.
     fn ordinary_failure(&self, spec: &RunSpec) -> Option<Failure> {
+        self.ordinary_runs(spec).failure(&all_outcomes())
+    }
+
+    fn ordinary_runs(&self, spec: &RunSpec) -> ExtraRuns {
         let mut bounds = Bounds::default();
         bounds.kinds.retain(|kind| !self.rules.without.iter().any(|exclusion| exclusion.covers(*kind)));
         if !self.rules.allows_faults() {
             bounds.faults = 0;
         }
-        spec.run_ordinary_events(&bounds).failure(&all_outcomes())
+        spec.run_ordinary_events(&bounds)
     }
 
     /// The best score among the standard policy variants. `None` if none of them is correct.
@@ -166,7 +173,11 @@ impl ChallengeSpec {
 
         // The full search is slow, so it starts with the best policy and stops at the first correct one.
         for (fix, policy) in rated {
-            let fails_after_crash = self.crash_or_exhaustion_failure(&policy).as_ref().is_some_and(is_crash);
+            let extra_runs = self.crash_and_exhaustion_runs(&policy);
+            if extra_runs.is_partial() {
+                continue;
+            }
+            let fails_after_crash = extra_runs.failure(&all_outcomes()).as_ref().is_some_and(is_crash);
             if !fails_after_crash && self.is_correct(&policy) {
                 return Some(fix);
             }
