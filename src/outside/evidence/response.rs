@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use super::payload::{self, Fingerprint};
 use super::reader::{self, Call, Input, Kind, Reading, Rule};
-use super::{fields, outline, words};
+use super::{fields, outline};
 
 /// How a request ended at the service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -93,6 +93,8 @@ struct BodyFingerprints {
     numbers: Fingerprint,
     /// All other words.
     wording: Fingerprint,
+    /// Every id that could be that of the returned object.
+    candidate_ids: Fingerprint,
     /// The names of its fields.
     shape: Option<Fingerprint>,
 }
@@ -122,7 +124,7 @@ impl Response {
 
     /// Adds the object id and fingerprint of a body. The outcome does not change.
     pub fn with_body(self, body: &Value) -> Self {
-        Self { id: id_fingerprint(body), body: Some(BodyFingerprints::of(body)), ..self }
+        Self { id: object_id(body).map(Fingerprint::of), body: Some(BodyFingerprints::of(body)), ..self }
     }
 
     /// Counts each unkeyed success as an effect even if the results are identical, as for a tool that always returns
@@ -164,6 +166,15 @@ impl Response {
             return Some(id == other_id);
         }
         Some(self.location? == other.location?)
+    }
+
+    /// Like `same_object`, but false if another id raises a doubt. `{"authorId": 7, "commentId": 1}` and `{"authorId":
+    /// 7, "commentId": 2}` share their first id, yet may be two objects.
+    pub(crate) fn is_surely_same_object(&self, other: &Self) -> bool {
+        let candidate_ids = |response: &Self| response.body.map(|body| body.candidate_ids);
+        let both_have_ids = self.id.is_some() && other.id.is_some();
+        let has_doubt = both_have_ids && candidate_ids(self) != candidate_ids(other);
+        self.same_object(other) == Some(true) && !has_doubt
     }
 
     /// Whether both responses have an id, or both have a `Location`.
@@ -228,7 +239,12 @@ fn parse_body(body: &[u8], is_json: bool) -> Option<Value> {
 
 impl BodyFingerprints {
     fn of(value: &Value) -> Self {
-        let mut body = Self { numbers: Fingerprint::of(()), wording: Fingerprint::of(()), shape: None };
+        let mut body = Self {
+            numbers: Fingerprint::of(()),
+            wording: Fingerprint::of(()),
+            candidate_ids: Fingerprint::of(candidate_ids(value)),
+            shape: None,
+        };
         body.add(value);
         Self { shape: outline::shape(value), ..body }
     }
@@ -259,49 +275,30 @@ impl BodyFingerprints {
 
 /// The outermost `id`, `orderId` or similar in a body. Request and trace ids do not count.
 pub fn object_id(body: &Value) -> Option<String> {
-    outermost_id_except(body, &[])
-}
-
-/// A hash that tells one returned object from another.
-///
-/// A body can have several ids, and does not say which of them belongs to the new object. For example, `{"authorId": 1,
-/// "channelId": 2, "messageId": 3}` probably describes a new message, but it could describe a new author or channel. So
-/// three candidates are hashed together, and a change in any of them means another object:
-///
-/// 1. the first id (`authorId`);
-/// 2. the first id that is not a person's (`channelId`);
-/// 3. the first id that is neither a person's nor a container's (`messageId`).
-fn id_fingerprint(body: &Value) -> Option<Fingerprint> {
-    const PEOPLE: &str = "actor agent assignee author buyer by client creator member merchant owner payee payer \
-        recipient seller sender";
-    const CONTAINERS: &str = "app board calendar cart category channel chat company conversation folder group guild \
-        list org organization parent project repo repository room shop store team thread workspace";
-    // An id such as `workerId` may change while the object stays the same, so candidates 2 and 3 skip it too.
-    const ATTEMPTS: &str = "attempt call execution invocation response run session worker";
-
-    let first = object_id(body)?;
-    let first_except_people = outermost_id_except(body, &[ATTEMPTS, PEOPLE]);
-    let first_except_people_and_containers = outermost_id_except(body, &[ATTEMPTS, PEOPLE, CONTAINERS]);
-    Some(Fingerprint::of((
-        &first,
-        first_except_people.as_ref().unwrap_or(&first),
-        first_except_people_and_containers.as_ref().unwrap_or(&first),
-    )))
-}
-
-/// Skips the ids whose subject is in one of the word lists. The subject of `postAuthorId` is "author".
-fn outermost_id_except(body: &Value, subjects: &[&str]) -> Option<String> {
-    let is_skipped = |name: &str| {
-        let subject = words::split(name).into_iter().nth_back(1);
-        subject.is_some_and(|subject| subjects.iter().any(|list| words::list_contains(list, &subject)))
-    };
     payload::find_outermost(body, |value| {
         let present = || value.as_object().into_iter().flatten().filter(|(_, field)| !field.is_null());
         if let Some((_, id)) = present().find(|(name, _)| name.eq_ignore_ascii_case("id")) {
             return Some(unquoted_text(id));
         }
-        present().find(|(name, _)| is_object_id_field(name) && !is_skipped(name)).map(|(_, id)| unquoted_text(id))
+        present().find(|(name, _)| is_object_id_field(name)).map(|(_, id)| unquoted_text(id))
     })
+}
+
+/// An object's own `id`. Without one, any id in it could be the object's, so all of them are listed.
+fn candidate_ids(value: &Value) -> Vec<String> {
+    match value {
+        Value::Object(_) if !value["id"].is_null() => vec![unquoted_text(&value["id"])],
+        Value::Object(object) => object
+            .iter()
+            .flat_map(
+                |(name, field)| {
+                    if is_object_id_field(name) { vec![unquoted_text(field)] } else { candidate_ids(field) }
+                },
+            )
+            .collect(),
+        Value::Array(items) => items.iter().flat_map(candidate_ids).collect(),
+        _ => Vec::new(),
+    }
 }
 
 /// Whether a field holds the id of the returned object, as `orderId` does. `request_id` changes although the object is
@@ -374,21 +371,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_id_of_a_related_object_hides_no_effect() {
-        // Each body is returned twice, with 1 and then 2 in place of `@`. `id_fingerprint` looks past the id of an
-        // author, so a new `commentId` proves a second effect even though `authorId` is the same.
-        for (body, effects) in [
-            (r#"{"authorId": 7, "commentId": @}"#, 2),
-            (r#"{"authorId": 7, "comment": {"id": @}}"#, 2),
-            (r#"{"author_id": 7, "channel_id": 7, "message_id": @}"#, 2),
-            (r#"{"ownerId": 7, "projectId": @}"#, 2),
-            (r#"{"authorId": @, "publisherId": 7}"#, 2),
-            // A new id for the response or the worker does not show a new object.
-            (r#"{"authorId": 7, "responseId": @}"#, 1),
-            (r#"{"orderId": 7, "workerId": @}"#, 1),
+    fn a_change_in_a_further_id_proves_neither_a_duplicate_nor_a_replay() {
+        for (first, second, is_replay) in [
+            (r#"{"authorId":7,"commentId":1}"#, r#"{"authorId":7,"commentId":2}"#, false),
+            (r#"{"projectId":7,"task":{"id":3}}"#, r#"{"projectId":7}"#, false),
+            (r#"{"cartId":7,"request":{"id":"a1"}}"#, r#"{"cartId":7,"request":{"id":"a2"}}"#, false),
+            (r#"{"cartId":7,"meta":{"reqId":1}}"#, r#"{"cartId":7,"meta":{"reqId":2}}"#, false),
+            (
+                r#"{"cartId":7,"ResponseMetadata":{"HostId":1}}"#,
+                r#"{"cartId":7,"ResponseMetadata":{"HostId":2}}"#,
+                false,
+            ),
+            (r#"{"cartId":7,"requestId":1}"#, r#"{"cartId":7,"requestId":2}"#, true),
+            (r#"{"id":7,"workerId":1}"#, r#"{"id":7,"workerId":2}"#, true),
         ] {
-            let responses = ["1", "2"].map(|id| Response::http(201, [], Some(body.replace('@', id).as_bytes())));
-            assert_eq!(estimate(&responses).min, effects, "{body}");
+            let responses = [first, second].map(|body| Response::http(201, [], Some(body.as_bytes())));
+            assert_eq!(estimate(&responses), EffectRange { min: 1, max: 2 }, "{first}");
+            assert_eq!(responses[0].is_surely_same_object(&responses[1]), is_replay, "{first}");
         }
     }
 }

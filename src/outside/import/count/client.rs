@@ -20,7 +20,7 @@ pub(super) fn count_from_client(task: &mut Task) {
     // a row both name `ch_1`, the second is a replay even without a mark.
     let successes: Vec<&evidence::Response> =
         responses.iter().filter(|response| response.outcome == Outcome::Success).collect();
-    let unmarked_replays = successes.windows(2).filter(|pair| pair[0].same_object(pair[1]) == Some(true)).count();
+    let unmarked_replays = successes.windows(2).filter(|pair| pair[0].is_surely_same_object(pair[1])).count();
 
     // At first, every possible effect is uncertain. `add_effect_per_object` subtracts the effects that it proves.
     task.uncertain_effects = effect_bounds.max as usize - unmarked_replays;

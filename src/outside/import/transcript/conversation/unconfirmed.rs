@@ -55,7 +55,8 @@ const fn is_same_turn(first: &Write, repeat: &Write) -> bool {
 fn object_ids_show_effects(first: &Write, repeat: &Write) -> bool {
     let (Some(response), Some(repeat_response)) = (&first.call.response, &repeat.call.response) else { return false };
     // `same_object` is `None` if either result lacks an id.
-    response.same_object(repeat_response).is_some_and(|is_same| is_same || first.access == Access::Create)
+    let created_two = first.access == Access::Create && response.same_object(repeat_response) == Some(false);
+    created_two || response.is_surely_same_object(repeat_response)
 }
 
 /// Whether the repeat shows that a real success looks different from the empty or unclear result of `first`.
