@@ -71,26 +71,24 @@ fn looks_like_sql_query(text: &str) -> bool {
     let lowercase = text.to_lowercase();
     let Some((_, after_select)) = lowercase.split_once("select ") else { return false };
     let Some((_, after_from)) = after_select.split_once("from") else { return false };
-    // A name with an alias looks like two ordinary words, so it counts only if the text has a condition or a star.
-    let allows_alias = text.contains(['=', '*']);
-    [after_select, after_from]
-        .into_iter()
-        .all(|clause| starts_with_sql_term(clause) || (allows_alias && starts_with_aliased_name(clause)))
+    let selects_star = after_select.split_whitespace().next() == Some("*") || after_select.contains("(*)");
+    selects_star
+        || is_table_with_comparison(after_from)
+        || (starts_with_sql_term(after_select) && starts_with_sql_term(after_from))
 }
 
-/// True for `orders ord where` and `id ident, total`, but not for "the list" or "Monday to Friday".
-fn starts_with_aliased_name(text: &str) -> bool {
+/// True for `orders where id = 1`, but not for "the list where seats = 2" or "Ann if total = 5".
+fn is_table_with_comparison(text: &str) -> bool {
     const DETERMINERS: &str = "a an the this that these those my your our their any some each one";
 
     let mut terms = text.split_whitespace();
-    let (Some(name), Some(alias)) = (terms.next(), terms.next()) else { return false };
-    let ends_after_alias = alias.contains([',', ';', ')'])
-        || terms.next().is_none_or(|next| {
-            next.starts_with([',', ';', ')'])
-                || words::list_contains(SQL_KEYWORDS, next)
-                || words::list_contains("full natural with", next)
-        });
-    ends_after_alias && !words::list_contains(DETERMINERS, name) && !is_emphasised(name) && !is_emphasised(alias)
+    let Some(table) = terms.next() else { return false };
+    if words::list_contains(DETERMINERS, table) || is_emphasised(table) {
+        return false;
+    }
+
+    let mut condition = terms.skip_while(|term| !matches!(*term, "where" | "on"));
+    condition.any(|term| term.contains(['=', '<', '>']))
 }
 
 /// Whether a word starts Markdown emphasis, as `*plan*` does.
