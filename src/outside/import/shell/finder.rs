@@ -84,7 +84,8 @@ impl Finder {
         let preconditions = preconditions::of_commands(&commands);
         // In `curl ... > out; cat out`, curl's output is visible although it goes to a file.
         let file_printed_last = commands
-            .last()
+            .iter()
+            .rfind(|command| !prints_no_text(command))
             .filter(|last| words::list_contains("cat tail", &last.words[0]))
             .and_then(|last| last.words.last().cloned());
         for (mut command, own_preconditions) in commands.into_iter().zip(preconditions) {
@@ -193,6 +194,12 @@ impl Finder {
         };
         self.list.add(write, &scope.target, place);
     }
+}
+
+/// True for the commands that often tidy up at the end of a line: `rm out`, and an `echo` that only ends the line.
+fn prints_no_text(command: &Command) -> bool {
+    let program = &command.words[0];
+    program == "rm" || (program == "echo" && command.words[1..].iter().all(String::is_empty))
 }
 
 fn hides_output(command: &Command, file_printed_last: Option<&str>) -> bool {

@@ -141,6 +141,7 @@ impl Parser {
         let mut pending_redirection = None;
         // The index in `commands` at which the current pipeline starts.
         let mut pipeline_start = 0;
+        let mut groups = Groups::default();
 
         for token in tokens {
             match *token {
@@ -163,6 +164,7 @@ impl Parser {
                     self.finish_command(command, &mut commands);
                     command = Command { follows, line_has_nesting, input, ..Command::default() };
 
+                    groups.track(operator, pipeline_start);
                     if operator == "&" {
                         for member in &mut commands[pipeline_start..] {
                             member.is_detached = true;
@@ -176,24 +178,17 @@ impl Parser {
                     let word = self.expand(word, &mut commands);
                     match pending_redirection.take() {
                         Some(operator) => {
-                            if matches!(operator, ">" | ">>" | ">|" | "&>" | "&>>") && !word.starts_with("/dev/std") {
-                                // In `a | b > out`, the file gets the output of the pipeline. In `{ a; b; } > out`, it
-                                // gets the output of the group. The parser does not track where a group starts, and
-                                // assumes that the group holds all commands so far.
-                                let start = if command.ends_group() { 0 } else { pipeline_start };
-                                let file = Rc::from(word.as_str());
-                                for member in commands[start..]
-                                    .iter_mut()
-                                    .rev()
-                                    .take(REDIRECTED_COMMANDS_MAX)
-                                    .chain([&mut command])
-                                {
-                                    member.final_output_file.get_or_insert_with(|| Rc::clone(&file));
-                                }
-                            }
+                            let start = if command.ends_group() { groups.last_closed_start } else { pipeline_start };
+                            set_final_output_file(&mut commands[start..], &mut command, operator, &word);
                             command.redirect(operator, word);
                         }
-                        None => command.words.push(word),
+                        None => {
+                            // A word such as `done` is reserved only at the start of a command.
+                            if command.words.last().is_none_or(|last| words::list_contains(PREFIXES, last)) {
+                                groups.track(&word, pipeline_start);
+                            }
+                            command.words.push(word);
+                        }
                     }
                 }
             }
@@ -301,6 +296,39 @@ impl Command {
             }
             words => Some(Input::Output(Fingerprint::of((words, &self.input)))),
         }
+    }
+}
+
+/// Where the subshells, groups, loops and branches of a line start, as indices into its commands.
+#[derive(Default)]
+struct Groups {
+    /// The innermost comes last.
+    open_starts: Vec<usize>,
+    last_closed_start: usize,
+}
+
+impl Groups {
+    fn track(&mut self, token: &str, pipeline_start: usize) {
+        match token {
+            "(" | "{" | "if" | "for" | "while" | "until" | "case" => self.open_starts.push(pipeline_start),
+            // A `case` pattern has an unmatched `)`. Groups then seem to start earlier, which can only add a doubt.
+            ")" | "}" | "fi" | "done" | "esac" => self.last_closed_start = self.open_starts.pop().unwrap_or(0),
+            _ => {}
+        }
+    }
+}
+
+/// If `operator` sends standard output to a file, notes that file in `command` and in the `earlier` commands of its
+/// pipeline or group. In both `a | b > out` and `{ a; b; } > out`, the output of `a` ends up in `out`.
+fn set_final_output_file(earlier: &mut [Command], command: &mut Command, operator: &str, file: &str) {
+    let redirects_output = matches!(operator, ">" | ">>" | ">|" | "&>" | "&>>");
+    if !redirects_output || file.starts_with("/dev/std") {
+        return;
+    }
+
+    let file = Rc::from(file);
+    for member in earlier.iter_mut().rev().take(REDIRECTED_COMMANDS_MAX).chain([command]) {
+        member.final_output_file.get_or_insert_with(|| Rc::clone(&file));
     }
 }
 
