@@ -86,7 +86,7 @@ pub(super) fn check_files(files: &[PathBuf], flags: CheckFlags, format: CiFormat
         // A short report has a line limit, so the advice must leave space for one file's warnings and verdict.
         let warning_lines = warnings.iter().map(Vec::len).max().unwrap_or(0);
         let reserved_lines = warning_lines + CHECK_VERDICT_LINES;
-        if let Some(advice) = check_advice(&results, Length::new(details, reserved_lines)) {
+        if let Some(advice) = check_advice(&results, Length::reserving(details, reserved_lines)) {
             print_advice(&advice);
         }
     }

@@ -340,7 +340,7 @@ fn render(searches: &[(Option<Text>, Exploration<'_>)], args: &ExploreArgs) -> S
 fn report_length(search: &Exploration<'_>, args: &ExploreArgs) -> Length {
     let warning_lines = search.spec().warnings().len();
     let other_lines = if args.out.is_some() { warning_lines + 1 } else { warning_lines };
-    Length::new(args.details, other_lines)
+    Length::reserving(args.details, other_lines)
 }
 
 /// A search that had to skip runs must not pass in CI. It gets `EXIT_BAD_INPUT`, because the input is too large for a

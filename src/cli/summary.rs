@@ -93,11 +93,11 @@ fn columns(selected: &SetOptions, base: &RunSpec) -> Vec<RunSpec> {
 fn column(base: &RunSpec, strategy: &Strategy) -> RunSpec {
     if base.is_bare_scenario() {
         // Use the strategy unchanged, so that the table is the same as in earlier releases.
-        base.with_strategy_restoring_key(strategy)
+        base.with_strategy_and_its_key(strategy)
     } else {
         // Use the strategy as the summary on screen does, which gives `pinned-intent-key` a record. The harness needs
         // that record to resend the first arguments if the model rewords its retry.
-        base.with_summary_strategy(strategy)
+        base.with_strategy_adding_record(strategy)
     }
 }
 
@@ -105,7 +105,7 @@ fn column(base: &RunSpec, strategy: &Strategy) -> RunSpec {
 pub(super) fn default_base(selected: &SetOptions, contract: Option<Contract>) -> RunSpec {
     let first_cell = RunSpec::from_command_line(selected.first_scenario(contract));
     let mut first_row =
-        selected.strategies().into_iter().map(|strategy| first_cell.with_strategy_restoring_key(&strategy));
+        selected.strategies().into_iter().map(|strategy| first_cell.with_strategy_and_its_key(&strategy));
 
     // Prefer a bare cell, so that the order of the columns does not change their results.
     //

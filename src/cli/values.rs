@@ -114,7 +114,7 @@ impl Which {
             return self.run();
         }
         let spec = self.spec_from_presets()?;
-        spec.with_summary_strategy(&spec.base_scenario().strategy).simulate().map_err(|error| error.to_string())
+        spec.with_strategy_adding_record(&spec.base_scenario().strategy).simulate().map_err(|error| error.to_string())
     }
 
     /// The run that `--strategy`, `--fault` and `--contract` select.

@@ -62,12 +62,12 @@ pub mod json {
 }
 
 pub mod judgement {
-    pub use crate::judgement::{Judgement, of_run};
+    pub use crate::judgement::{Judgement, outcome_of_run};
 }
 
 pub mod lesson {
     pub use crate::lesson::check::ineffective_marks;
-    pub use crate::lesson::folding::{FOLDED_LINES_MAX, fold_statement};
+    pub use crate::lesson::folding::{SNIPPET_LINES_MAX, fold_statement};
     pub use crate::lesson::presentation::*;
     pub use crate::lesson::retelling::quiz_about;
     pub use crate::lesson::staging::{Bar, Comparison, NextStep, PageStop, RecipeDecision, Step, StopPoint};
@@ -76,7 +76,7 @@ pub mod lesson {
 
 pub mod live {
     pub use crate::sim::live::gateway::{break_off_upstream, fail_at_gateway, lost_response};
-    pub use crate::sim::live::overwrites::{ResourceWrite, declare_next_write, overwrites};
+    pub use crate::sim::live::overwrites::{ResourceWrite, declare_next_write, identical_overwrite_count};
 }
 
 pub mod names {
@@ -86,7 +86,7 @@ pub mod names {
 }
 
 pub mod outcome {
-    pub use crate::model::kind::words::{Words, words};
+    pub use crate::model::kind::words::{Words, of_outcome};
 }
 
 pub mod recipe {
@@ -95,7 +95,7 @@ pub mod recipe {
 }
 
 pub mod spec {
-    pub use crate::model::spec::conversion::{changes_only_prose, circumstances_stated_in, rewording_in};
+    pub use crate::model::spec::conversion::{changes_only_prose, crash_and_rewording_of_strategy, rewording_in};
     #[cfg(feature = "schema")]
     pub use crate::model::spec::schema::schema_of_file;
     pub use crate::model::spec::{HasSpec, KeySource, Parts, Pin, Policy, RunSpec, Settings, Setup};

@@ -32,7 +32,7 @@ impl Judgement {
 
 /// The worst outcome of any agent. `None` if a recording shows too little to judge the run, or if the run has a
 /// [`caveat`], such as a request that is still in flight and would change the verdict.
-pub fn of_run(trace: &Trace) -> Option<OutcomeKind> {
+pub fn outcome_of_run(trace: &Trace) -> Option<OutcomeKind> {
     let lacks_ledger_or_report = trace.incomplete_outcome().is_some();
     if lacks_ledger_or_report {
         // A duplicate is wrong, whatever the client reported. It is "quiet" only after a known report of "completed".

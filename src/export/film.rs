@@ -152,7 +152,7 @@ pub(super) struct Step {
     pub(super) is_stop: bool,
     /// Whether the frame is part of a wait, which plays faster.
     #[serde(skip_serializing_if = "Not::not")]
-    is_hurried: bool,
+    is_fast_forwarding: bool,
     /// Whether the clock shows the same time as in the previous frame. Stepping by one tick (a simulated second)
     /// skips such a frame.
     #[serde(skip_serializing_if = "Not::not")]
@@ -174,7 +174,7 @@ impl Step {
             start_ms: frame.start_ms(),
             caption_at_ms: position.caption.map(Time::as_ms),
             is_stop,
-            is_hurried: position.is_hurried,
+            is_fast_forwarding: position.is_fast_forwarding,
             is_between_ticks,
             ..Self::default()
         }

@@ -117,7 +117,7 @@ fn sample(schedule: &Schedule, mut required: Vec<Duration>) -> Vec<Frame> {
 /// The playing times of the frames from `start` up to, but not including, `end`.
 fn evenly_spaced(schedule: &Schedule, start: Duration, end: Duration) -> impl Iterator<Item = Duration> {
     let length = end.saturating_sub(start);
-    let interval = if schedule.position(start).is_hurried { HURRIED_INTERVAL } else { INTERVAL };
+    let interval = if schedule.position(start).is_fast_forwarding { HURRIED_INTERVAL } else { INTERVAL };
     let count = u32::try_from(length.as_millis().div_ceil(interval.as_millis())).unwrap_or(u32::MAX).max(1);
     (0..count).map(move |index| start + length * index / count)
 }

@@ -106,7 +106,7 @@ impl WorkshopState {
     /// The scores of a device, once the second quiz has shown its results. `vote_in` takes the number of a voting
     /// round, and returns the option that the device chose.
     pub(super) fn scores(&self, vote_in: impl Fn(u32) -> Option<usize>) -> Option<Scores> {
-        let [answer_key_before, answer_key_after] = self.broadcast.right_votes.as_ref()?;
+        let [answer_key_before, answer_key_after] = self.broadcast.correct_answers.as_ref()?;
         Some(Scores { before: Score::new(answer_key_before, &vote_in), after: Score::new(answer_key_after, &vote_in) })
     }
 }

@@ -179,7 +179,7 @@ pub fn show_position(app: &mut App, position: Option<Position>) {
 
 /// Whether the open page of a lesson leads to the recipe and the tools.
 pub fn offers_next_steps(lesson: &LessonState) -> bool {
-    lesson.is_on_selectable_summary()
+    lesson.is_on_last_summary()
 }
 
 /// What a lesson's advanced chapters are called together, such as `Questions from the audience`.
@@ -193,8 +193,8 @@ pub fn summary_sentences(app: &App) -> Vec<String> {
 }
 
 /// Whether a summary states the reported status once, above its table, and not in each cell.
-pub fn says_all_runs_report_same(app: &App) -> bool {
-    app.with_page_input(summary::says_all_runs_report_same)
+pub fn should_state_common_report(app: &App) -> bool {
+    app.with_page_input(summary::should_state_common_report)
 }
 
 /// A description in everyday words of one of the summary's four faults.

@@ -138,7 +138,7 @@ fn is_task_restarted(scenario: &Scenario) -> bool {
 /// When to stop resending. If the service keeps keys for 24 h, that is after 23 h, so that the last request has an hour
 /// to arrive. If a pinned key has a shorter lifetime, that applies instead.
 fn key_expiry_precaution(run: &RunSpec) -> String {
-    let Some(longest_safe) = lifetime::longest(run) else {
+    let Some(longest_safe) = lifetime::longest_safe_resend_period(run) else {
         // The scenario keeps keys forever, which few real services do.
         return "Find out how long the service keeps a key, and stop resending well before it expires.".to_owned();
     };

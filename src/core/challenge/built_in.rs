@@ -41,7 +41,7 @@ fn read_with_task(text: &str, original_run: &RunSpec, task: &Task) -> Option<Cha
     file["scenario"]["task"] = json!(task);
     if let KeySource::Pinned(_) = original_run.key() {
         // The material arguments must be those of the new task. Pinning the key again chooses them.
-        let pinned = original_run.with(|parts| parts.base_scenario.task = task.clone()).with_intent_key_pinned();
+        let pinned = original_run.with(|parts| parts.base_scenario.task = task.clone()).with_record();
         file["scenario"]["strategy"]["material"] = json!(pinned.key().pin()?.material);
     }
 

@@ -42,14 +42,14 @@ impl ChallengeSpec {
         // A solution may not use the faults in `without`. It may use `discouraged_faults`, but gets a lower grade.
         match file_name {
             "01-naive-retry" => rules.discouraged_faults = late_or_copied,
-            "02-verify-then-retry" => rules.without = vec![Exclusion::Copies],
-            "03-new-key-each-time" | "16-two-agents" => rules.without = late_or_copied,
+            "02-verify-then-retry" => rules.forbidden_faults = vec![Exclusion::Copies],
+            "03-new-key-each-time" | "16-two-agents" => rules.forbidden_faults = late_or_copied,
             "04-hashed-key" => {
                 rules.move_limit = 2;
                 rules.circumstances = vec![rewording.clone()];
             }
             "06-fix-without-keys" => {
-                rules.without = vec![Exclusion::Copies];
+                rules.forbidden_faults = vec![Exclusion::Copies];
                 rules.best_fix_excludes_lookup_by_arguments = true;
             }
             _ => {}
@@ -60,7 +60,7 @@ impl ChallengeSpec {
             spec = spec.with(|parts| parts.add(rewording));
             // The old key `per-intent` does not say whether a reworded retry keeps the key. Treat it as pinned.
             if !spec.key().defines_reworded_retry(&challenge.scenario.strategy) {
-                spec = spec.with_intent_key_pinned();
+                spec = spec.with_record();
             }
         }
         Self::new(challenge, spec, rules)

@@ -72,7 +72,7 @@ pub enum Stop {
     /// This agent's model is about to write the second call for its operation.
     Call(AgentId),
     /// A chance to move between messages, as after a timeout, a report, an expiry, or the start or end of slow work.
-    Timer,
+    BetweenMessages,
     /// Nothing else happens until the player releases a message.
     Idle,
     End,

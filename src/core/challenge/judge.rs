@@ -19,7 +19,7 @@ use super::Kind;
 use super::exclusion::Exclusion;
 use super::search::Moves;
 use super::spec::ChallengeSpec;
-use crate::model::kind::words::words;
+use crate::model::kind::words;
 use crate::model::number::counted;
 use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::model::{FaultPlan, Text};
@@ -94,14 +94,14 @@ pub struct GradedSubmission {
     pub grade: Grade,
     /// The faults and circumstances that broke the fix in the first round. `grade.counterexample` repeats just the
     /// faults, because [`Grade`] is released and cannot gain a field for circumstances.
-    pub counterexample: Option<Moves>,
+    pub failing_moves: Option<Moves>,
     /// The run that broke the fix in the second round.
-    pub failure: Option<Failure>,
+    pub failure_outside_moves: Option<Failure>,
 }
 
 impl From<Grade> for GradedSubmission {
     fn from(grade: Grade) -> Self {
-        Self { grade, counterexample: None, failure: None }
+        Self { grade, failing_moves: None, failure_outside_moves: None }
     }
 }
 
@@ -123,9 +123,8 @@ impl ChallengeSpec {
         if let Some(excess) = self.describe_exceeded_limit(plan.len(), moves) {
             return Some(Grade::unsolved(format!("{feedback} {excess}")));
         }
-        // A fault in `without` disqualifies the run. A fault in `discouraged_faults`, below, only lowers the mark.
-        if self.rules.without.iter().any(|exclusion| exclusion.occurs_in(plan)) {
-            let excluded = Exclusion::describe(&self.rules.without);
+        if self.rules.forbidden_faults.iter().any(|exclusion| exclusion.occurs_in(plan)) {
+            let excluded = Exclusion::describe(&self.rules.forbidden_faults);
             return Some(Grade::unsolved(format!("That works too. Now do it without {excluded}.")));
         }
 
@@ -225,7 +224,7 @@ fn worst_matching_outcome(trace: &Trace, matches: fn(OutcomeKind) -> bool) -> Op
 
 /// A wrong outcome as a noun phrase, which can follow "You caused".
 const fn harm(kind: OutcomeKind) -> &'static str {
-    words(kind).noun_phrase
+    words::of_outcome(kind).noun_phrase
 }
 
 /// The ledger entries and reports of a run, which the player of a `read` challenge has to reproduce.

@@ -32,8 +32,8 @@ pub struct ChallengeRules {
     pub par: Option<usize>,
     /// The circumstances that a move can add. If the file lists the trick `crash`, this includes `agent-restarts`.
     pub circumstances: Vec<Circumstance>,
-    /// Forbidden faults. A run that uses one is disqualified, and a fix is not tested with them.
-    pub without: Vec<Exclusion>,
+    /// The file's `without`. A run that uses one is disqualified, and a fix is not tested with them.
+    pub forbidden_faults: Vec<Exclusion>,
     /// The file's `bestWithout`. A run that uses one can be a solution, but does not get the best grade.
     pub discouraged_faults: Vec<Exclusion>,
     /// The lifetimes that a fix can give its pinned key.
@@ -62,7 +62,7 @@ impl ChallengeRules {
 
     /// Whether the player may inject any fault.
     pub fn allows_faults(&self) -> bool {
-        !self.without.contains(&Exclusion::Faults)
+        !self.forbidden_faults.contains(&Exclusion::Faults)
     }
 
     pub(super) const fn offers_circumstances_or_lifetimes(&self) -> bool {

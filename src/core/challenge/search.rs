@@ -100,8 +100,7 @@ impl ChallengeSpec {
         // A run that uses a discouraged fault can win, but not with the top grade. So this search treats the
         // discouraged faults as forbidden.
         let mut strict = self.clone();
-        let forbidden_faults = &mut strict.rules.without;
-        forbidden_faults.extend(&self.rules.discouraged_faults);
+        strict.rules.forbidden_faults.extend(&self.rules.discouraged_faults);
         strict.search_all_moves(&self.initial_run()).shortest_failure.map(|(moves, _)| moves)
     }
 
@@ -151,8 +150,7 @@ impl ChallengeSpec {
         let other_agents = u32::try_from(run.settings().others.len()).unwrap_or(0);
         let mut bounds = Bounds { calls: FAULTY_CALLS + other_agents, faults, ..Bounds::default() };
 
-        let forbidden_faults = &self.rules.without;
-        bounds.kinds.retain(|kind| !forbidden_faults.iter().any(|forbidden| forbidden.covers(*kind)));
+        bounds.kinds.retain(|kind| !self.rules.forbidden_faults.iter().any(|forbidden| forbidden.covers(*kind)));
         if self.rules.lists_tricks() {
             bounds.kinds.retain(|kind| self.rules.tricks.iter().any(|trick| trick.causes(*kind)));
         }

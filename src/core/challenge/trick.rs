@@ -80,7 +80,7 @@ impl ChallengeRules {
         match trick {
             // `Hold` stays even if late requests are excluded, because the player may still hold a response.
             Trick::Lose | Trick::Hold => self.allows_faults(),
-            Trick::Copy => self.allows_faults() && !self.without.contains(&Exclusion::Copies),
+            Trick::Copy => self.allows_faults() && !self.forbidden_faults.contains(&Exclusion::Copies),
             // Without a list of tricks, the player chooses circumstances before the run starts.
             Trick::Crash | Trick::SecondWorker | Trick::Reword | Trick::SecondOperation => false,
         }

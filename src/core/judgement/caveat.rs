@@ -5,7 +5,7 @@
 //! has two, so the shorter run has the caveat [`LateRequest`].
 
 use super::Judgement;
-use crate::model::kind::words::words;
+use crate::model::kind::words;
 use crate::model::spec::HasSpec as _;
 use crate::model::task::{Args, payee};
 use crate::model::text::capital;
@@ -21,7 +21,7 @@ pub enum Caveat {
     /// The task took effect once, but with another amount or the like.
     OtherArguments(ChargeId),
     /// A circumstance such as `second-worker` was not simulated, because the run has the maximum of eight agents.
-    LeftOut,
+    CircumstanceNotSimulated,
 }
 
 /// A request that is still in flight at the horizon, and would change the verdict.
@@ -40,7 +40,7 @@ pub fn of_run(trace: &Trace) -> Option<Caveat> {
         return None;
     }
     if !trace.spec().unsimulated_circumstances().is_empty() {
-        return Some(Caveat::LeftOut);
+        return Some(Caveat::CircumstanceNotSimulated);
     }
     if let Some(late) = late_request(trace) {
         return Some(Caveat::LateRequest(late));
@@ -126,7 +126,7 @@ impl Caveat {
         match self {
             Self::LateRequest(_) => ["a request still in flight", "not final"],
             Self::OtherArguments(_) => ["not the one intended", "differs"],
-            Self::LeftOut => ["an agent is left out", "partial"],
+            Self::CircumstanceNotSimulated => ["an agent is left out", "partial"],
         }
     }
 
@@ -134,7 +134,7 @@ impl Caveat {
     pub fn sentences(self, trace: &Trace) -> [String; 2] {
         match self {
             Self::LateRequest(late) => late.sentences(),
-            Self::LeftOut => {
+            Self::CircumstanceNotSimulated => {
                 let reasons = trace.spec().setup().left_out.join("; ");
                 ["This run lacks a part of its file.".to_owned(), capital(&reasons) + "."]
             }
@@ -160,7 +160,7 @@ impl LateRequest {
     pub fn sentences(self) -> [String; 2] {
         let consequence = match self.outcome {
             Some(OutcomeKind::LoudDuplicate | OutcomeKind::QuietDuplicate) => "would cause a duplicate".to_owned(),
-            Some(kind @ OutcomeKind::FalseFailure) => format!("would lead to {}", words(kind).noun_phrase),
+            Some(kind @ OutcomeKind::FalseFailure) => format!("would lead to {}", words::of_outcome(kind).noun_phrase),
             Some(_) => "would take effect".to_owned(),
             None => "may change the verdict".to_owned(),
         };

@@ -42,8 +42,7 @@ fn upgrade_run(run: &mut RunSpec, captions: &[Text], rewordings: &[Rewording]) {
     // A `drift` would change the arguments of a retry.
     let resends_same_request = *run.key() == KeySource::PerIntent && scenario.strategy.drift.is_none();
     let has_retry_caption = captions.len() > 1;
-    let is_pinned_key_preset = Policy::stands_for_recipe(&scenario.strategy);
-    let imitates_pinned_key = resends_same_request && (has_retry_caption || is_pinned_key_preset);
+    let imitates_pinned_key = resends_same_request && (has_retry_caption || Policy::is_pinned_key(&scenario.strategy));
     if !imitates_pinned_key {
         return;
     }
@@ -54,8 +53,7 @@ fn upgrade_run(run: &mut RunSpec, captions: &[Text], rewordings: &[Rewording]) {
     } else {
         None
     };
-    let upgraded =
-        run.with(|parts| parts.circumstances.extend(rewording.map(Circumstance::Rewording))).with_intent_key_pinned();
+    let upgraded = run.with(|parts| parts.circumstances.extend(rewording.map(Circumstance::Rewording))).with_record();
 
     if upgraded.check().is_ok()
         && let (Ok(before), Ok(after)) = (run.simulate(), upgraded.simulate())

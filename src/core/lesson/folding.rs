@@ -2,7 +2,7 @@
 
 /// A listing above a run is folded only if it has at most this many lines. Folding a longer listing would leave no
 /// space for the run.
-pub const FOLDED_LINES_MAX: usize = 4;
+pub const SNIPPET_LINES_MAX: usize = 4;
 
 /// Breaks a statement after its condition, or before an `and` or an `else`. Any other stays in one line.
 /// For example, `if timed_out: retry()` becomes `if timed_out:` and an indented `retry()`.

@@ -180,7 +180,7 @@ fn occurrences(trace: &Trace) -> impl Iterator<Item = Occurrence> {
     events.chain(decisions.map(|step| Occurrence {
         kind: LessonEvent::PersonDecides,
         at: step.at,
-        events_before: step.after_events as usize,
+        events_before: step.events_before as usize,
     }))
 }
 

@@ -52,7 +52,7 @@ pub const fn setup(page: &Staging) -> Option<&Text> {
 }
 
 /// The point at which the page waits for the speaker.
-pub const fn stop(page: &Staging) -> Option<&PageStop> {
+pub const fn stop_of(page: &Staging) -> Option<&PageStop> {
     page.stop.as_ref()
 }
 

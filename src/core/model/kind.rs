@@ -64,12 +64,12 @@ impl OutcomeKind {
 
     /// The display name, such as `quiet duplicate`.
     pub const fn words(self) -> &'static str {
-        words::words(self).term
+        words::of_outcome(self).term
     }
 
     /// A one-sentence explanation.
     pub const fn meaning(self) -> &'static str {
-        words::words(self).meaning
+        words::of_outcome(self).meaning
     }
 }
 

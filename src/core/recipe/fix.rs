@@ -35,10 +35,10 @@ pub const STORED_ERROR: &str = "The service stores errors under the key, so ever
 /// Changes after which a run is right, or ends in an honest unknown.
 #[derive(Clone, Debug)]
 pub struct RunFix {
-    /// The same task, faults and circumstances, with the `needed` and `further` changes and no other.
+    /// The same task, faults and circumstances, with only `needed_changes` and `further` applied.
     pub spec: RunSpec,
     /// The changes that correct this run, as sentences. It is empty only if nothing has to change.
-    pub needed: Vec<String>,
+    pub needed_changes: Vec<String>,
     /// The other changes in `spec`. This run does not need them, but other faults would.
     pub further: Vec<String>,
     /// A closing remark. For a fix of the client alone, it is about keys: "The service already honours keys." If the
@@ -46,7 +46,7 @@ pub struct RunFix {
     pub closing_remark: &'static str,
     /// The changes that `spec` leaves out, because the client corrects this run alone. For example, the client sends
     /// once for now. Later, the service can store keys, and then the client can resend.
-    pub remaining_service_changes: Vec<String>,
+    pub postponed: Vec<String>,
     /// Whether the service has to change, because the client cannot correct this run alone.
     pub changes_service: bool,
 }
@@ -69,14 +69,14 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
     let (needed, further) = split_by_need(run, &applied);
     let sentences = |changes: Vec<FixChange>| changes.into_iter().map(|change| change.sentence(run)).collect();
     Some(RunFix {
-        needed: sentences(needed),
+        needed_changes: sentences(needed),
         further: sentences(further),
         closing_remark: if client_is_enough {
             describe_key_support(&changes)
         } else {
             describe_client_limit(run, &changes)
         },
-        remaining_service_changes: sentences(postponed),
+        postponed: sentences(postponed),
         changes_service: !client_is_enough,
         spec: with_fix(run, &applied),
     })

@@ -14,7 +14,7 @@ use crate::model::spec::RunSpec;
 use crate::search::extra::priority::key_expiry_margin;
 
 /// The longest lifetime that leaves the margin in this run. Zero means "send once". `None` if keys never expire.
-pub(crate) fn longest(run: &RunSpec) -> Option<SimDuration> {
+pub(crate) fn longest_safe_resend_period(run: &RunSpec) -> Option<SimDuration> {
     let settings = run.settings();
     if !settings.contract.stores_keys() {
         return Some(SimDuration::ZERO);
@@ -24,7 +24,7 @@ pub(crate) fn longest(run: &RunSpec) -> Option<SimDuration> {
     Some(SimDuration::ms(retention.saturating_sub(key_expiry_margin(settings)?.as_ms())))
 }
 
-/// Whether the first agent pins its key, and resends it for longer than [`longest`].
+/// Whether the first agent pins its key, and resends it for longer than [`longest_safe_resend_period`].
 pub(crate) fn lacks_margin(run: &RunSpec) -> bool {
-    run.key().pin().zip(longest(run)).is_some_and(|(pin, longest)| pin.key_lifetime > longest)
+    run.key().pin().zip(longest_safe_resend_period(run)).is_some_and(|(pin, longest)| pin.key_lifetime > longest)
 }

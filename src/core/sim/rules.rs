@@ -135,7 +135,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         self.state.durable.harness_steps.push(HarnessStep {
             at: self.now,
             agent: self.agent_id,
-            after_events: self.event_count,
+            events_before: self.event_count,
             what,
         });
     }

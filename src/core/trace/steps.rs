@@ -21,7 +21,7 @@ pub struct HarnessStep {
     /// The agent whose harness it is.
     pub agent: AgentId,
     /// The number of events before it, which orders it among those of the same instant.
-    pub after_events: u32,
+    pub events_before: u32,
     /// What happened.
     pub what: StepKind,
 }

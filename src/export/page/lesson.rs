@@ -15,7 +15,7 @@
 //!
 //! The content comes from `beat()`, the page's entry in the lesson file, and from `staging()`, which says how it looks.
 
-use retryscope_core::internal::lesson::{bars, setup, stop as stop_of};
+use retryscope_core::internal::lesson::{bars, setup, stop_of};
 use retryscope_core::internal::recipe;
 use retryscope_core::lesson::{Lesson, Slide};
 use retryscope_core::model::Text;

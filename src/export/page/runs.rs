@@ -46,7 +46,7 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
     // As on the summary screen, the fourth strategy, `pinned-intent-key`, becomes `pinned-key`.
     let specs = Scenario::presets()
         .map(RunSpec::from_scenario)
-        .map(|spec| spec.with_summary_strategy(&spec.base_scenario().strategy));
+        .map(|spec| spec.with_strategy_adding_record(&spec.base_scenario().strategy));
     let runs: Vec<Trace> = specs.map(|spec| spec.simulate().expect("a preset has few events")).collect();
 
     // The page opens on the first run that goes wrong.

@@ -6,7 +6,7 @@
 //! A still holds only what the projector has shown by that moment, so nobody can read ahead. It also leaves out the
 //! question and the options of a vote, which the phone shows as a ballot.
 
-use retryscope_core::internal::lesson::{hides_picture, stop as stop_of};
+use retryscope_core::internal::lesson::{hides_picture, stop_of};
 use retryscope_screen::internal::{Moment, Still, page_schedule, still as current_still};
 use serde_json::json;
 

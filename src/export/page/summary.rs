@@ -5,7 +5,7 @@
 
 use retryscope_core::internal::names;
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
-use retryscope_screen::internal::says_all_runs_report_same;
+use retryscope_screen::internal::should_state_common_report;
 
 use super::outcomes::{self, ShowReports};
 use super::runs;
@@ -69,7 +69,7 @@ impl Summaries {
 /// The table of the open page. `link` gives the section that a cell leads to.
 pub(super) fn table(app: &App, link: impl Fn(Cell) -> Option<String>) -> Element {
     // If the page already says `All 16 runs report "completed"`, a small window need not repeat that in each cell.
-    let show_reports = if says_all_runs_report_same(app) { ShowReports::InLargeWindows } else { ShowReports::Always };
+    let show_reports = if should_state_common_report(app) { ShowReports::InLargeWindows } else { ShowReports::Always };
     outcomes::table(app.grid(), show_reports, |cell| is_marked(app, cell), link)
 }
 

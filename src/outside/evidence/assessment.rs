@@ -122,12 +122,12 @@ pub(crate) enum Expectation {
     FaultFree(usize),
     /// The count of a fault-free run that did not pass. A run with another count cannot pass, but an equal count proves
     /// nothing.
-    FailedFaultFree(usize),
+    FromFailedFaultFreeRun(usize),
 }
 
 impl Expectation {
     pub(crate) const fn effects(self) -> usize {
-        let (Self::Stated(effects) | Self::FaultFree(effects) | Self::FailedFaultFree(effects)) = self;
+        let (Self::Stated(effects) | Self::FaultFree(effects) | Self::FromFailedFaultFreeRun(effects)) = self;
         effects
     }
 }
@@ -145,9 +145,9 @@ pub struct Assessment {
     /// The index of the first call of each task that no fault touched.
     pub untested: Vec<usize>,
     /// Whether a fault touched any task that took effect.
-    pub(crate) has_tested_effect: bool,
+    pub(crate) has_fault_hit_task_with_effect: bool,
     /// The index of the first call of each task whose route never changed the count.
-    pub(crate) uncounted: Vec<usize>,
+    pub(crate) uncounted_first_calls: Vec<usize>,
     /// Whether `--key` named the tasks, and no call had an idempotency key.
     pub(crate) has_task_names_but_no_keys: bool,
     /// How it is known which requests are the same task.

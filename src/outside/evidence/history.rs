@@ -83,7 +83,7 @@ pub(crate) enum Link {
     /// The same payload, although the earlier call had not failed.
     Repeat,
     /// It came next in time after a failure on the same route, and nothing tells the two apart.
-    Order,
+    NextCall,
     /// It followed a failure, and differs only in an ID that the caller made up. It may be another task.
     NewId,
     /// It followed a failure with a reworded payload. It may be another task.

@@ -179,7 +179,7 @@ impl Ledger {
     pub fn add_call(&mut self, identity: &Identity) -> usize {
         // If the lab refused the previous write as invalid, this call may be its correction. So the refusal no longer
         // suggests that a write is missing.
-        self.interference.forget_invalid_write();
+        self.interference.forget_malformed_write();
         let task = self.tasks.add_call(identity);
         let is_new_task = task == self.accounts.len();
         if is_new_task {

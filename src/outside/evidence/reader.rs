@@ -191,7 +191,7 @@ pub(crate) enum Rule {
     /// JSON-RPC's code -32603, which SDKs give to any exception of a tool.
     InternalError,
     /// Worded like a refusal, by code that may have had an effect first.
-    WordedRefusal,
+    ApparentRefusal,
     /// A text such as "rate limit exceeded". Unlike status 429, it may come from a later step of the tool.
     RateLimit,
     /// A program that a tool ran did not start.
@@ -199,7 +199,7 @@ pub(crate) enum Rule {
     /// A tool reports that it made no connection. An earlier step may have succeeded.
     RelayedNotSent,
     /// A tool reports a 4xx status. An earlier step may have succeeded.
-    RelayedStatus(u16),
+    RelayedRefusalStatus(u16),
     /// The error follows a report of finished work.
     PartialFailure,
 
@@ -237,11 +237,11 @@ impl Rule {
             }
             Self::OtherError
             | Self::InternalError
-            | Self::WordedRefusal
+            | Self::ApparentRefusal
             | Self::RateLimit
             | Self::NotStarted
             | Self::RelayedNotSent
-            | Self::RelayedStatus(_)
+            | Self::RelayedRefusalStatus(_)
             | Self::PartialFailure => Kind::OrdinaryError,
             Self::ErrorWithoutCause
             | Self::Unreadable

@@ -109,7 +109,8 @@ pub(super) fn may_mean_not_found(response: &Message) -> bool {
     // MCP prescribes the code `INVALID_PARAMS`. But if the server's task store throws an exception, the SDK sends its
     // default code, so the message, such as "Task not found", has to be read too.
     let rule = reader::read(Input::ClientError(error["message"].as_str().unwrap_or_default()), Call::default()).rule;
-    error["code"] == reader::INVALID_PARAMS || matches!(rule, Rule::WordedRefusal | Rule::RelayedStatus(404 | 410))
+    error["code"] == reader::INVALID_PARAMS
+        || matches!(rule, Rule::ApparentRefusal | Rule::RelayedRefusalStatus(404 | 410))
 }
 
 /// Classifies the `reason` member of a `notifications/cancelled` message.

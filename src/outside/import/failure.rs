@@ -36,12 +36,12 @@ pub(super) const fn to_outcome(reading: Reading) -> Outcome {
         (_, Rule::Disconnect) => Outcome::Reset,
         // `Relayed` means that the tool sent a request to another service, and reports that request's error.
         (_, Rule::NotSent | Rule::RelayedNotSent) => Outcome::NotSent,
-        (_, Rule::ServerError(status) | Rule::RelayedStatus(status)) => Outcome::Status(status),
+        (_, Rule::ServerError(status) | Rule::RelayedRefusalStatus(status)) => Outcome::Status(status),
         // A rate limit is not `Declined`, which is revised if the same call later succeeds. Rate limits expire, so a
         // later success is expected, and does not suggest that the first call took effect.
         (Kind::Rejection, _) | (_, Rule::RateLimit) => Outcome::REJECTED,
         // "Template not found", or a program that the tool could not start. The tool itself did run.
-        (_, Rule::WordedRefusal | Rule::NotStarted) => Outcome::Declined,
+        (_, Rule::ApparentRefusal | Rule::NotStarted) => Outcome::Declined,
         // A partial failure says that some work was done, whatever the agent does next.
         (Kind::AmbiguousError, _) | (_, Rule::PartialFailure) => Outcome::AmbiguousError,
         (Kind::OrdinaryError, _) => Outcome::Failed,
@@ -63,7 +63,7 @@ pub(super) fn is_rejection(status: u16) -> bool {
 pub(super) fn of_transport_error(message: &str) -> Option<Outcome> {
     let reading = reader::read(Input::ClientError(message), Call::default());
     let outcome = to_outcome(reading);
-    let names_status = matches!(reading.rule, Rule::ServerError(_) | Rule::RelayedStatus(_));
+    let names_status = matches!(reading.rule, Rule::ServerError(_) | Rule::RelayedRefusalStatus(_));
     let got_no_response = matches!(outcome, Outcome::TimedOut | Outcome::Reset | Outcome::NotSent);
     if names_status || got_no_response { Some(outcome) } else { None }
 }

@@ -292,7 +292,7 @@ const fn identity_evidence(link: Option<Link>) -> &'static str {
         Some(Link::Rerun) => "The job that makes the call ran again.",
         Some(Link::Payload) => "A failed call was repeated.",
         Some(Link::Repeat) => "The same arguments were sent again without a failure.",
-        Some(Link::Order) => "A failed call was followed by an indistinguishable one.",
+        Some(Link::NextCall) => "A failed call was followed by an indistinguishable one.",
         Some(Link::NewId) => "A failed call was repeated with a new value for an ID that the caller seems to make up.",
         Some(Link::Reworded) => "A failed call was followed by one with reworded arguments.",
         Some(Link::Possible) => "The later call may be a retry or a separate task.",

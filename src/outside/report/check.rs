@@ -251,7 +251,7 @@ fn needed_expectation(changes: &Changes, run: &Trace) -> Option<String> {
         return None;
     }
 
-    let result = outcome::words(outcome).noun_phrase;
+    let result = outcome::of_outcome(outcome).noun_phrase;
     Some(format!(
         r#"It then ends in {result}, so the file also needs "expect": {{ "outcome": "{}" }}."#,
         outcome.name()

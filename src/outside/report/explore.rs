@@ -216,7 +216,7 @@ fn plans_per_outcome(search: &Exploration<'_>) -> Vec<String> {
     let mut lines = vec![String::new(), "Plans per outcome (for probabilities, use retryscope odds):".to_owned()];
     for kind in OutcomeKind::ALL {
         let count = thousands(search.findings().counts.of(kind));
-        lines.push(format!("  {:<16}{count:>12}  {}", kind.words(), outcome::words(kind).phrase));
+        lines.push(format!("  {:<16}{count:>12}  {}", kind.words(), outcome::of_outcome(kind).short_meaning));
     }
     if !search.scenario().others.is_empty() {
         lines.push(

@@ -27,7 +27,7 @@ pub enum Length {
 
 impl Length {
     /// The length that a command's `--details` selects.
-    pub const fn new(details: bool, other_lines: usize) -> Self {
+    pub const fn reserving(details: bool, other_lines: usize) -> Self {
         if details { Self::Full } else { Self::Short { other_lines } }
     }
 }

@@ -88,7 +88,7 @@ fn write_events(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result 
 
     let mut steps = steps::all(run).iter().peekable();
     for (index, event) in run.events().iter().enumerate() {
-        while let Some(step) = steps.next_if(|step| step.after_events as usize <= index) {
+        while let Some(step) = steps.next_if(|step| step.events_before as usize <= index) {
             if let Some(text) = step_narration(run, step) {
                 write(step.at, text)?;
             }

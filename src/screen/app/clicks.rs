@@ -60,7 +60,7 @@ impl App {
 
         self.finish_playback();
         // Only the lesson's last summary lets the user select a run. From an earlier one, go to a summary that does.
-        if self.is_on_lesson_page() && !self.is_on_selectable_summary() {
+        if self.is_on_lesson_page() && !self.is_on_last_summary() {
             self.act(Action::Summary);
         }
         self.move_summary_cursor_to(cell);

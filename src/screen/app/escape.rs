@@ -115,7 +115,7 @@ impl App {
             Escape::UndoJump => "undo the jump",
             Escape::StopSearch | Escape::StopGrading => "stop the search",
             Escape::PreviousAdvicePage => "go back one page",
-            Escape::ExplorePage if self.is_on_selectable_summary() => "explore the selected run",
+            Escape::ExplorePage if self.is_on_last_summary() => "explore the selected run",
             Escape::ExplorePage if self.shows_summary() => "explore: open any run",
             Escape::ExplorePage => "explore this run yourself",
             Escape::BackToFindings => "go back to the findings",
@@ -141,7 +141,7 @@ impl App {
     pub(super) fn is_over_summary(&self) -> bool {
         match self.place_below().map(Place::view) {
             Some(View::Summary) => true,
-            Some(View::Page) => self.lesson_or_quiz.is_on_selectable_summary(),
+            Some(View::Page) => self.lesson_or_quiz.is_on_last_summary(),
             _ => false,
         }
     }

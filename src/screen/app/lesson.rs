@@ -152,9 +152,9 @@ impl App {
         }
         let lesson = &self.lesson_or_quiz;
         let selects_answer = lesson.has_open_question() && !self.is_page_text_withheld();
-        let selects_run = self.is_on_selectable_summary() && !self.is_page_unfinished();
+        let selects_run = self.is_on_last_summary() && !self.is_page_unfinished();
         let arrows_turn_page = !selects_answer && !selects_run;
-        let is_summary_on_last_page = self.is_on_selectable_summary() && lesson.next_index().is_none();
+        let is_summary_on_last_page = self.is_on_last_summary() && lesson.next_index().is_none();
         match action {
             Action::Move(Direction::Down | Direction::Right) | Action::Open if arrows_turn_page => Action::PageForward,
             Action::Move(Direction::Up | Direction::Left) if arrows_turn_page => Action::PageBack,

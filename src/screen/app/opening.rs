@@ -87,9 +87,9 @@ impl App {
     /// Opens the run or the summary of the lesson page as a screen of its own. If the page's summary has a cursor, this
     /// opens the selected run.
     pub(super) fn explore_page(&mut self) {
-        let opens_summary = self.shows_summary() && !self.is_on_selectable_summary();
+        let opens_summary = self.shows_summary() && !self.is_on_last_summary();
         // These pages show the end of a run, where there is nothing left to step through.
-        let restarts = self.lesson_or_quiz.is_title_page() || self.is_on_selectable_summary();
+        let restarts = self.lesson_or_quiz.is_title_page() || self.is_on_last_summary();
         let place = self.place_for_focused_run(if opens_summary { View::Summary } else { View::Run });
         self.push(place.opened_by(Origin::EscapeFromPage));
         if restarts {

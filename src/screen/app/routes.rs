@@ -31,7 +31,7 @@ use crate::screens::{advice, challenges, compare, editor, incidents, run, search
 impl App {
     pub(super) fn context_of_view(&self, view: View) -> Context {
         match view {
-            View::Page if self.is_on_selectable_summary() => Context::Summary,
+            View::Page if self.is_on_last_summary() => Context::Summary,
             View::Page if self.lesson_or_quiz.page().kind == PageKind::Question => Context::Question,
             View::Page => Context::Lesson,
             View::Summary => Context::Summary,

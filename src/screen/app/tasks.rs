@@ -36,10 +36,14 @@ impl App {
         }
 
         if self.view() == View::Search {
-            // `show` starts the open tab's search, unless the tab already has a result for this run.
             let appearance = self.appearance();
             let last_mapped_run = &mut self.advice_and_map.map_run;
-            self.evidence.show(self.place.grid.current_spec(), last_mapped_run, appearance, &self.spawner);
+            self.evidence.start_tab_unless_cached(
+                self.place.grid.current_spec(),
+                last_mapped_run,
+                appearance,
+                &self.spawner,
+            );
         } else {
             self.evidence.suspend_task();
         }
@@ -72,7 +76,7 @@ impl App {
             // A level keeps the player's strategy in the scenario editor, whose state is `edit`.
             let Analysis { challenges, edit, .. } = &mut self.analysis;
             let graded = edit.as_mut().and_then(|edit| challenges::apply_finished_search(challenges, edit, finished));
-            let Some(Graded { grade, editor_has_counterexample, failure_in_further_test }) = graded else { continue };
+            let Some(Graded { grade, editor_has_counterexample, failure_outside_moves }) = graded else { continue };
 
             // Grading first tries the faults that the level offers. If they break the fix, `apply_finished_search` has
             // added them to the run in the editor.
@@ -80,7 +84,7 @@ impl App {
                 self.show_edited();
             }
             // A fix that survives those faults may be tested further, for example with a 503 or a crash.
-            if let Some(failure) = failure_in_further_test {
+            if let Some(failure) = failure_outside_moves {
                 self.show_failure(failure);
             }
             // Showing a counterexample clears the level's grade, so record the new grade last.

@@ -124,7 +124,7 @@ impl App {
             still: self.still_for_phones(workshop.last_broadcast.still),
             withholds_lesson: self.withholds_lesson_from_phones(),
             quiz_rounds: voting::quiz_rounds(&self.lesson_or_quiz),
-            right_votes: self.revealed_quiz_answers(),
+            correct_answers: self.revealed_quiz_answers(),
         };
         if broadcast == workshop.last_broadcast {
             return;
@@ -198,7 +198,7 @@ impl App {
         if second_quiz.page().kind == PageKind::Question || self.withholds_lesson_from_phones() {
             return None;
         }
-        Some(WorkshopQuiz::BOTH.map(|which| self.workshop_quiz(which).map(voting::right_votes).unwrap_or_default()))
+        Some(WorkshopQuiz::BOTH.map(|which| self.workshop_quiz(which).map(voting::correct_answers).unwrap_or_default()))
     }
 
     /// The row that is selected when the menu opens. In a workshop, it is the part that the host is in.

@@ -202,7 +202,7 @@ mod tests {
         let first = RunSpec::from_scenario(Scenario::presets().next().unwrap());
         let runs: Vec<RunSpec> = retryscope_core::model::Strategy::all()
             .iter()
-            .map(|strategy| first.with_summary_strategy(strategy))
+            .map(|strategy| first.with_strategy_adding_record(strategy))
             .collect();
         assert_diffs_are_complete(&runs, |run| harness::listing(run, &first.base_scenario().task));
         assert_diffs_are_complete(&Contract::all(), service::listing);

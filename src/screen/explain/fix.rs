@@ -40,11 +40,11 @@ pub(crate) fn find(history: History<'_>, duplicate: Option<&Charge>) -> Option<F
     // The service may need more changes to withstand other faults. That warning goes in the second line, because a
     // small window leaves out the third.
     let mut further = simulated.further;
-    if !simulated.remaining_service_changes.is_empty() {
+    if !simulated.postponed.is_empty() {
         further.push("A risk remains.".to_owned());
-        further.extend(simulated.remaining_service_changes);
+        further.extend(simulated.postponed);
     }
-    Some(Fix::new(simulated.spec, &simulated.needed.join(" "), &further.join(" "), simulated.closing_remark))
+    Some(Fix::new(simulated.spec, &simulated.needed_changes.join(" "), &further.join(" "), simulated.closing_remark))
 }
 
 /// The fix for a real client, whose code is unknown. It starts from a simulated client that follows the recipe, with
@@ -53,8 +53,7 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
     let recorded = history.trace.scenario();
     let Strategy { max_attempts, timeout, backoff, .. } = recorded.strategy;
     let strategy = Strategy { max_attempts, timeout, backoff, ..Policy::recipe().strategy.clone() };
-    let simulated =
-        fix::find(&RunSpec::from_scenario(Scenario { strategy, ..recorded.clone() }).with_intent_key_pinned())?;
+    let simulated = fix::find(&RunSpec::from_scenario(Scenario { strategy, ..recorded.clone() }).with_record())?;
 
     let [_name, _pin, _resend, ask_a_person] = recipe::STEPS;
 
@@ -71,7 +70,7 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
         if history.trace.knows_contract() { simulated.closing_remark } else { "The service must honour the key." };
 
     // If even the recipe is not enough, the other changes come first.
-    let changes_beyond_recipe = [simulated.needed, simulated.further].concat().join(" ");
+    let changes_beyond_recipe = [simulated.needed_changes, simulated.further].concat().join(" ");
     if !changes_beyond_recipe.is_empty() {
         let pin_the_key = if has_reused_key { "" } else { recipe::SUMMARY };
         return Some(Fix::new(simulated.spec, &changes_beyond_recipe, pin_the_key, closing_remark));

@@ -16,7 +16,7 @@ use crate::runs::grid::Grid;
 
 /// What happened to the task, and what the agent reported.
 pub(crate) const fn outcome(kind: OutcomeKind) -> &'static str {
-    outcome::words(kind).phrase
+    outcome::of_outcome(kind).short_meaning
 }
 
 /// The outcome of a whole run, or the long label of a reason to doubt it, such as `a request still in flight`.

@@ -135,7 +135,7 @@ pub(crate) struct Clock {
     pub(crate) long_wait: Option<SimDuration>,
     pub(crate) playback: Playback,
     /// Whether playback is fast-forwarding through a wait.
-    pub(crate) is_hurried: bool,
+    pub(crate) is_fast_forwarding: bool,
     /// The time of the summary's runs while they play or are paused. `None` once they have finished.
     pub(crate) summary_playback_time: Option<Time>,
 }

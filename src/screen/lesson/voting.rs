@@ -228,7 +228,7 @@ pub fn quiz_rounds(lesson: &LessonState) -> Vec<[u32; 2]> {
 }
 
 /// The right vote in the first round of each question of a quiz.
-pub(crate) fn right_votes(quiz: &LessonState) -> Vec<CorrectAnswer> {
+pub(crate) fn correct_answers(quiz: &LessonState) -> Vec<CorrectAnswer> {
     let mut votes = Vec::new();
     for ([first_round, _], (_, question, poll)) in quiz_rounds(quiz).into_iter().zip(quiz.questions_with_polls()) {
         // In an unfinished quiz, a question without answers may never have been asked.

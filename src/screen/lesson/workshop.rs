@@ -119,7 +119,7 @@ pub struct Broadcast {
     pub quiz_rounds: Vec<[u32; 2]>,
     /// The right way to vote on each question of the first and the second quiz. `None` until the second quiz has shown
     /// its results.
-    pub right_votes: Option<[Vec<CorrectAnswer>; 2]>,
+    pub correct_answers: Option<[Vec<CorrectAnswer>; 2]>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]

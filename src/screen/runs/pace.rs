@@ -86,7 +86,7 @@ impl Pace {
 
     /// A page with a chat, such as the talk's opening.
     /// The request is typed during the lead-in, and the reply during the lead-out.
-    pub const OPENING: Self = Self {
+    pub const CHAT: Self = Self {
         lead_in: ms(600),
         message_crossing: ms(200),
         wait_max: ms(550),

@@ -40,14 +40,14 @@ pub struct Span {
     pub end: Time,
     /// Whether playback ignores the events that the agent cannot see. If a page hides the ledger, a hold at a charge
     /// would give that charge away.
-    pub is_agent_only: bool,
+    pub holds_only_at_agent_events: bool,
     /// A stop outside the span is ignored.
     pub stop: Option<Stop>,
 }
 
 impl Span {
     pub const fn between(start: Time, end: Time) -> Self {
-        Self { start, end, is_agent_only: false, stop: None }
+        Self { start, end, holds_only_at_agent_events: false, stop: None }
     }
 }
 
@@ -68,7 +68,7 @@ pub struct Position {
     /// The exact simulated time, which moves arrows and the playhead.
     pub motion: Time,
     /// Whether a long wait is being fast-forwarded.
-    pub is_hurried: bool,
+    pub is_fast_forwarding: bool,
     /// The time of the event whose caption is shown. With `None`, the caption describes the time on the clock.
     pub caption: Option<Time>,
     /// The stop's [`Stop::event_limit`], while the run is at that stop.
@@ -128,7 +128,15 @@ impl Schedule {
         let Some(segment) = self.segment_at(played) else {
             let end = self.span.end;
             let event_limit = self.event_limit(played, end);
-            return Position { at: end, motion: end, is_hurried: false, caption: None, event_limit, played, left };
+            return Position {
+                at: end,
+                motion: end,
+                is_fast_forwarding: false,
+                caption: None,
+                event_limit,
+                played,
+                left,
+            };
         };
 
         let motion = segment.time_at(played);
@@ -136,7 +144,7 @@ impl Schedule {
         Position {
             at: tick_at_or_before(motion).max(segment.last_event_at),
             motion,
-            is_hurried: segment.kind == SegmentKind::Hurried,
+            is_fast_forwarding: segment.kind == SegmentKind::Hurried,
             caption: latest_caption.map(|caption| caption.instant),
             event_limit: self.event_limit(played, motion),
             played,

@@ -59,7 +59,7 @@ pub(crate) enum Target {
     Lesson,
     Chapter(usize),
     /// The list of prepared answers to questions from the audience.
-    PreparedAnswers,
+    PreparedAnswerList,
     /// The chapter that answers a question from the audience.
     PreparedAnswer(usize),
     /// The first prepared answer, with the others following in order.

@@ -102,7 +102,7 @@ pub(crate) fn draw_shared(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'
     marks.retain(|(_, mark)| *mark != Mark::Effect);
     marks.sort_unstable();
 
-    let hurry_sign = if input.clock.is_hurried { input.appearance.fast_forward_mark() } else { "" };
+    let hurry_sign = if input.clock.is_fast_forwarding { input.appearance.fast_forward_mark() } else { "" };
     draw_bar(frame, &scale, input.appearance, &format!("{} {hurry_sign}", tick_at_or_before(now)), &marks, Some(now));
     input.add_click_targets(click_targets(&scale, None).map(|(cell, at)| (cell, Click::Seek(at))));
 }

@@ -158,7 +158,7 @@ fn every_best_fix_pins_the_key_and_no_two_challenges_share_one() {
         let mut best = BTreeSet::new();
         for (words, fix) in fixes(challenge) {
             let submission = challenge.judge_fix_or_claim(&fix);
-            if let Some(moves) = &submission.counterexample {
+            if let Some(moves) = &submission.failing_moves {
                 let worst = challenge.run_with_moves(&fix, moves).simulate().unwrap().worst();
                 assert!(!worst.is_honest(), "{name}, {words}: the counterexample ends in {worst}");
             }
@@ -340,7 +340,7 @@ fn a_fix_that_fails_an_ordinary_event_solves_its_level_but_not_at_par() {
     let hopeful = level
         .judge_fix_or_claim(&pinned.with(|parts| parts.base_scenario.strategy.on_server_error = Reaction::Completed));
     assert!(hopeful.grade.score.is_some() && !hopeful.grade.at_par, "{}", hopeful.grade.told);
-    assert!(hopeful.failure.unwrap().spec().simulate().unwrap().ledger().is_empty());
+    assert!(hopeful.failure_outside_moves.unwrap().spec().simulate().unwrap().ledger().is_empty());
 }
 
 #[test]

@@ -114,7 +114,7 @@ fn nothing_passes_a_file_that_has_no_room_for_an_agent() {
     for word in ["second-worker", "second-operation"] {
         let others = vec![json!({ "startsAt": "1m" }); 7];
         let file = json!({ "strategy": { "key": "pinned" }, "fault": "none", "others": others, "whatIf": [word] });
-        assert_eq!(judgement::of_run(&run(&file)), None);
+        assert_eq!(judgement::outcome_of_run(&run(&file)), None);
         assert_eq!(spec(&file).flattened().unsimulated_circumstances().len(), 1);
         for (command, expected) in [
             ("run", 0),
@@ -182,7 +182,7 @@ fn the_recipe_keeps_an_argument_material_unless_only_its_words_change() {
             "task": { "id": "t", "tool": "pay", "args": args }, "strategy": { "key": "hashed" }, "fault": "lost-ack",
             "whatIf": [{ "model-rewords": { "retry": retry } }],
         });
-        let trace = spec(&file).with_summary_strategy(&Policy::recipe().strategy).simulate().unwrap();
+        let trace = spec(&file).with_strategy_adding_record(&Policy::recipe().strategy).simulate().unwrap();
         let report = if is_rewording { Report::Completed } else { Report::UnknownEscalate };
         assert_eq!((trace.ledger().len(), trace.tally().reports[0]), (1, Some(report)), "{retry}");
     }

@@ -185,9 +185,9 @@ fn the_deadlines_follow_from_the_past() {
 fn running_on_keeps_holding_and_stops_at_the_next_timer() {
     let level = levels().nth(1).unwrap();
     let mut game = play(&Game::new(&level).unwrap(), Move::Trick(Trick::Hold));
-    assert_eq!((game.stop(), game.now().as_ms()), (Stop::Timer, 30_000));
+    assert_eq!((game.stop(), game.now().as_ms()), (Stop::BetweenMessages, 30_000));
     game = game.after_skipping_to_timer().unwrap();
-    assert_eq!((game.stop(), game.now().as_ms(), game.held().count()), (Stop::Timer, 39_000, 1));
+    assert_eq!((game.stop(), game.now().as_ms(), game.held().count()), (Stop::BetweenMessages, 39_000, 1));
     game = game.after_skipping_to_timer().unwrap();
     assert_eq!((game.stop(), game.moves()), (Stop::Idle, vec![Move::Release(0)]));
 }

@@ -15,7 +15,7 @@ use retryscope::sim::simulate;
 use retryscope::trace::story::sentence;
 use retryscope::trace::{Belief, Report, Snapshot, Tally, Trace, Verdict};
 use retryscope_core::internal::lesson::{Bar, bars};
-use retryscope_core::internal::lesson::{answer_note, has_progress_bar, ineffective_marks, setup, steps, stop};
+use retryscope_core::internal::lesson::{answer_note, has_progress_bar, ineffective_marks, setup, steps, stop_of};
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::json;
@@ -92,7 +92,7 @@ fn each_page_that_plays_has_a_setup_that_names_no_result() {
     for staging in Talk::built_in().staging.iter().filter(|staging| staging.page.slide.is_none()) {
         let sentence = setup(&staging.page).unwrap_or_else(|| panic!("{staging:?}"));
         assert!(!result.is_match(sentence), "{sentence}");
-        assert!(stop(&staging.page).is_none_or(|stop| !result.is_match(&stop.say)), "{staging:?}");
+        assert!(stop_of(&staging.page).is_none_or(|stop| !result.is_match(&stop.say)), "{staging:?}");
     }
 }
 
@@ -100,7 +100,7 @@ fn each_page_that_plays_has_a_setup_that_names_no_result() {
 fn the_talk_has_ten_stops_and_no_run_shares_its_page_with_code_or_a_progress_bar() {
     let talk = Talk::built_in();
     let pages: Vec<&Staging> = talk.staging.iter().flat_map(|beat| [&beat.page, &beat.answer]).collect();
-    assert_eq!(pages.iter().copied().filter_map(stop).count(), 10);
+    assert_eq!(pages.iter().copied().filter_map(stop_of).count(), 10);
     for page in pages {
         assert!(!has_progress_bar(page) && page.code.is_some() == (page.slide == Some(Slide::Code)), "{page:?}");
     }

@@ -170,7 +170,7 @@ proptest! {
     #[test]
     fn why_has_the_changes_of_the_file(file in any_wrong_file()) {
         let fix = fix::find(&file).expect("a fix");
-        let [mut said, mut expected] = [[fix.needed, fix.further, fix.remaining_service_changes].concat(), all_steps(&Changes::of(&file))];
+        let [mut said, mut expected] = [[fix.needed_changes, fix.further, fix.postponed].concat(), all_steps(&Changes::of(&file))];
         // Why starts with the changes that this run needs, but the one that has to wait stays last.
         let waits = |steps: &[String]| steps.iter().position(|step| step.starts_with("Only after that"));
         prop_assert!(waits(&said).is_none_or(|index| index + 1 == said.len()), "{said:?}");

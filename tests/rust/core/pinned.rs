@@ -112,13 +112,8 @@ fn a_saved_run_opens_as_the_same_run() {
 #[test]
 fn a_record_changes_no_event_of_the_sixteen_runs() {
     for plain in Scenario::presets().map(RunSpec::from_scenario) {
-        let with_intent_key_pinned = plain.with_intent_key_pinned().simulate().unwrap();
-        assert_eq!(
-            with_intent_key_pinned.events(),
-            plain.simulate().unwrap().events(),
-            "{}",
-            with_intent_key_pinned.title()
-        );
+        let with_record = plain.with_record().simulate().unwrap();
+        assert_eq!(with_record.events(), plain.simulate().unwrap().events(), "{}", with_record.title());
     }
 }
 

@@ -13,7 +13,7 @@ use crate::support::generators::{run, sensible, times};
 
 /// Each pace, with the most that a run may take.
 const LIMITS_MS: [(Pace, u64); 5] =
-    [(Pace::RUN, 60_000), (Pace::PAGE, 14_000), (Pace::OPENING, 2_300), (Pace::SUMMARY, 7_500), (Pace::MOVE, 999)];
+    [(Pace::RUN, 60_000), (Pace::PAGE, 14_000), (Pace::CHAT, 2_300), (Pace::SUMMARY, 7_500), (Pace::MOVE, 999)];
 
 const fn ms(milliseconds: u64) -> Duration {
     Duration::from_millis(milliseconds)
@@ -134,15 +134,15 @@ fn a_late_request_leaves_and_lands_slowly_and_its_wait_is_eased() {
 
     assert_eq!([takes(1, 2), takes(2, 30), takes(88, 90)], [ms(400), ms(2_400), ms(800)]);
     assert!(takes(2, 3) > takes(15, 16) * 2 && takes(29, 30) > takes(15, 16) * 2);
-    let is_hurried = [1, 15, 32, 60, 89].map(|seconds| schedule.position(reaches(seconds)).is_hurried);
-    assert_eq!(is_hurried, [false, true, false, true, false]);
+    let is_fast_forwarding = [1, 15, 32, 60, 89].map(|seconds| schedule.position(reaches(seconds)).is_fast_forwarding);
+    assert_eq!(is_fast_forwarding, [false, true, false, true, false]);
     assert_eq!(schedule.next_change(reaches(90)), Some(ms(1_700)), "the duplicate is held, without any frames");
 }
 
 #[test]
 fn the_rhythm_does_not_give_away_a_hidden_pane() {
-    let until_timeout = |fault, is_agent_only| {
-        let span = Span { is_agent_only, ..Span::between(Time::ZERO, second(30)) };
+    let until_timeout = |fault, holds_only_at_agent_events| {
+        let span = Span { holds_only_at_agent_events, ..Span::between(Time::ZERO, second(30)) };
         drawn(&Schedule::new(&[&run(&preset("naive-retry", fault))], Pace::PAGE, span))
     };
     for fault in ["lost-request", "late-commit"] {
@@ -163,7 +163,7 @@ fn a_thousand_attempts_take_a_minute_and_skip_captions() {
 
 #[test]
 fn the_opening_page_and_the_summary_take_their_planned_time() {
-    let opening = whole(&run(&preset("naive-retry", "lost-ack")), Pace::OPENING);
+    let opening = whole(&run(&preset("naive-retry", "lost-ack")), Pace::CHAT);
     assert!(opening.duration().abs_diff(ms(2_300)) < ms(1), "{:?}", opening.duration());
 
     let runs: Vec<Trace> = Scenario::presets().map(|scenario| run(&scenario)).collect();

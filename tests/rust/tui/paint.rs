@@ -25,7 +25,7 @@ pub(crate) use crate::support::effort::sampled;
 pub(crate) fn app(strategy: &str, fault: &str, appearance: Appearance) -> App {
     let strategy = Strategy::preset(strategy).expect("a strategy");
     let fault = Fault::preset(fault).expect("a fault");
-    let run = RunSpec::from_scenario(Scenario::new(strategy.clone(), fault)).with_summary_strategy(&strategy);
+    let run = RunSpec::from_scenario(Scenario::new(strategy.clone(), fault)).with_strategy_adding_record(&strategy);
     if run.is_bare_scenario() {
         let scenario = run.base_scenario();
         return open(scenario, appearance);

@@ -84,7 +84,7 @@ pub fn answered_spec(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json
     let is_newly_pinned = changed.key().pin().is_some() && run.key().pin().is_none();
     if is_newly_pinned {
         // The patch says only `"key": "pinned"`. Fill in the key's options as the recipe would.
-        changed = changed.with_intent_key_pinned();
+        changed = changed.with_record();
     }
     Ok(with_updated_names(&changed, &flat))
 }

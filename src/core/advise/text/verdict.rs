@@ -11,7 +11,7 @@
 
 use super::general_caveats;
 use crate::advise::spec::{SpecAdvice, ready_for_fault_injection};
-use crate::model::kind::words::words;
+use crate::model::kind::words;
 use crate::model::spec::HasSpec as _;
 use crate::search::assumption::proviso;
 use crate::search::coverage::{self, FileFault};
@@ -63,7 +63,7 @@ impl SpecAdvice {
         // described more exactly. The stored outcome is the fallback.
         let harm = match self.failure() {
             Some(failure) => harm_of(&failure),
-            None => words(*wrong_outcome).verb_phrase,
+            None => words::of_outcome(*wrong_outcome).verb_phrase,
         };
         // `harm` speaks of a charge, but the task may have another effect, such as an email.
         format!("Not safe: it can {}.", self.spec().settings().task.effect().substitute_nouns(harm))

@@ -79,7 +79,7 @@ impl RulesFile {
             tricks,
             par,
             circumstances,
-            without,
+            forbidden_faults: without,
             discouraged_faults: best_without,
             key_lifetimes,
             ..ChallengeRules::default()

@@ -31,7 +31,7 @@ impl Game {
             Stop::Call(_) => return vec![Move::Proceed, Move::Trick(Trick::Reword)],
             // Nothing else happens until a held message is released, so the player cannot just proceed.
             Stop::Idle => Vec::new(),
-            Stop::Message(_) | Stop::Timer => vec![Move::Proceed],
+            Stop::Message(_) | Stop::BetweenMessages => vec![Move::Proceed],
         };
         moves.extend(self.possible_tricks(&[Trick::Lose, Trick::Hold]));
         moves.extend((0..HANDS).filter(|hand| self.may_release(*hand)).map(Move::Release));
@@ -129,7 +129,7 @@ impl Game {
     /// A level can forbid late requests, by listing them in its rules under `without`.
     fn may_hold(&self, slot: Slot) -> bool {
         match slot {
-            Slot::Request(_) => !self.challenge.rules().without.contains(&Exclusion::LateRequests),
+            Slot::Request(_) => !self.challenge.rules().forbidden_faults.contains(&Exclusion::LateRequests),
             // A fault plan has one delay for the responses to a request and to its copy, so the player could not
             // release them separately.
             Slot::Response(call) => !self.fates.contains_key(&Slot::Copy(call)),
@@ -189,7 +189,7 @@ impl Game {
         match self.stop {
             Stop::Message(_) => self.deliver_stopped_message(),
             Stop::Call(_) => self.has_decided_rewording = true,
-            Stop::Opening | Stop::Timer | Stop::Idle | Stop::End => {}
+            Stop::Opening | Stop::BetweenMessages | Stop::Idle | Stop::End => {}
         }
     }
 

@@ -55,7 +55,7 @@ impl Game {
                     continue;
                 }
                 // The player holds another message, and may want to release it now. So stop here after all.
-                self.stop = Stop::Timer;
+                self.stop = Stop::BetweenMessages;
             }
 
             let has_choice = self.moves().len() > 1;
@@ -139,7 +139,7 @@ impl Game {
     fn next_timer_stop(&self) -> Option<TimedStop> {
         let release_times = self.held().filter_map(|held| self.release_time_matching_target(held));
         let at = self.timer_instants().chain(release_times).filter(|at| *at > self.now).min()?;
-        Some(TimedStop { at, stop: Stop::Timer })
+        Some(TimedStop { at, stop: Stop::BetweenMessages })
     }
 
     /// The stop shortly before an operation's second call, if the player can still reword that call.

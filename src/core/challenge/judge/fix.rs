@@ -10,8 +10,8 @@
 //!
 //! The result is a [`GradedSubmission`]. It holds the [`Grade`], and can hold one failing run to show to the player:
 //!
-//! - Its `counterexample` is set if the challenge's own moves break the fix.
-//! - Its `failure` is set if a crash or an ordinary event breaks the fix.
+//! - `failing_moves` is set if the challenge's own moves break the fix.
+//! - `failure_outside_moves` is set if a crash or an ordinary event breaks the fix.
 
 use std::cmp::Reverse;
 
@@ -54,7 +54,7 @@ impl ChallengeSpec {
                 format!("This run ends in {} ({}).", harm(outcome), moves.describe(&spec.base_scenario().task));
             // `Grade` has an older `counterexample` field of its own, which holds the faults but no circumstances.
             let grade = Grade { counterexample: Some(moves.plan.clone()), ..Grade::unsolved(feedback) };
-            return GradedSubmission { grade, counterexample: Some(moves), failure: None };
+            return GradedSubmission { grade, failing_moves: Some(moves), failure_outside_moves: None };
         }
         if skipped_runs > 0 {
             return Grade::inconclusive(skipped_runs).into();
@@ -70,7 +70,7 @@ impl ChallengeSpec {
             Some(crash) if is_crash(&crash) => {
                 let outcome = harm(crash.counterexample.kind);
                 let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", crash.describe()));
-                return GradedSubmission { grade, counterexample: None, failure: Some(crash) };
+                return GradedSubmission { grade, failing_moves: None, failure_outside_moves: Some(crash) };
             }
             // *Exhaustion* means that every attempt fails. That can take more faults than the challenge allows, so a
             // wrong outcome here is mentioned in the feedback, but does not lower the grade.
@@ -127,7 +127,7 @@ impl ChallengeSpec {
 
         let grade =
             Grade { score: Some(score), at_par: earns_best_mark, told: feedback.join(" "), counterexample: None };
-        GradedSubmission { grade, counterexample: None, failure: ordinary_failure }
+        GradedSubmission { grade, failing_moves: None, failure_outside_moves: ordinary_failure }
     }
 
     /// Whether a pinned key is resent too close to its expiry, although the player could have chosen a safe lifetime.
@@ -135,7 +135,7 @@ impl ChallengeSpec {
     /// Such a resend causes a duplicate only if it is slow. If the challenge excludes late requests, no run shows that,
     /// and without this check the longest lifetime would get the best score.
     fn lacks_margin_by_choice(&self, policy: &RunSpec) -> bool {
-        let Some(longest_safe) = lifetime::longest(policy) else { return false };
+        let Some(longest_safe) = lifetime::longest_safe_resend_period(policy) else { return false };
         let offers_safe_lifetime = self.rules.key_lifetimes.iter().any(|offered| *offered <= longest_safe);
         offers_safe_lifetime && lifetime::lacks_margin(policy)
     }
@@ -152,7 +152,7 @@ impl ChallengeSpec {
 
     fn ordinary_runs(&self, spec: &RunSpec) -> ExtraRuns {
         let mut bounds = Bounds::default();
-        bounds.kinds.retain(|kind| !self.rules.without.iter().any(|exclusion| exclusion.covers(*kind)));
+        bounds.kinds.retain(|kind| !self.rules.forbidden_faults.iter().any(|exclusion| exclusion.covers(*kind)));
         if !self.rules.allows_faults() {
             bounds.faults = 0;
         }
@@ -212,7 +212,8 @@ impl ChallengeSpec {
 
     /// The hazards that the grading of a fix leaves out, as a list in a sentence.
     pub fn untested(&self, fix: &RunSpec) -> String {
-        let mut hazards: Vec<String> = self.rules.without.iter().map(|excluded| excluded.hazard().to_owned()).collect();
+        let mut hazards: Vec<String> =
+            self.rules.forbidden_faults.iter().map(|excluded| excluded.hazard().to_owned()).collect();
         let bounds = self.search_bounds();
         let under_every_move = self.in_circumstances(fix, &self.rules.circumstances);
         hazards.push(coverage::untested_in_brief(&under_every_move, &bounds, &ExtraRuns::for_challenge(fix, &bounds)));

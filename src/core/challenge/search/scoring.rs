@@ -57,7 +57,7 @@ impl ChallengeSpec {
         let mut policies = Vec::new();
         for strategy in candidates(initial_run.base_scenario()) {
             let variant = initial_run.with(|parts| parts.set_policy(Policy::of(strategy)));
-            let policy = if pins_keys { variant.with_intent_key_pinned() } else { variant };
+            let policy = if pins_keys { variant.with_record() } else { variant };
             policies.extend(self.rules.key_lifetimes.iter().filter_map(|lifetime| with_lifetime(&policy, *lifetime)));
             policies.push(policy);
         }

@@ -10,7 +10,7 @@
 //! ```
 
 use super::Resolver;
-use crate::lesson::folding::{FOLDED_LINES_MAX, fold_statement};
+use crate::lesson::folding::{SNIPPET_LINES_MAX, fold_statement};
 use crate::lesson::form::ScreenName;
 use crate::lesson::staging::{RecipeDecision, Step};
 use crate::lesson::{Code, Finding, Listing, limits};
@@ -109,7 +109,7 @@ fn code_overflow(lines: &[Text], steps: &[Step], screen: ScreenName) -> Option<S
 
     let count = lines.len();
     // Above a run, the screen breaks the wide lines of a short listing in two.
-    let may_fold = !is_slide && count <= FOLDED_LINES_MAX;
+    let may_fold = !is_slide && count <= SNIPPET_LINES_MAX;
     let columns = lines.iter().map(|line| if may_fold { folded_width(line) } else { width(line) }).max().unwrap_or(0);
     if count <= rows && columns <= limit.columns {
         return None;

@@ -10,70 +10,79 @@ pub struct Words {
     /// The definition of that term, for the built-in task.
     pub meaning: &'static str,
     /// A short definition that fits any task, because it does not mention a charge.
-    pub phrase: &'static str,
-    /// The label beside a count, and a shorter form of it.
-    pub long_and_short_label: [&'static str; 2],
+    pub short_meaning: &'static str,
+    /// The label beside a count.
+    pub label: &'static str,
+    /// The label for a narrow space.
+    pub short_label: &'static str,
     /// The end of the sentence "It can …".
     pub verb_phrase: &'static str,
     /// The end of the sentence "It ends in …".
     pub noun_phrase: &'static str,
 }
 
-pub const fn words(kind: OutcomeKind) -> Words {
+pub const fn of_outcome(kind: OutcomeKind) -> Words {
     match kind {
         OutcomeKind::Right => Words {
             term: "right",
             meaning: "One charge, and the agent reports success.",
-            phrase: "done exactly once",
-            long_and_short_label: ["exactly once", "ok"],
+            short_meaning: "done exactly once",
+            label: "exactly once",
+            short_label: "ok",
             verb_phrase: "take effect exactly once",
             noun_phrase: "exactly one effect",
         },
         OutcomeKind::HonestUnknown => Words {
             term: "honest unknown",
             meaning: "The agent reports that it does not know, which is correct.",
-            phrase: "unknown, asks a person",
-            long_and_short_label: ["asks a person", "unknown"],
+            short_meaning: "unknown, asks a person",
+            label: "asks a person",
+            short_label: "unknown",
             verb_phrase: "report unknown and ask a person",
             noun_phrase: "an honest \"unknown\"",
         },
         OutcomeKind::HonestFailure => Words {
             term: "honest failure",
             meaning: "No charge, and the agent reports failure.",
-            phrase: "not done, reported failed",
-            long_and_short_label: ["MISSING", "MISSING"],
+            short_meaning: "not done, reported failed",
+            label: "MISSING",
+            short_label: "MISSING",
             verb_phrase: "fail and report that",
             noun_phrase: "an honest \"failed\"",
         },
         OutcomeKind::FalseFailure => Words {
             term: "false failure",
             meaning: "One charge, but the agent reports failure.",
-            phrase: "done, but reported failed",
-            long_and_short_label: ["FALSE FAILURE", "FALSE"],
+            short_meaning: "done, but reported failed",
+            label: "FALSE FAILURE",
+            short_label: "FALSE",
             verb_phrase: "report \"failed\" although the task took effect",
             noun_phrase: "a false \"failed\"",
         },
         OutcomeKind::LoudDuplicate => Words {
             term: "loud duplicate",
             meaning: "More than one charge, but the agent does not claim success.",
-            phrase: "duplicate, reported a problem",
-            long_and_short_label: ["DUPLICATE", "DUPLICATE"],
+            short_meaning: "duplicate, reported a problem",
+            label: "DUPLICATE",
+            short_label: "DUPLICATE",
             verb_phrase: "cause a duplicate",
             noun_phrase: "a duplicate",
         },
         OutcomeKind::FalseSuccess => Words {
             term: "false success",
             meaning: "No charge, but the agent reports success.",
-            phrase: "not done, reported completed",
-            long_and_short_label: ["FALSE SUCCESS", "MISSING"],
+            short_meaning: "not done, reported completed",
+            label: "FALSE SUCCESS",
+            short_label: "MISSING",
             verb_phrase: "report \"completed\" although nothing took effect",
             noun_phrase: "a false \"completed\"",
         },
         OutcomeKind::QuietDuplicate => Words {
             term: "quiet duplicate",
             meaning: "More than one charge, but the agent reports success.",
-            phrase: "duplicate, reported completed",
-            long_and_short_label: ["DUPLICATE", "DUPLICATE"],
+            short_meaning: "duplicate, reported completed",
+            label: "DUPLICATE",
+            short_label: "DUPLICATE",
             verb_phrase: "cause a duplicate and report \"completed\"",
             noun_phrase: "a duplicate, reported as completed",
         },

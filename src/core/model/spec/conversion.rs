@@ -29,7 +29,7 @@ use crate::model::{Fault, Scenario, Strategy, Text};
 const FIRST_RETRY: u32 = 2;
 
 /// The rewording and the restart in a scenario's strategy, as circumstances that can be applied to other strategies.
-pub fn circumstances_stated_in(scenario: &Scenario) -> Vec<Circumstance> {
+pub fn crash_and_rewording_of_strategy(scenario: &Scenario) -> Vec<Circumstance> {
     let rewording = rewording_in(scenario).map(Circumstance::Rewording);
     let restart = scenario.strategy.crash.clone().map(|crash| Circumstance::Restart { crash, all_agents: true });
     rewording.into_iter().chain(restart).collect()

@@ -68,7 +68,7 @@ impl Pin {
 impl RunSpec {
     /// A copy in which the first agent pins its key as the recipe says, if that key is `per-intent`, hashed or already
     /// pinned. With any other key, such as `per-attempt`, the copy is unchanged.
-    pub fn with_intent_key_pinned(&self) -> Self {
+    pub fn with_record(&self) -> Self {
         if self.key().to_key_policy() != KeyPolicy::PerIntent {
             return self.clone();
         }

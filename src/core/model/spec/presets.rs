@@ -83,7 +83,7 @@ impl RunSpec {
     }
 
     /// The same run with another strategy, and with the restored key of that strategy.
-    pub fn with_strategy_restoring_key(&self, strategy: &Strategy) -> Self {
+    pub fn with_strategy_and_its_key(&self, strategy: &Strategy) -> Self {
         let policy = Policy::restored_from(strategy);
         self.with(|parts| {
             parts.base_scenario.strategy = strategy.clone();

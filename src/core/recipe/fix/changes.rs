@@ -162,7 +162,7 @@ impl Changes {
         if !self.run.settings().contract.stores_keys() {
             return Some(SendOnceReason::NoKeys);
         }
-        let safe_resend_period = lifetime::longest(&self.spec_with_client_changes());
+        let safe_resend_period = lifetime::longest_safe_resend_period(&self.spec_with_client_changes());
         match safe_resend_period {
             Some(SimDuration::ZERO) => Some(SendOnceReason::ShortRetention),
             _ => None,
@@ -197,7 +197,7 @@ impl Changes {
 
         let service = self.service.iter().copied().map(FixChange::Service);
         let changed = with_fix(&self.run, &self.client_steps().chain(service).collect::<Vec<_>>());
-        let safe_resend_period = lifetime::longest(&changed);
+        let safe_resend_period = lifetime::longest_safe_resend_period(&changed);
         // The period is `None` if keys never expire. The default lifetime then applies.
         let lifetime = safe_resend_period.unwrap_or(Pin::KEY_LIFETIME).min(Pin::KEY_LIFETIME);
         if lifetime.is_zero() { None } else { Some(FixChange::Client(ClientChange::Resend(lifetime))) }

@@ -32,7 +32,7 @@ pub(crate) fn recipe_for_own_fault(run: &RunSpec) -> Vec<ClientChange> {
     // forgets the key.
     let with_timeout = with_changes(run, timeout_change.as_slice());
 
-    let mut changes = match lifetime::longest(&with_timeout) {
+    let mut changes = match lifetime::longest_safe_resend_period(&with_timeout) {
         // The recipe for sending once is the same with either timeout.
         Some(SimDuration::ZERO) => recipe_for_sending_once(run),
         longest => recipe_for_resending(&with_timeout, longest),

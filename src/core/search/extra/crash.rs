@@ -15,7 +15,7 @@ pub(in crate::search) use self::hint::hint;
 use super::with_fault_plan;
 use crate::model::by_name::Preset;
 use crate::model::fault::{Call, CallFault, MessageDelivery};
-use crate::model::spec::{Parts, RunSpec};
+use crate::model::spec::RunSpec;
 use crate::model::strategy::{Crash, KeyPolicy, Survival};
 use crate::model::{AgentId, FaultPlan, Scenario, SimDuration, Strategy, Text, Time};
 use crate::sim::TooManyEvents;
@@ -107,7 +107,7 @@ fn with_crash(spec: &RunSpec, agent: AgentId, scope: CrashScope, crash: Option<C
             // original strategy.
             for (index, other) in spec.base_scenario().others.iter().enumerate() {
                 if strategy.crash.as_ref().is_some_and(|crash| crash.at < other.starts_at) {
-                    stop_inheriting(parts, index + 1);
+                    parts.unshare_strategy(index + 1);
                 }
             }
             parts.base_scenario.strategy = strategy;
@@ -118,17 +118,11 @@ fn with_crash(spec: &RunSpec, agent: AgentId, scope: CrashScope, crash: Option<C
         let is_first_agent = agent == AgentId::default();
         if is_first_agent {
             for other in 1..=parts.base_scenario.others.len() {
-                stop_inheriting(parts, other);
+                parts.unshare_strategy(other);
             }
         }
-        *parts.own_strategy_mut(agent.index()) = strategy;
+        *parts.unshare_strategy(agent.index()) = strategy;
     })
-}
-
-/// Gives an agent its own copy of the first agent's strategy, unless it already has a strategy.
-fn stop_inheriting(parts: &mut Parts, agent_index: usize) {
-    // This accessor makes the copy on first use.
-    parts.own_strategy_mut(agent_index);
 }
 
 /// The crash of a run from [`runs`], as a clause.

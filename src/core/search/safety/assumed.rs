@@ -23,7 +23,7 @@
 use std::collections::BTreeSet;
 
 use super::{ExtraRuns, Failure, Trigger, failure_of};
-use crate::model::kind::words::words;
+use crate::model::kind::words;
 use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::search::assumption::cause::{self, Cause};
 use crate::search::assumption::witness::JudgedRun;
@@ -44,7 +44,7 @@ pub fn harm_of(failure: &Failure) -> &'static str {
     if failure.has_other_arguments {
         return "take effect with other arguments than intended, and report \"completed\"";
     }
-    words(failure.counterexample.kind).verb_phrase
+    words::of_outcome(failure.counterexample.kind).verb_phrase
 }
 
 /// The assumptions of a policy, grouped by what its check has found.

@@ -43,7 +43,7 @@ pub fn declare_next_write(live: &mut Live, write: ResourceWrite) {
 }
 
 /// How many requests have overwritten a resource with the same content.
-pub const fn overwrites(live: &Live) -> usize {
+pub const fn identical_overwrite_count(live: &Live) -> usize {
     live.resources.identical_overwrites
 }
 

@@ -3,7 +3,7 @@
 //!
 //! For example, a billing job's `POST /charges` times out, and the log has no key or payload. Two seconds later, the
 //! job runs again in a new trace, and sends `POST /charges`. On a quiet route, that is taken for the retry
-//! ([`Link::Order`]). On a busy route it may be any other charge, so it is at most a [`Link::Possible`].
+//! ([`Link::NextCall`]). On a busy route it may be any other charge, so it is at most a [`Link::Possible`].
 //!
 //! This file also looks for the retry of a successful call, if only the server logged that call. The client may have
 //! timed out before the success arrived.

@@ -5,7 +5,7 @@
 //!
 //! | The later `POST /payments` | Answer |
 //! |---|---|
-//! | Differs in nothing that was logged, or only in a `note` or a `timestamp` | [`Link::Order`]: the retry, because it comes next in time |
+//! | Is logged as the same, apart from any `note` or `timestamp` | [`Link::NextCall`]: the retry |
 //! | Goes to another host, or has a new `client_payment_id` label | [`Link::Possible`]: a retry or a new task |
 //! | Has another payload or `payment.id`, or comes from another client | `None` |
 
@@ -39,7 +39,7 @@ pub(super) fn compare_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) 
     if has_other_payload(earlier, later) || known_to_differ(earlier.client, later.client) {
         return None;
     }
-    let mut link = if known_to_differ(earlier.host, later.host) { Link::Possible } else { Link::Order };
+    let mut link = if known_to_differ(earlier.host, later.host) { Link::Possible } else { Link::NextCall };
     for (label, other) in label_pairs(earlier, later) {
         if label.value == other.value {
             continue;

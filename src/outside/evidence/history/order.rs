@@ -6,7 +6,7 @@
 //!
 //! | The next call | Link | Certain |
 //! |---|---|---|
-//! | Has nothing that tells it apart, as in a log without payloads | `Order` | Yes |
+//! | Has nothing that tells it apart, as in a log without payloads | `NextCall` | Yes |
 //! | Says "Order 17 is on its way" instead of "Order 17 has shipped" | `Reworded` | No |
 //! | Is alike, but goes to another host, say | `Possible` | No |
 //!

@@ -28,7 +28,7 @@ impl Ledger {
     }
 
     /// Whether a missing effect can be blamed on a client that kept a completed task's key for its next task.
-    pub(crate) fn has_stuck_key(&self) -> bool {
+    pub(crate) fn has_reused_completed_key(&self) -> bool {
         // Two identical orders under one key look like one task with two successes. A client that is simply run twice
         // looks the same, and is harmless. So the key is blamed only if every task succeeded, which leaves no failure
         // to explain the missing effect.

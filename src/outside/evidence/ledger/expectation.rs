@@ -19,7 +19,7 @@ use crate::evidence::{Assessment, Doubt, Expectation, Remark};
 impl Judge<'_> {
     pub(super) fn revise_for_expectation(&self, expectation: Expectation, assessment: &mut Assessment) {
         let intended = expectation.effects();
-        if matches!(expectation, Expectation::FailedFaultFree(_)) {
+        if matches!(expectation, Expectation::FromFailedFaultFreeRun(_)) {
             // The number comes from a fault-free run that did not pass, so it is unreliable. An equal total proves
             // nothing. A different total turns a pass into "unknown".
             if self.ledger.total_effects != intended && assessment.verdict == Some(Verdict::ExactlyOnce) {

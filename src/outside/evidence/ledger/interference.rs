@@ -9,32 +9,32 @@ use crate::evidence::Doubt;
 
 #[derive(Debug, Default)]
 pub(super) struct Interference {
-    dropped_write: bool,
-    invalid_write: bool,
+    refused_write: bool,
+    malformed_write: bool,
     other: Option<Doubt>,
 }
 
 impl Interference {
     /// Called for the client's next valid write, which may be the corrected form of the invalid write.
-    pub(super) const fn forget_invalid_write(&mut self) {
-        self.invalid_write = false;
+    pub(super) const fn forget_malformed_write(&mut self) {
+        self.malformed_write = false;
     }
 
     /// Why a missing effect may be the lab's fault. An invalid write is the client's fault, so it does not count.
     pub(super) fn doubt(&self) -> Option<Doubt> {
-        self.other.or(self.dropped_write.then_some(Doubt::Refused))
+        self.other.or(self.refused_write.then_some(Doubt::Refused))
     }
 }
 
 impl Ledger {
-    /// Records that the lab dropped a write that may have been valid, such as one over the lab's own size limit.
-    pub(crate) const fn record_dropped_write(&mut self) {
-        self.interference.dropped_write = true;
+    /// Records that the lab refused a write that may have been valid, such as one over the lab's own size limit.
+    pub(crate) const fn record_refused_write(&mut self) {
+        self.interference.refused_write = true;
     }
 
     /// Records that the lab, acting as the mock payment API, refused a write as invalid.
-    pub(crate) const fn record_invalid_write(&mut self) {
-        self.interference.invalid_write = true;
+    pub(crate) const fn record_malformed_write(&mut self) {
+        self.interference.malformed_write = true;
     }
 
     /// Records any other interference. For example, the lab held a response back while it counted the service's
@@ -45,6 +45,6 @@ impl Ledger {
 
     /// Whether the lab refused a write for either reason. Such a write never became a task.
     pub(super) const fn lab_refused_write(&self) -> bool {
-        self.interference.dropped_write || self.interference.invalid_write
+        self.interference.refused_write || self.interference.malformed_write
     }
 }

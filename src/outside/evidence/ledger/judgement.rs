@@ -72,8 +72,8 @@ impl Judge<'_> {
             effective: self.tasks_with_effect().count(),
             missing: 0,
             untested: Vec::new(),
-            has_tested_effect: false,
-            uncounted: Vec::new(),
+            has_fault_hit_task_with_effect: false,
+            uncounted_first_calls: Vec::new(),
             // A task's name is a value that the user has chosen to identify it, such as its order number.
             has_task_names_but_no_keys: self.run_has_named_task && idempotency_keys.next().is_none(),
             identity: identity_source,
@@ -102,7 +102,7 @@ impl Judge<'_> {
         let untested_task_may_have_written = !self.unfaulted_possible_writers.is_empty();
         let may_be_effect_of_untested_task = has_guessed_effect && untested_task_may_have_written;
         if !may_be_effect_of_untested_task {
-            assessment.has_tested_effect = true;
+            assessment.has_fault_hit_task_with_effect = true;
         }
     }
 
@@ -114,7 +114,7 @@ impl Judge<'_> {
         match absence {
             Absence::Retried => {}
             Absence::LikelyRead => {
-                assessment.uncounted.push(first_call);
+                assessment.uncounted_first_calls.push(first_call);
                 assessment.remarks.insert(Remark::ReadOnlyRoute);
                 assessment.doubts.extend(self.doubt_about_uncounted_endpoint(task));
             }

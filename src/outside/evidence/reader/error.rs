@@ -33,8 +33,7 @@ pub(super) fn read(text: &str, context: Context<'_>) -> Rule {
     }
 
     let rule = read_cause(text, context);
-    // `RelayedStatus` means that the text quotes a 4xx status, such as 404.
-    let has_4xx_status = matches!(rule, Rule::RelayedStatus(_));
+    let has_4xx_status = matches!(rule, Rule::RelayedRefusalStatus(_));
     // "Error POSTing to endpoint: try again" looks ordinary, but a proxy has dropped the status, which may be a 5xx.
     if rule.kind() == Kind::OrdinaryError && !has_4xx_status && hidden_cause::omits_http_status(text) {
         return Rule::ErrorWithoutCause;
@@ -97,9 +96,9 @@ fn read_unambiguous(message: &Message<'_>, explicit: Option<Rule>, tool: Option<
 
     if let Some(rule) = explicit {
         // Suppose that the tool `pay` says "could not send the receipt: connection refused". The rule for a refused
-        // connection would suggest that the payment was never sent. `WordedRefusal` claims less: the error is worded
+        // connection would suggest that the payment was never sent. `ApparentRefusal` claims less: the error is worded
         // like a refusal, but the tool may have had an effect first.
-        return if earlier_steps::blames_later_step(phrases, tool) { Rule::WordedRefusal } else { rule };
+        return if earlier_steps::blames_later_step(phrases, tool) { Rule::ApparentRefusal } else { rule };
     }
 
     if phrases.has(List::NotStarted) {
@@ -107,7 +106,7 @@ fn read_unambiguous(message: &Message<'_>, explicit: Option<Rule>, tool: Option<
     } else if phrases.has(List::RateLimit) {
         Rule::RateLimit
     } else if message.is_refusal {
-        Rule::WordedRefusal
+        Rule::ApparentRefusal
     } else {
         Rule::OtherError
     }

@@ -13,7 +13,7 @@ use super::{Rule, http};
 ///
 /// 1. an ambiguous status, such as 503 or 408;
 /// 2. an ambiguous phrase, such as "timed out";
-/// 3. a status that refuses the request, such as 404 (the only kind that becomes `Rule::RelayedStatus`);
+/// 3. a status that refuses the request, such as 404;
 /// 4. a phrase for a connection that was never made;
 /// 5. any other error status, such as 424.
 ///
@@ -22,7 +22,7 @@ pub(super) fn find(matches: &Matches) -> Option<Rule> {
     if let Some(ambiguous) = highest_status(matches, Rule::is_ambiguous).or_else(|| ambiguous_phrase(matches)) {
         return Some(ambiguous);
     }
-    if let Some(refusal) = highest_status(matches, |rule| matches!(rule, Rule::RelayedStatus(_))) {
+    if let Some(refusal) = highest_status(matches, |rule| matches!(rule, Rule::RelayedRefusalStatus(_))) {
         return Some(refusal);
     }
     if matches.has(List::ConnectTimeout) || matches.has(List::NotConnected) {

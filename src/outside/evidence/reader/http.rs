@@ -65,7 +65,7 @@ fn read_unsuccessful_status(status: u16) -> Rule {
 /// request of the tool. An earlier request may have had an effect, so the call does not count as rejected.
 pub(super) fn read_relayed_status(status: u16) -> Rule {
     match read_unsuccessful_status(status) {
-        Rule::RefusalStatus(_) | Rule::KeyInUse => Rule::RelayedStatus(status),
+        Rule::RefusalStatus(_) | Rule::KeyInUse => Rule::RelayedRefusalStatus(status),
         rule => rule,
     }
 }

@@ -46,7 +46,7 @@ fn read_at_depth(value: &Value, object_depth: usize, context: Context<'_>) -> Re
         Value::Object(object) => {
             let reading = context.descend(|inner| read_object(object, object_depth, inner));
             // A refusal that comes with the id of an object may have followed that object's creation.
-            let may_have_created = reading.rule == Rule::WordedRefusal && object_id(value).is_some();
+            let may_have_created = reading.rule == Rule::ApparentRefusal && object_id(value).is_some();
             if may_have_created { Rule::PartialFailure.into() } else { reading }
         }
         Value::Array(items) => context.descend(|inner| read_items(items, object_depth, inner)),

@@ -55,9 +55,9 @@ fn read_error(error: &Value, context: Context<'_>) -> Reading {
     match error["code"].as_i64() {
         Some(URL_ELICITATION_REQUIRED) => Rule::InputRequired.into(),
         // A running tool asked the client for input, and passed on the answer "Elicitation not supported".
-        // The tool may have had an effect by then. `WordedRefusal` allows for that, while `InvalidRequest` would mean
+        // The tool may have had an effect by then. `ApparentRefusal` allows for that, while `InvalidRequest` would mean
         // that the tool never ran.
-        Some(INVALID_REQUEST) if message.ends_with("not supported") => Rule::WordedRefusal.into(),
+        Some(INVALID_REQUEST) if message.ends_with("not supported") => Rule::ApparentRefusal.into(),
         // These codes mean a rejection. But a tool can raise them too, so "upstream timed out" overrules the code.
         Some(
             PARSE_ERROR | METHOD_NOT_FOUND | INVALID_REQUEST | HEADER_MISMATCH | MISSING_CAPABILITY

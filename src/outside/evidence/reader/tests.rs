@@ -8,7 +8,7 @@
 //! | `Success` | Shows no sign of an error | `NoError`, `Confirmed` (by an id or a word such as "done") |
 //! | `Pending` | Has not finished | `Accepted`, `StillRunning` |
 //! | `Rejection` | Provably had no effect | `InvalidRequest`, `RefusalStatus` |
-//! | `OrdinaryError` | Failed, perhaps after an effect | `OtherError`, `WordedRefusal` (only sounds like a rejection) |
+//! | `OrdinaryError` | Failed, perhaps after an effect | `OtherError`, `ApparentRefusal` |
 //! | `AmbiguousError` | May have succeeded unseen | `Timeout`, `Disconnect`, `ServerError` |
 
 mod doubts;
@@ -131,7 +131,7 @@ fn a_protocol_error_is_read_by_its_code_and_then_by_its_message() {
         // -32042 asks for user input.
         (-32_601, "Method not found", Rule::InvalidRequest),
         (-32_600, "upstream timed out", Rule::Timeout),
-        (-32_600, "Elicitation not supported", Rule::WordedRefusal),
+        (-32_600, "Elicitation not supported", Rule::ApparentRefusal),
         (-32_042, "", Rule::InputRequired),
         (-32_603, "EISDIR: illegal operation", Rule::InternalError),
         (-32_603, "socket hang up", Rule::Disconnect),
@@ -237,9 +237,9 @@ fn wrappers_are_removed_also_from_strings() {
     for (text, expected) in [
         (block("Error: timed out after 45 seconds"), Rule::Timeout),
         (format!("[{}]", block("socket hang up")), Rule::Disconnect),
-        (block(&result("no such table", Flagged)), Rule::WordedRefusal),
+        (block(&result("no such table", Flagged)), Rule::ApparentRefusal),
         // A status is "relayed" if the tool passes it on from a request of its own.
-        (block(&result(r#"{"status":400,"object":"error"}"#, Unflagged)), Rule::RelayedStatus(400)),
+        (block(&result(r#"{"status":400,"object":"error"}"#, Unflagged)), Rule::RelayedRefusalStatus(400)),
         (block(&result(r#"{"id":"m2"}"#, Unflagged)), Rule::Confirmed),
         (block("Error: MCP error -32602: Invalid arguments for tool pay: []"), Rule::InvalidRequest),
         (json!({ "result": "Request timed out" }).to_string(), Rule::Timeout),

@@ -21,7 +21,7 @@ pub(super) fn refine(by_wording: Reading, message: &str, context: Context<'_>) -
 
     // In `Error POSTing to endpoint: {"status": 422}`, the body reveals the cause, and it was no timeout.
     // A 5xx would be `ServerError` instead.
-    let has_4xx_status = matches!(by_body.rule, Rule::RelayedStatus(_));
+    let has_4xx_status = matches!(by_body.rule, Rule::RelayedRefusalStatus(_));
     if is_cause_hidden && has_4xx_status {
         return by_body;
     }

@@ -14,7 +14,7 @@ const LINES_AT_EACH_END: usize = 12;
 pub(super) fn request_failure_in(text: &str) -> Option<Outcome> {
     let failures = first_and_last_lines(text).map(read_error).filter(|error| {
         // The program passes on ("relays") that its request made no connection, or got a 4xx status.
-        let is_refusal = matches!(error.rule, Rule::RelayedNotSent | Rule::RelayedStatus(_));
+        let is_refusal = matches!(error.rule, Rule::RelayedNotSent | Rule::RelayedRefusalStatus(_));
         error.kind == Kind::AmbiguousError || is_refusal
     });
     // If one line reports a timeout and another a 404, choosing the 404 would hide a possible effect. `Rule` sorts

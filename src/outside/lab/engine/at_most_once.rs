@@ -102,7 +102,7 @@ impl State {
     fn has_fault_hit_write(&self, assessment: &Assessment, ledger: &Ledger, options: &Options) -> bool {
         let are_faulted_calls_writes = if self.upstream.is_some() {
             // A real service proves a write by its count.
-            assessment.has_tested_effect
+            assessment.has_fault_hit_task_with_effect
         } else if self.is_any_path {
             // The mock of `--any-path` knows only the writes that `--match` names.
             !options.any_path_writes.is_empty()

@@ -55,7 +55,7 @@ impl State {
         let limit = match ledger.expectation()? {
             Expectation::Stated(effects) | Expectation::FaultFree(effects) => effects,
             // The run without a fault failed, so it does not show what the client intends.
-            Expectation::FailedFaultFree(_) => return None,
+            Expectation::FromFailedFaultFreeRun(_) => return None,
         };
 
         // Without `--count`, the effects of a real service are only inferred from its responses.
@@ -66,7 +66,6 @@ impl State {
 
         // Suppose that the client has the tasks A and B. The effects are A, then a reworded retry of A that looks like
         // a second task, and then B. A limit of 2 would mark B as the duplicate, so set none after such a retry.
-        let has_reworded_duplicate = ledger.last_changed_retry_duplicated();
-        if limit > 1 && has_reworded_duplicate { None } else { Some(limit) }
+        if limit > 1 && ledger.has_latest_reworded_retry_duplicated() { None } else { Some(limit) }
     }
 }

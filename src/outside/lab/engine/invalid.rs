@@ -85,10 +85,10 @@ impl Engine {
         let Some(ledger) = state.ledger() else { return };
         if may_be_correct_write {
             // The run can now pass only if `--expect` states the number of effects.
-            ledger.record_dropped_write();
+            ledger.record_refused_write();
         } else if kind == InvalidKind::MalformedWrite {
             // The ledger forgets this at the next write, which may be the client's correction.
-            ledger.record_invalid_write();
+            ledger.record_malformed_write();
         }
     }
 }

@@ -9,7 +9,7 @@ use hyper::Method;
 use hyper::body::Bytes;
 use hyper::header::CONTENT_RANGE;
 use hyper::http::request::Parts;
-use retryscope_core::internal::live::{ResourceWrite, overwrites};
+use retryscope_core::internal::live::{ResourceWrite, identical_overwrite_count};
 
 use super::state::State;
 use crate::evidence::Fingerprint;
@@ -49,8 +49,7 @@ impl UrlWrite {
 impl State {
     /// Says what the verdict rests on, if an overwrite was not counted.
     pub(super) fn overwrite_warning(&self) -> Option<String> {
-        let overwrite_count = overwrites(&self.live);
-        (overwrite_count > 0).then(|| OVERWRITE_ASSUMED.to_owned())
+        (identical_overwrite_count(&self.live) > 0).then(|| OVERWRITE_ASSUMED.to_owned())
     }
 
     /// Whether a PUT with a query had an effect twice.

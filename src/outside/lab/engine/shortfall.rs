@@ -156,7 +156,7 @@ impl State {
     fn fault_missed_write(&self, assessment: &Assessment, ledger: &Ledger) -> bool {
         // Case 1: the client recovers and places its order. The number of effects is right, but no fault has tested
         // any task that had an effect.
-        if assessment.verdict == Some(Verdict::ExactlyOnce) && !assessment.has_tested_effect {
+        if assessment.verdict == Some(Verdict::ExactlyOnce) && !assessment.has_fault_hit_task_with_effect {
             return true;
         }
 

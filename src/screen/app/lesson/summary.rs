@@ -27,8 +27,8 @@ use crate::screens::reply::Reply;
 use crate::screens::summary;
 
 impl App {
-    pub(crate) fn is_on_selectable_summary(&self) -> bool {
-        self.lesson_if_on_page().is_some_and(LessonState::is_on_selectable_summary)
+    pub(crate) fn is_on_last_summary(&self) -> bool {
+        self.lesson_if_on_page().is_some_and(LessonState::is_on_last_summary)
     }
 
     /// Whether `←` goes back instead of moving the cursor.
@@ -53,7 +53,7 @@ impl App {
         }
         // `←` usually returns to the page. But if the user adds strategies on a selectable page, a larger copy of the
         // table opens as a screen over that page. To the user, this is still the same table, so `←` must not close it.
-        let is_copy_of_page = self.lesson_or_quiz.is_on_selectable_summary();
+        let is_copy_of_page = self.lesson_or_quiz.is_on_last_summary();
         !is_copy_of_page
     }
 

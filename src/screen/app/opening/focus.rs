@@ -25,7 +25,7 @@ impl App {
     pub(super) fn cell_under_cursor(&self) -> Option<Cell> {
         match self.view() {
             View::Summary => Some(self.grid().cursor()),
-            View::Page if self.is_on_selectable_summary() => Some(self.grid().cursor()),
+            View::Page if self.is_on_last_summary() => Some(self.grid().cursor()),
             View::Compare => self.compared_runs().and_then(|runs| runs.rows[runs.row].cell),
             _ => None,
         }

@@ -41,7 +41,7 @@ impl App {
         // A player in a browser gets this one animation, although the others are off there.
         let may_start = self.auto_start == AutoStart::On || self.is_seat();
         // The player can swap the list for the full editor, which does not replay.
-        let is_on_list = self.view() == View::Fix && self.challenges().shows_settings_list();
+        let is_on_list = self.view() == View::Fix && self.challenges().shows_fix_it_view();
         if may_start && is_on_list {
             self.replay();
         }

@@ -25,7 +25,7 @@ impl<'a> History<'a> {
         }
 
         // If both have the same time, only the order of events tells which came first.
-        let event_count_before_decision = decision.after_events as usize;
+        let event_count_before_decision = decision.events_before as usize;
         (event_count_before_decision..)
             .map_while(|index| self.trace.event(index))
             .take_while(|event| event.at == decision.at)

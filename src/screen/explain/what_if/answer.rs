@@ -118,7 +118,7 @@ impl Ending {
             let phrases = match caveat {
                 Caveat::LateRequest(_) => ["not final yet", "not final"],
                 Caveat::OtherArguments(_) => ["not as intended", "unintended"],
-                Caveat::LeftOut => ["not fully shown", "incomplete"],
+                Caveat::CircumstanceNotSimulated => ["not fully shown", "incomplete"],
             };
             return phrases.map(str::to_owned);
         }
@@ -154,7 +154,7 @@ impl Ending {
             return vec![match caveat {
                 Caveat::LateRequest(_) => "the outcome is not final".to_owned(),
                 Caveat::OtherArguments(_) => format!("the {} is not the intended one", effect.noun),
-                Caveat::LeftOut => "the run cannot be shown in full".to_owned(),
+                Caveat::CircumstanceNotSimulated => "the run cannot be shown in full".to_owned(),
             }];
         }
 

@@ -53,7 +53,7 @@ pub(crate) fn of_caveat(caveat: Caveat, changed: &Trace) -> String {
     match caveat {
         // The headline above the reason already says that the effect is not the intended one.
         Caveat::OtherArguments(_) => detail,
-        Caveat::LateRequest(_) | Caveat::LeftOut => format!("{statement} {detail}"),
+        Caveat::LateRequest(_) | Caveat::CircumstanceNotSimulated => format!("{statement} {detail}"),
     }
 }
 

@@ -27,12 +27,12 @@ impl LessonState {
 
     /// The sentence that takes the headline's place at the page's stop.
     pub(crate) fn stop_sentence(&self) -> Option<&Text> {
-        lesson::stop(self.staging()).map(|stop| &stop.say)
+        lesson::stop_of(self.staging()).map(|stop| &stop.say)
     }
 
     /// The page's stop. `runs` is needed only for a summary, which stops when the last of its agents has reported.
     pub(crate) fn stop(&self, runs: &[&Trace]) -> Option<Stop> {
-        match lesson::stop(self.staging())?.point {
+        match lesson::stop_of(self.staging())?.point {
             StopPoint::InRun { at, event_limit } => Some(Stop { at, event_limit }),
             StopPoint::AllReported => {
                 let events = runs.iter().flat_map(|run| run.events());
@@ -76,8 +76,7 @@ impl LessonState {
         let (_, page_end_time) = self.run_and_end_time_of(self.page());
         let (pace, end) = match screen {
             View::Summary => (Pace::SUMMARY, clock::end(runs)),
-            // The pace for a chat is named after the talk's opening page, which is a chat.
-            View::Run if staging.chat.is_some() => (Pace::OPENING, page_end_time),
+            View::Run if staging.chat.is_some() => (Pace::CHAT, page_end_time),
             View::Run | View::CompareStrategies | View::CompareFaults => (Pace::PAGE, page_end_time),
         };
         let end = end.min(clock::end(runs));
@@ -92,7 +91,7 @@ impl LessonState {
             // Playback normally lingers at important events, such as a charge. If the page hides a column of the stage,
             // such as the ledger, lingering would give the charge away. So linger only at events that the agent sees.
             let hides_a_column = !staging.hide.is_empty();
-            Span { start, end, is_agent_only: hides_a_column, stop: self.stop(runs) }
+            Span { start, end, holds_only_at_agent_events: hides_a_column, stop: self.stop(runs) }
         };
         let schedule = Schedule::new(runs, pace, span);
 

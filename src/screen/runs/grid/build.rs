@@ -14,9 +14,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use retryscope_core::internal::spec::{
-    HasSpec as _, RunSpec, circumstances_stated_in as crash_and_rewording_of_strategy,
-};
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec, crash_and_rewording_of_strategy};
 use retryscope_core::model::by_name::Preset as _;
 use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Time, number};
 use retryscope_core::sim::Simulator;

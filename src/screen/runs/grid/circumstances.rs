@@ -5,7 +5,7 @@
 //! crashes after 10 s, every other strategy does too.
 
 use retryscope_core::internal::circumstance::Circumstance;
-use retryscope_core::internal::spec::{Parts, RunSpec, circumstances_stated_in};
+use retryscope_core::internal::spec::{Parts, RunSpec, crash_and_rewording_of_strategy};
 
 use super::Grid;
 
@@ -36,7 +36,7 @@ impl Circumstances {
         let mut shared: Vec<Circumstance> = self.shared().cloned().collect();
         if !shared.is_empty() {
             // This run's strategy may have the shared setting itself, and must not get it twice.
-            for already_in_strategy in circumstances_stated_in(&parts.base_scenario) {
+            for already_in_strategy in crash_and_rewording_of_strategy(&parts.base_scenario) {
                 shared.retain(|circumstance| !is_same_event(&already_in_strategy, circumstance));
             }
         }

@@ -27,7 +27,7 @@ impl Column {
         // The pinned preset may have another timeout. Any other change, such as a custom key lifetime, makes it a
         // custom strategy.
         let with_usual_timeout = Strategy { timeout: Policy::recipe().strategy.timeout, ..strategy.clone() };
-        let is_pinned_preset = Policy::stands_for_recipe(&with_usual_timeout) && has_default_pinned_key(spec);
+        let is_pinned_preset = Policy::is_pinned_key(&with_usual_timeout) && has_default_pinned_key(spec);
         let key = if is_pinned_preset { ColumnKey::PinnedPreset } else { ColumnKey::Fixed(key) };
         Self { strategy, key }
     }
@@ -35,7 +35,7 @@ impl Column {
     pub(super) fn of_preset(strategy: &Strategy) -> Self {
         // A `Strategy` alone does not say whether its key is hashed or pinned, so look up its whole policy.
         let Policy { strategy, key } = Policy::restored_from(strategy);
-        let key = if Policy::stands_for_recipe(&strategy) { ColumnKey::PinnedPreset } else { ColumnKey::Fixed(key) };
+        let key = if Policy::is_pinned_key(&strategy) { ColumnKey::PinnedPreset } else { ColumnKey::Fixed(key) };
         Self { strategy, key }
     }
 

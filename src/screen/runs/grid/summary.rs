@@ -24,7 +24,7 @@ impl Grid {
         let hashed = reworded.with(|parts| parts.set_policy(Policy::hashed()));
         // Unlike `set_policy`, this also derives the pinned key's material arguments from the run.
         let pinned_key_strategy = &Policy::recipe().strategy;
-        let pinned = reworded.with_summary_strategy(pinned_key_strategy);
+        let pinned = reworded.with_strategy_adding_record(pinned_key_strategy);
 
         let [hashed, pinned] = [hashed, pinned].map(|run| run.outcome_with(&mut Simulator::default()).ok());
         Some([hashed?, pinned?])

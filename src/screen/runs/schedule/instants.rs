@@ -43,7 +43,7 @@ pub(super) fn in_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Instant> 
     for run in runs {
         let events = run.during(span.start, span.end).iter();
         // On a page that hides the ledger, a pause at a charge would give that charge away.
-        let visible = events.filter(|event| !span.is_agent_only || is_seen_by_agent(run, event));
+        let visible = events.filter(|event| !span.holds_only_at_agent_events || is_seen_by_agent(run, event));
         instants.extend(visible.map(|event| Instant::of_event(run, event, pace)));
 
         // A *step* is an action of the harness or of a person. It can happen at a time that has no event.

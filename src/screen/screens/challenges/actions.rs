@@ -47,7 +47,7 @@ pub(crate) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, 
         _ => {
             if challenges.game().is_some() {
                 act_in_game(challenges, action)
-            } else if challenges.shows_settings_list() {
+            } else if challenges.shows_fix_it_view() {
                 fix_it::act(challenges, edit, action, spawner)
             } else {
                 editor::act(edit, action)
@@ -62,7 +62,7 @@ pub(crate) fn context(challenges: &Challenges, edit: Option<&Edit>) -> Context {
         game::context(state)
     } else if challenges.shows_solved_fix() {
         Context::FixSolved
-    } else if challenges.shows_settings_list() {
+    } else if challenges.shows_fix_it_view() {
         Context::FixIt
     } else {
         edit.map_or(Context::Edit, editor::context)

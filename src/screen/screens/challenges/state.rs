@@ -294,12 +294,12 @@ impl Challenges {
     }
 
     /// Whether a fix-it challenge is open and shows its short list of settings.
-    pub(crate) fn shows_settings_list(&self) -> bool {
+    pub(crate) fn shows_fix_it_view(&self) -> bool {
         self.open.is_some() && self.selected_challenge().kind == Kind::Mend && !self.shows_field_editor
     }
 
     pub(crate) fn shows_solved_fix(&self) -> bool {
-        self.shows_settings_list() && self.open.as_ref().is_some_and(OpenChallenge::is_solved)
+        self.shows_fix_it_view() && self.open.as_ref().is_some_and(OpenChallenge::is_solved)
     }
 
     pub(crate) fn selected_setting(&self) -> Setting {

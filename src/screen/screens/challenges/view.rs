@@ -224,10 +224,10 @@ fn allowed_faults(spec: &ChallengeSpec) -> String {
         1 => "one fault".to_owned(),
         most => format!("up to {most} faults"),
     };
-    if rules.without.is_empty() {
+    if rules.forbidden_faults.is_empty() {
         limit
     } else if rules.allows_faults() {
-        format!("{limit}, but not {}", Exclusion::describe(&rules.without))
+        format!("{limit}, but not {}", Exclusion::describe(&rules.forbidden_faults))
     } else {
         "a perfect network".to_owned()
     }

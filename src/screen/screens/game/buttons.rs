@@ -114,7 +114,7 @@ fn move_label(game: &Game, game_move: Move) -> String {
             Stop::Message(_) => "deliver",
             // The model is about to write its retry, which the player could make it reword.
             Stop::Call(_) => "same words",
-            Stop::Timer | Stop::Idle | Stop::End => "let time pass",
+            Stop::BetweenMessages | Stop::Idle | Stop::End => "let time pass",
         }
         .to_owned(),
         Move::Trick(trick) => trick_label(game, trick),

@@ -29,7 +29,7 @@ pub(super) fn question(game: &Game) -> String {
             format!("Does the model of {} reword the call?", agent_name(trace, agent))
         }
         Stop::Call(_) => "Does the model reword its call?".to_owned(),
-        Stop::Timer | Stop::Idle | Stop::End => {
+        Stop::BetweenMessages | Stop::Idle | Stop::End => {
             let held: Vec<String> = game.held().map(|held| message_name(trace, held)).collect();
             if held.is_empty() { "What now?".to_owned() } else { format!("You still hold {}.", held.join(" and ")) }
         }

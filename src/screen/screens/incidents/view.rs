@@ -163,7 +163,10 @@ fn join_legend_entries(
     gap: &str,
 ) -> LineBuilder {
     let mut line = LineBuilder::new(appearance).text(StyleRole::Text, " ");
-    let grouping_key = |kind: &OutcomeKind| outcome::words(*kind).long_and_short_label;
+    let grouping_key = |kind: &OutcomeKind| {
+        let words = outcome::of_outcome(*kind);
+        [words.label, words.short_label]
+    };
     for group in kinds.chunk_by(|one, other| grouping_key(one) == grouping_key(other)) {
         for OutcomeStyle { role, glyph } in group.iter().map(|kind| outcome_style(*kind)) {
             line = line.glyph(role, glyph);
@@ -174,15 +177,14 @@ fn join_legend_entries(
 }
 
 fn full_label(kind: OutcomeKind) -> &'static str {
-    let [full, _short] = outcome::words(kind).long_and_short_label;
-    full
+    outcome::of_outcome(kind).label
 }
 
 fn compact_label(kind: OutcomeKind) -> &'static str {
-    let [full, short] = outcome::words(kind).long_and_short_label;
+    let outcome::Words { label, short_label, .. } = outcome::of_outcome(kind);
     // The short labels would not tell a false success from a false failure, so every wrong outcome keeps its full
     // label.
-    if is_wrong(kind) { full } else { short }
+    if is_wrong(kind) { label } else { short_label }
 }
 
 /// A case's name and outcome, its story and its sources, with blank lines between them if those fit.

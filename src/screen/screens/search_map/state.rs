@@ -46,7 +46,7 @@ impl Evidence {
     /// Shows a run in the current tab, and starts its background work if needed.
     ///
     /// `last_mapped_run` belongs in this struct, but a new field would break other crates, so the caller keeps it.
-    pub(crate) fn show(
+    pub(crate) fn start_tab_unless_cached(
         &mut self,
         spec: &RunSpec,
         last_mapped_run: &mut Option<RunSpec>,

@@ -23,7 +23,7 @@ pub(crate) fn act(grid: &mut Grid, action: Action) -> Reply {
         Action::EveryFault => Reply::ShowSets(Sets { every_fault: !sets.every_fault, ..sets }),
         Action::Open => Reply::Go(Target::SelectedRun),
         // The summary ends the talk, and the chapters after it answer questions from the audience.
-        Action::Chapter(StepDirection::Forward) => Reply::Go(Target::PreparedAnswers),
+        Action::Chapter(StepDirection::Forward) => Reply::Go(Target::PreparedAnswerList),
         // A presenter's remote sends the page keys, so they lead back to the talk.
         Action::PageBack | Action::PageForward => Reply::Go(Target::Lesson),
         _ => Reply::Ignored,

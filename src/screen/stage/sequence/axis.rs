@@ -131,7 +131,7 @@ impl Stage<'_> {
             return;
         }
         let time = self.axis_time_text(self.scene.snapshot.at);
-        let hurry_sign = if self.scene.is_hurried { appearance.fast_forward_mark() } else { " " };
+        let hurry_sign = if self.scene.is_fast_forwarding { appearance.fast_forward_mark() } else { " " };
         let text =
             if self.gutter_margin() > 0 { format!(" {time} {hurry_sign}") } else { format!("{time}{hurry_sign}") };
         put(frame, (line.x, line.y), &text, line.width.into(), appearance.line_style(StyleRole::Cursor));

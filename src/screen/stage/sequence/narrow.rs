@@ -241,7 +241,8 @@ fn count_forms_with_outcome(scene: &Scene<'_>, kind: OutcomeKind) -> Vec<String>
     // `1 charge` looks right even if the agent reported "failed", so such an outcome is named too.
     if kind != OutcomeKind::Right && !scene.snapshot.is_duplicate() {
         let longest = &forms[0];
-        let labelled = outcome::words(kind).long_and_short_label.map(|label| format!("{longest}: {label}"));
+        let words = outcome::of_outcome(kind);
+        let labelled = [words.label, words.short_label].map(|label| format!("{longest}: {label}"));
         forms.splice(..0, labelled);
     }
 

@@ -38,7 +38,7 @@ pub(super) fn status_bar(scene: &Scene<'_>) -> StatusBar {
     // Only a false "failed" is flagged here. A duplicate or a missing effect is flagged in the ledger's bar.
     let is_wrong = scene.outcome() == Some(OutcomeKind::FalseFailure) && !scene.staging.hide.contains(&Pane::Ledger);
     let (role, texts) = if is_wrong {
-        let [label, short_label] = outcome::words(OutcomeKind::FalseFailure).long_and_short_label;
+        let outcome::Words { label, short_label, .. } = outcome::of_outcome(OutcomeKind::FalseFailure);
         let texts = vec![
             format!("Reported: {short_reports}, {label}"),
             format!("{short_reports}, {label}"),

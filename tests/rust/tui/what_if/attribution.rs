@@ -54,7 +54,7 @@ fn source(run: &Trace, request: &Message) -> Source {
         return Source::Task;
     };
 
-    let mut steps = steps::all(run).iter().filter(|step| (start + 1..=end).contains(&(step.after_events as usize)));
+    let mut steps = steps::all(run).iter().filter(|step| (start + 1..=end).contains(&(step.events_before as usize)));
     let between = || events[start..end].iter().filter(|event| event.agent == request.agent).map(|event| event.what);
     if steps.any(|step| step.agent == request.agent && step.what == StepKind::RunsAgain) {
         Source::Person

@@ -119,7 +119,7 @@ fn the_hashed_key_loses_a_second_purchase() {
 fn a_rewording_goes_by_the_fields_of_a_strategy_and_not_by_its_name() {
     let lost_response = RunSpec::from_scenario(case("plain-retry"));
     let [.., pinned] = Strategy::presets();
-    let pinned = lost_response.with_summary_strategy(&pinned).policy();
+    let pinned = lost_response.with_strategy_adding_record(&pinned).policy();
     for (mut policy, name, charges) in [(pinned, "hashed-key", 1), (Policy::hashed(), "pinned-intent-key", 2)] {
         policy.strategy.name = Text::new(name);
         let reworded = lost_response.with(|parts| {

@@ -52,7 +52,8 @@ fn outcome(run: &Trace) -> String {
 /// The four columns of the summary, with the hashed key before the pinned one.
 fn columns() -> [RunSpec; 5] {
     let first = RunSpec::from_scenario(Scenario::presets().next().expect("a run"));
-    let [naive, verify, new_key, pinned] = Strategy::presets().map(|strategy| first.with_summary_strategy(&strategy));
+    let [naive, verify, new_key, pinned] =
+        Strategy::presets().map(|strategy| first.with_strategy_adding_record(&strategy));
     [naive, verify, new_key, first.with(|parts| parts.set_policy(Policy::hashed())), pinned]
 }
 
@@ -113,7 +114,8 @@ fn every_answer_about_the_16_runs_is_shown_whole() {
     let mut answers = String::new();
     for scenario in Scenario::presets() {
         writeln!(answers, "{} under {}", scenario.strategy.title(), scenario.fault.name).expect("a string");
-        let mut app = open_spec(&RunSpec::from_scenario(scenario.clone()).with_summary_strategy(&scenario.strategy));
+        let mut app =
+            open_spec(&RunSpec::from_scenario(scenario.clone()).with_strategy_adding_record(&scenario.strategy));
         press(&mut app, "x");
         for _ in 0..12 {
             let [small, large] = [SIZE, (120, 40)].map(|size| answer(&app, size));

@@ -34,23 +34,23 @@ impl Parts {
 
 impl RunSpec {
     /// The same run with another strategy, as a summary shows it. `pinned-intent-key` gets a record.
-    pub fn with_summary_strategy(&self, strategy: &Strategy) -> Self {
+    pub fn with_strategy_adding_record(&self, strategy: &Strategy) -> Self {
         // A `Strategy` cannot say that its key is hashed or pinned. If `strategy` comes from a preset such as
         // `hashed-key`, this call takes the kind of key from that preset.
-        let run = self.with_strategy_restoring_key(strategy);
-        if Policy::stands_for_recipe(strategy) { run.with(Parts::pin_key) } else { run }
+        let run = self.with_strategy_and_its_key(strategy);
+        if Policy::is_pinned_key(strategy) { run.with(Parts::pin_key) } else { run }
     }
 }
 
 impl Policy {
     /// Whether a strategy is `pinned-key` or `pinned-intent-key`.
-    pub fn stands_for_recipe(strategy: &Strategy) -> bool {
+    pub fn is_pinned_key(strategy: &Strategy) -> bool {
         *strategy == Self::recipe().strategy || is_pinned_intent_key(strategy)
     }
 
     /// Whether a summary has one column for both strategies.
     pub fn is_same_column(one: &Strategy, other: &Strategy) -> bool {
-        one == other || (Self::stands_for_recipe(one) && Self::stands_for_recipe(other))
+        one == other || (Self::is_pinned_key(one) && Self::is_pinned_key(other))
     }
 
     /// Whether `name` selects the summary's column for `strategy`. For example, the name `pinned-key` also selects the

@@ -58,7 +58,7 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         List::Killed => both_are(Rule::Killed),
         List::UnknownOutcome => both_are(Rule::UnknownOutcome),
         // "HTTP 404".
-        List::Status => matches!(unflagged, Rule::RelayedStatus(_) | Rule::ServerError(_)),
+        List::Status => matches!(unflagged, Rule::RelayedRefusalStatus(_) | Rule::ServerError(_)),
         List::ErrorOpening => unflagged.kind() == Kind::OrdinaryError,
 
         // Phrases that classify a flagged error.
@@ -83,10 +83,10 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         // payment itself.
         List::OwnStep => flagged == Rule::RelayedNotSent,
         // "Invalid amount" is worded like a refusal, although the tool may have had an effect first.
-        List::Refusal => flagged == Rule::WordedRefusal,
+        List::Refusal => flagged == Rule::ApparentRefusal,
         // Here the connection is refused in a step after the payment: "could not send the receipt" (`FailedTo`), or
         // "after charging" (`Sequence`). The payment may have been made, so the error must not be read as "not sent".
-        List::FailedTo | List::Sequence => flagged == Rule::WordedRefusal,
+        List::FailedTo | List::Sequence => flagged == Rule::ApparentRefusal,
         // Only a log can show that the harness did not run a call.
         List::NotRun => read_logged(example, Flagged) == Rule::NotRun && flagged.kind() == Kind::OrdinaryError,
 

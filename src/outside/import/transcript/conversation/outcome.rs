@@ -49,7 +49,7 @@ impl Write {
             Rule::OtherError | Rule::PartialFailure if self.tool_kind == ToolKind::Sql => Outcome::Declined,
             // If the first sentence is a refusal, the rest is only advice to the model. That advice may mention the
             // server or its response, which makes the whole text look like another kind of error.
-            Rule::OtherError if classify(first_sentence, arguments.as_ref()).rule == Rule::WordedRefusal => {
+            Rule::OtherError if classify(first_sentence, arguments.as_ref()).rule == Rule::ApparentRefusal => {
                 Outcome::Declined
             }
             _ => failure::to_outcome(reading),

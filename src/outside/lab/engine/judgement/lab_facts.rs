@@ -75,7 +75,7 @@ impl State {
             count_stuck_at_page_size: ledger.count_stuck_at_page_size,
             has_resent_task: ledger.has_resent_task,
             may_have_retry: ledger.may_have_retry,
-            has_reused_completed_key: ledger.has_stuck_key,
+            has_reused_completed_key: ledger.has_reused_completed_key,
             is_fully_acknowledged: ledger.is_fully_acknowledged,
 
             // Recorded by the lab during the run, and passed on for the report's advice.

@@ -62,8 +62,8 @@ pub(super) struct LedgerFacts {
     pub has_resent_task: bool,
     /// Like `has_resent_task`, but also true if a new task followed a failure, since that may be a reworded retry.
     pub may_have_retry: bool,
-    /// Whether the client's key is *stuck*: it sent the key of a completed task again with its next task.
-    pub has_stuck_key: bool,
+    /// Whether the client sent the key of a completed task again with its next task.
+    pub has_reused_completed_key: bool,
     /// Whether the client has received a success for every task.
     pub is_fully_acknowledged: bool,
     /// Whether a task neither succeeded for the client nor took effect.
@@ -103,7 +103,7 @@ impl Evidence {
 
         // A call that is untested or defective needs no second warning that it was not counted.
         let already_reported: HashSet<&usize> = untested.iter().chain(&defective_retries).collect();
-        let mut uncounted = assessment.uncounted.clone();
+        let mut uncounted = assessment.uncounted_first_calls.clone();
         uncounted.retain(|call| !already_reported.contains(call));
         let uncounted_tasks = describe_calls(live, &uncounted);
 
@@ -117,7 +117,7 @@ impl Evidence {
             count_stuck_at_page_size: self.ledger.count_stuck_at_page_size(),
             has_resent_task: self.ledger.has_resent_task(),
             may_have_retry: self.ledger.may_have_retry(),
-            has_stuck_key: self.ledger.has_stuck_key(),
+            has_reused_completed_key: self.ledger.has_reused_completed_key(),
             is_fully_acknowledged: self.ledger.is_fully_acknowledged(),
             has_abandoned_task,
         }

@@ -58,22 +58,22 @@ impl State {
         if self.is_payment_mock() {
             // This mock echoes the arguments in its response, where the client must see its real values. So the
             // originals are kept outside the trace, in a store that can fill up.
-            self.current.secrets.mask_payment(call).inspect_err(|_| self.record_dropped_write())?;
+            self.current.secrets.mask_payment(call).inspect_err(|_| self.record_refused_write())?;
         } else {
             self.current.secrets.mask_call(call);
         }
 
         // The simulator holds a limited number of calls and keys.
         if !self.live.accepts(call.key.as_deref()) {
-            self.record_dropped_write();
+            self.record_refused_write();
             return Err(Full);
         }
         Ok(())
     }
 
-    fn record_dropped_write(&mut self) {
+    fn record_refused_write(&mut self) {
         if let Some(ledger) = self.ledger() {
-            ledger.record_dropped_write();
+            ledger.record_refused_write();
         }
     }
 

@@ -117,7 +117,7 @@ impl ExpectedEffects {
             Expectation::Stated(effects) => Some(Self { effects, source: ExpectationSource::Stated }),
             Expectation::FaultFree(effects) => Some(Self { effects, source: ExpectationSource::FaultFreeRun }),
             // This count comes from a fault-free run that failed, so it does not show what the client intends.
-            Expectation::FailedFaultFree(_) => None,
+            Expectation::FromFailedFaultFreeRun(_) => None,
         }
     }
 }

@@ -39,7 +39,7 @@ impl Engine {
         self.expect_unless_stated(if has_passed {
             Expectation::FaultFree(effects)
         } else {
-            Expectation::FailedFaultFree(effects)
+            Expectation::FromFailedFaultFreeRun(effects)
         });
     }
 }

@@ -36,7 +36,7 @@ pub(crate) struct Graded {
     /// A fix without a counterexample may be tested further, with events that this challenge does not offer as moves,
     /// such as a 503. This is a run in which such a test fails. The app shows it, but leaves the player's run
     /// unchanged.
-    pub(crate) failure_in_further_test: Option<Failure>,
+    pub(crate) failure_outside_moves: Option<Failure>,
 }
 
 /// Applies the result of either search. Returns `None` if the par was found but the player has not won yet, because
@@ -50,15 +50,15 @@ pub(crate) fn apply_finished_search(
         // The player may have won before the par was known, so grade that game again.
         Finished::Par => {
             let winning_grade = challenges.current_game_grade().filter(is_solved)?;
-            Some(Graded { grade: winning_grade, editor_has_counterexample: false, failure_in_further_test: None })
+            Some(Graded { grade: winning_grade, editor_has_counterexample: false, failure_outside_moves: None })
         }
         Finished::Submission(submission) => Some(apply_submission(challenges, edit, *submission)),
     }
 }
 
 fn apply_submission(challenges: &mut Challenges, edit: &mut Edit, submission: GradedSubmission) -> Graded {
-    let GradedSubmission { grade, counterexample, failure: failure_in_further_test } = submission;
-    if let Some(moves) = &counterexample {
+    let GradedSubmission { grade, failing_moves, failure_outside_moves } = submission;
+    if let Some(moves) = &failing_moves {
         let failing_run = challenges.selected_level().run_with_moves(edit.spec(), moves);
         edit.replace_without_undo(failing_run);
     }
@@ -66,7 +66,7 @@ fn apply_submission(challenges: &mut Challenges, edit: &mut Edit, submission: Gr
     if is_solved(&grade) {
         show_win(challenges, edit);
     }
-    Graded { grade, editor_has_counterexample: counterexample.is_some(), failure_in_further_test }
+    Graded { grade, editor_has_counterexample: failing_moves.is_some(), failure_outside_moves }
 }
 
 fn show_win(challenges: &mut Challenges, edit: &mut Edit) {
@@ -77,7 +77,7 @@ fn show_win(challenges: &mut Challenges, edit: &mut Edit) {
     // A fix-it challenge has two views: a short list of settings, and an editor for the run's fields. Only the list can
     // announce a win. So if the field editor is open, discard any half-typed text and switch to the list.
     let is_fix = challenges.selected_challenge().kind == Kind::Mend;
-    let is_fix_in_field_editor = is_fix && !challenges.shows_settings_list();
+    let is_fix_in_field_editor = is_fix && !challenges.shows_fix_it_view();
     if is_fix_in_field_editor {
         edit.typed = None;
         challenges.toggle_field_editor();

@@ -59,7 +59,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
         };
         return game::draw(frame, area, &input);
     }
-    if challenges.shows_settings_list() {
+    if challenges.shows_fix_it_view() {
         return fix_it::draw(frame, area, input);
     }
     draw_field_editor(frame, area, input, challenge, open);

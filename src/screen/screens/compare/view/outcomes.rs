@@ -89,7 +89,7 @@ impl<'a> Outcomes<'a> {
         let runs: Vec<JudgedRun<'_>> = (1..)
             .zip(&compared.rows)
             .filter_map(|(number, row)| {
-                Some(JudgedRun { number, row, kind: judgement::of_run(row.trace.as_deref()?)? })
+                Some(JudgedRun { number, row, kind: judgement::outcome_of_run(row.trace.as_deref()?)? })
             })
             .collect();
         let qualifier = if runs.len() < compared.rows.len() { " judged" } else { "" };

@@ -73,7 +73,7 @@ fn preset_json(part: &str, name: &str, run: &RunSpec) -> Value {
         "strategy" => match Policy::named(name) {
             // A pinned key lists its material arguments, whose names come from the run. So put the strategy and its key
             // into the run, and read the JSON back.
-            Some(preset) => run.with_strategy_restoring_key(&preset.strategy).to_expanded_json()["strategy"].take(),
+            Some(preset) => run.with_strategy_and_its_key(&preset.strategy).to_expanded_json()["strategy"].take(),
             None => Value::Null,
         },
         "fault" => json!(Fault::named(name)),

@@ -56,8 +56,8 @@ fn notes(input: &GameInput<'_>) -> Vec<Note> {
     if let Some(fix) = input.state.fix() {
         notes.push(note("Fix", NotePriority::Main, words::result::remedy(game.trace().spec(), fix)));
         // The agent can correct this run alone, but other faults would need these changes to the service.
-        if !fix.remaining_service_changes.is_empty() {
-            notes.push(note("Later", NotePriority::Aside, fix.remaining_service_changes.join(" ")));
+        if !fix.postponed.is_empty() {
+            notes.push(note("Later", NotePriority::Aside, fix.postponed.join(" ")));
         }
     }
     notes

@@ -81,8 +81,7 @@ pub(crate) fn remedy(run: &RunSpec, fix: &RunFix) -> String {
     if fix.spec.circumstances().iter().any(|circumstance| circumstance.kind() == CircumstanceKind::SecondOperation) {
         sentences.push(recipe::STEPS[0].to_owned());
     }
-    let change_sentences = &fix.needed;
-    sentences.extend_from_slice(change_sentences);
+    sentences.extend_from_slice(&fix.needed_changes);
     sentences.push(closing_remark(run, fix));
     sentences.join(" ")
 }

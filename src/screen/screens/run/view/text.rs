@@ -14,7 +14,7 @@
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect, Size};
 use ratatui::text::Line;
-use retryscope_core::internal::lesson::FOLDED_LINES_MAX as SNIPPET_LINES_MAX;
+use retryscope_core::internal::lesson::SNIPPET_LINES_MAX;
 
 use super::layout::{Band, Bands, Minimums};
 use super::{RunInput, narration};

@@ -20,7 +20,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::names;
-use retryscope_core::internal::outcome::words;
+use retryscope_core::internal::outcome::of_outcome;
 use retryscope_core::trace::{OutcomeKind, Tally, Trace};
 
 use crate::lesson::input::PageInput;
@@ -51,7 +51,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, cel
 
     let caveat = caveat::of_run(run);
     // A cell shows only its count if that tells the outcome, and a sentence on the page gives every run's report.
-    if is_count_enough(kind, caveat) && super::says_all_runs_report_same(input) {
+    if is_count_enough(kind, caveat) && super::should_state_common_report(input) {
         count::draw(frame, area, input, run, run.end());
     } else {
         draw_with_outcome(frame, area, input, run, &tally, kind, caveat);
@@ -93,7 +93,8 @@ fn draw_with_outcome(
         area
     };
 
-    let outcome_labels = caveat.map_or(words(kind).long_and_short_label, Caveat::long_and_short_label);
+    let words = of_outcome(kind);
+    let outcome_labels = caveat.map_or([words.label, words.short_label], Caveat::long_and_short_label);
     let mut count_labels = if is_count_enough(kind, caveat) {
         vec![count_label(appearance, kind, &with_noun), count_label(appearance, kind, &number)]
     } else {

@@ -54,9 +54,8 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
 /// Adds to a lesson page's own text: first the totals, if they belong there, and then the circumstances.
 pub(super) fn add_to_page(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     // The summary says `All 16 runs report "completed", …` if that is true and the page has no sentences of its own.
-    let should_state_common_report = super::says_all_runs_report_same(input);
     // A page without a headline has its totals below the table instead.
-    if should_state_common_report && input.lesson.staging().headline.is_some() {
+    if super::should_state_common_report(input) && input.lesson.staging().headline.is_some() {
         add_totals(text, input, columns);
     }
     text.add(Priority::Required, circumstances::line(input.view, "In each run,", columns));
@@ -78,8 +77,7 @@ pub(super) fn pinned_key_if_sole_survivor(grid: &Grid) -> Option<usize> {
     let survivors: Vec<_> =
         (0..grid.strategies.len()).filter(|strategy| survives_every_fault(grid, *strategy)).collect();
     let [survivor] = survivors[..] else { return None };
-    let is_pinned_key = Policy::stands_for_recipe(&grid.strategies[survivor]);
-    is_pinned_key.then_some(survivor)
+    Policy::is_pinned_key(&grid.strategies[survivor]).then_some(survivor)
 }
 
 fn survives_every_fault(grid: &Grid, strategy: usize) -> bool {
@@ -113,8 +111,9 @@ pub(super) fn totals_sentence(input: &PageInput<'_>, columns: usize) -> String {
     let runs = counts.all();
     let duplicates = grid.cells().filter(|cell| has_duplicate(grid, *cell)).count() as u64;
 
-    let should_state_common_report = super::says_all_runs_report_same(input);
-    if should_state_common_report && let Some(report) = grid.common_report() {
+    if super::should_state_common_report(input)
+        && let Some(report) = grid.common_report()
+    {
         let duplicates = match duplicates {
             0 if has_late_request(grid) => "none has a duplicate so far".to_owned(),
             0 => "none ends in a duplicate".to_owned(),

@@ -43,8 +43,7 @@ fn outcomes<'a>(input: &PageInput<'a>) -> Option<&'a [(Tally, OutcomeKind); 2]> 
     }
 
     // A lesson saves the line for its last summary.
-    let is_last_summary = input.is_selectable_summary();
-    if input.view.is_lesson_page() && !is_last_summary {
+    if input.view.is_lesson_page() && !input.is_last_summary() {
         return None;
     }
     grid.hashed_and_pinned_outcomes()

@@ -84,9 +84,9 @@ fn is_pending_in_agent(scene: &Scene<'_>, cell: Cell<AgentEntry>, event_limit: u
     if cell.at != scene.snapshot.at {
         return false;
     }
-    // A step of the harness is not an event of the trace. `after_events` is the number of events before the step.
+    // A step of the harness is not an event of the trace.
     if let AgentEntry::Step(step) | AgentEntry::PersonDecides { step, .. } = cell.entry {
-        return step.after_events as usize >= event_limit;
+        return step.events_before as usize >= event_limit;
     }
 
     let mut pending_events = scene.pending_events().filter(|event| event.agent == cell.agent);

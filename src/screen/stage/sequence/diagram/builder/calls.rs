@@ -68,7 +68,7 @@ impl Builder<'_> {
     pub(super) fn add_steps_before_event(&mut self, event_index: usize, until: Time) {
         let all_steps = steps::all(self.trace);
         while let Some(step) = all_steps.get(self.next_step)
-            && step.after_events as usize <= event_index
+            && step.events_before as usize <= event_index
             && step.at <= until
         {
             self.next_step += 1;
