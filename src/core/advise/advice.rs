@@ -10,16 +10,9 @@
 //! | `mend` | What would make it safe | The service honours keys, and the client pins its key. |
 //! | `meanwhile` | What the client can do until then | It sends once, and asks a person after a timeout. |
 //!
-//! A user may have to wait for the service's owner, so the *recommended* policy is always one for today's service:
-//!
-//! | `mend` | Who has to change | The recommended policy | Is it safe? |
-//! |---|---|---|---|
-//! | `Remedy::Unneeded` | Nobody | The current policy | Yes |
-//! | `Remedy::Policy(fix)` | Only the client | `fix` | Yes |
-//! | `Remedy::Answers` | The service too | `meanwhile` | No |
-//! | `Remedy::None` | No change that was tried is enough. | `meanwhile` | No |
-//!
-//! These types are released. Newer code wraps them in a [`SpecAdvice`], to which some methods forward.
+//! The *recommended* policy is the one that the user should adopt today. In the example, the service's owner has yet to
+//! add keys, so the recommended policy is `meanwhile`. It is not fully safe, because the network can still deliver its
+//! one request twice.
 
 use super::Answer;
 use super::spec::SpecAdvice;
@@ -27,6 +20,7 @@ use crate::model::Scenario;
 use crate::search::fix::{Fix, SweepResult};
 
 /// The verdict on a retry policy, and how to fix it.
+// This type is released. Some of its methods forward to `SpecAdvice`, which also supports pinned keys.
 #[derive(Clone, Debug)]
 pub struct Advice {
     /// The user's client and service.
@@ -46,8 +40,7 @@ pub enum Remedy {
     Unneeded,
     /// Only the retry policy. The [`Fix`] holds the new policy and its outcomes.
     Policy(Fix),
-    /// The retry policy, and something else that the questionnaire asks about. In a result of `advise`, that is always
-    /// the service.
+    /// The retry policy, and also some of the facts that the user gave as answers to the questionnaire.
     Answers {
         /// The new answers, such as that the service honours keys.
         answers: Vec<Answer>,
@@ -84,28 +77,24 @@ impl Advice {
 
     /// The results of the recommended policy against today's service.
     pub(super) fn recommended_results(&self) -> &SweepResult {
-        let recommended_fix = match &self.mend {
-            Remedy::Policy(fix) => Some(fix),
-            // With `Unneeded`, `meanwhile` is unset, which leaves the current policy.
-            Remedy::Unneeded | Remedy::Answers { .. } | Remedy::None => self.meanwhile.as_ref(),
-        };
-        match recommended_fix {
+        if let Remedy::Policy(Fix { swept: results, .. }) = &self.mend {
+            return results;
+        }
+        match &self.meanwhile {
             Some(Fix { swept: results, .. }) => results,
             None => &self.now,
         }
     }
 
-    /// Whether the recommended policy is safe with today's service.
+    /// Whether the user can be safe today, without waiting for a change to the service.
     pub fn is_recommendation_safe(&self) -> bool {
         match &self.mend {
             Remedy::Policy(_) => true,
-            // The user can change their client today, but may have to wait for a change to the service. (`advise` lists
-            // only changes to the service here, but a caller may build an `Advice` with other answers.)
             Remedy::Answers { answers, .. } => {
                 let service_must_change = answers.iter().any(Answer::is_of_service);
                 !service_must_change
             }
-            // There is no fix, so the verdict on the current policy stands.
+            // No safe replacement is on offer, so the user is safe only if the current policy already is.
             Remedy::Unneeded | Remedy::None => self.is_safe(),
         }
     }

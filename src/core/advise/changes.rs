@@ -1,4 +1,4 @@
-//! Describes the differences between a retry policy and its fix as instructions.
+//! Writes the instructions that turn a retry policy into its fix.
 //!
 //! Both policies are described by their answers to the questions of `retryscope advise`, and each changed answer gives
 //! one instruction. For example, if "Does your client run a lookup before it retries?" changes to "no lookup", the
@@ -33,8 +33,9 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
     }
 
     // This is the user's strategy after following the instructions so far. Each step below brings it closer to the fix.
-    // The answers are applied together, because some are invalid on their own. If they are invalid even together, the
-    // steps below start from the unchanged strategy, so that no difference is missed.
+    //
+    // Answers can contradict the scenario, as with a lookup by key in a client without a key. In that case, start from
+    // the unchanged strategy, so that no difference is missed.
     let mut partly_fixed = answered(scenario, &new_answers).unwrap_or_else(|_| scenario.clone()).strategy;
 
     // A `drift` changes the arguments in a retry. A fix that removes the drift and uses one key sends the same request

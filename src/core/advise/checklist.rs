@@ -119,7 +119,7 @@ fn record_precautions(run: &RunSpec) -> Vec<String> {
 /// Whether the harness can send the operation again without making a new key for each attempt.
 fn harness_may_resend_key(run: &RunSpec) -> bool {
     let strategy = &run.settings().strategy;
-    // A pin *sends once* if its key lifetime is zero: its record then blocks a resend after a timeout.
+    // A pinned key with a lifetime of zero is sent once: its record blocks a resend after a timeout.
     if strategy.key == KeyPolicy::PerAttempt || run.key().pin().is_some_and(Pin::sends_once) {
         return false;
     }
@@ -169,6 +169,7 @@ fn repeated_key_precautions(contract: &Contract) -> Vec<&'static str> {
         });
     }
     if contract.stores == StoredOutcomes::Everything {
+        // The service replays errors too, so a resend cannot recover from an error.
         items.push(STORED_ERROR);
     }
     items

@@ -1,4 +1,5 @@
-//! Chooses the options with which `retryscope explore` should check the recommended policy in CI.
+//! Chooses the options with which `retryscope explore` should check the recommended policy in CI. That policy
+//! comes from a [`SpecAdvice`], the result of `retryscope advise`.
 //!
 //! That command has to pass today, so it leaves out the faults that only a change to the service can make harmless. For
 //! example, if the service takes no keys, no client survives a copied request, so the command gets `--no-copies`.
@@ -58,7 +59,7 @@ impl SpecAdvice {
             _ => Delays::Critical,
         };
 
-        // The recipe tells a client never to resend only if its service takes no keys, or forgets them too soon.
+        // A client is told to send once because its service takes no keys, or forgets them too soon.
         let service_may_miss_repeat = never_resends;
         // A copy takes effect again if the service misses the repeat, or runs the copy while the original is still
         // running. No client can prevent either duplicate.

@@ -6,8 +6,8 @@
 //! The user's choices are not stored. An answer counts as *given* if its patch would leave the scenario as it is, so a
 //! preset or a file prefills the answers. A file can also match no answer, as with a retention of 5 minutes.
 //!
-//! The functions here take a `Scenario`, which cannot distinguish a pinned key from any other key that all attempts
-//! share. [`spec`] has their counterparts for a `RunSpec`, which can.
+//! The functions here take a `Scenario`, which cannot express a pinned key. [`spec`] has their counterparts for a
+//! `RunSpec`, which can.
 
 mod spec;
 
@@ -124,11 +124,10 @@ impl Question {
     pub fn answer_text(&self, scenario: &Scenario) -> String {
         let effect = scenario.task.effect();
 
-        // A strategy's `drift` lists the arguments that change in a retry. The question about the key covers the drift
-        // too: its answer `hashed` includes a reworded description. But a file can have any drift, such as a new
-        // amount. No listed answer mentions a new amount, so such a file gets a text of its own.
+        // Suppose that a file's client sends one key, but changes the amount in its retry. `given` would match the
+        // ordinary answer for one key, whose text says nothing of changed arguments. So test for this case first.
         if self.id == CLIENT_KEY
-            && let Some(text) = custom_drift_text(&scenario.strategy)
+            && let Some(text) = changed_arguments_text(&scenario.strategy)
         {
             return text.to_owned();
         }
@@ -154,7 +153,7 @@ impl Question {
             }
             // `Verify::LookAlikeSince` is the only unlisted lookup, so this text describes it.
             LOOKUP => effect.substitute_nouns("looks for a recent matching charge"),
-            _ => self.single_field_text(scenario).unwrap_or_else(|| self.refer_to_source(scenario)),
+            _ => self.single_field_text(scenario).unwrap_or_else(|| self.contract_or_strategy_reference(scenario)),
         }
     }
 
@@ -180,7 +179,7 @@ impl Question {
     }
 
     /// Names the contract or the strategy that holds this question's settings, such as `as in "your-service"`.
-    fn refer_to_source(&self, scenario: &Scenario) -> String {
+    fn contract_or_strategy_reference(&self, scenario: &Scenario) -> String {
         let is_about_service = self.answers.iter().any(Answer::is_of_service);
         let name = if is_about_service { scenario.contract.name.to_string() } else { scenario.strategy.title() };
         format!("as in \"{name}\"")
@@ -204,15 +203,25 @@ impl Answer {
     }
 }
 
-/// The text for a `PerIntent` key with a drift that no listed answer describes. `None` for any other strategy.
-fn custom_drift_text(strategy: &Strategy) -> Option<&'static str> {
-    let drift = strategy.drift.as_ref()?;
-    // `rewording::drift()` is the drift of the listed answer `hashed`.
-    if strategy.key != KeyPolicy::PerIntent || *drift == rewording::drift() {
+/// Describes a `PerIntent` key whose retries change the arguments in a way that no listed answer covers. `None` for any
+/// other strategy.
+fn changed_arguments_text(strategy: &Strategy) -> Option<&'static str> {
+    if strategy.key != KeyPolicy::PerIntent {
         return None;
     }
-    // A `Scenario` represents a hashed key as `PerIntent` with the flag `key_follows`.
-    Some(if drift.key_follows { "a hash of arguments that change" } else { "one key, with arguments that change" })
+    // A `drift` says which arguments change in a retry. The listed answer `hashed` covers a reworded description.
+    let drift = strategy.drift.as_ref()?;
+    let reworded_description = rewording::drift();
+    if *drift == reworded_description {
+        return None;
+    }
+
+    let key_changes_with_arguments = drift.key_follows;
+    Some(if key_changes_with_arguments {
+        "a hash of arguments that change"
+    } else {
+        "one key, with arguments that change"
+    })
 }
 
 /// Applies all answers. Fails if they contradict each other or the scenario.
@@ -233,7 +242,7 @@ pub fn is_same(one: &Scenario, other: &Scenario) -> bool {
     *one == renamed
 }
 
-/// Whether two contracts are equal apart from name and source.
+/// Whether two contracts are equal apart from their names and the sources that they cite.
 pub fn is_same_service(one: &Contract, other: &Contract) -> bool {
     *one == Contract { name: one.name.clone(), source: one.source.clone(), ..other.clone() }
 }

@@ -7,7 +7,8 @@
 //! 1. Only the client changes: it sends once. The network can still deliver that request twice, so this is a stopgap.
 //! 2. The service honours keys too, and the client resends a pinned key. This passes, so it is the remedy.
 //!
-//! Each check returns a [`Fix`]: the changed policy (`strategy`) and its results (`swept`), whether or not it passed.
+//! If the service needs no change, the first check is the only one. If the last check fails, there is no remedy, and
+//! the changed client is still offered as a stopgap.
 //!
 //! A model may reword its retries, which the recipe is meant to survive. So both checks add a rewording if they can.
 
@@ -22,55 +23,62 @@ use crate::model::spec::RunSpec;
 use crate::model::{Scenario, Text};
 use crate::recipe::fix::service::ServiceChange;
 use crate::recipe::fix::{self, Changes};
-use crate::search::fix::{Fix, SweepResult};
+use crate::search::fix::{Fix as CheckedPolicy, SweepResult};
 use crate::search::safety::sweep;
 
 pub(super) struct RecipeCheck {
     pub(super) remedy: Remedy,
-    /// The policy to use against today's service. `None` if the remedy needs only changes to the client.
-    pub(super) stopgap: Option<Fix>,
+    /// The changed client, if it is not enough on its own. It is still the policy to use against today's service.
+    pub(super) stopgap: Option<CheckedPolicy>,
 }
 
 pub(super) fn check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> RecipeCheck {
     // 1. Only the client changes.
-    let client_fix = run_safety_check(&fixed_client(spec), stop, progress);
+    let client_only = run_safety_check(&fixed_client(spec), stop, progress);
     let changes = Changes::to_pass_safety_check(spec);
     if changes.service().is_empty() {
-        let completes_without_faults = client_fix.swept.never_works.is_none();
-        return if rules_out_harm(&client_fix.swept) && completes_without_faults {
-            RecipeCheck { remedy: Remedy::Policy(client_fix), stopgap: None }
+        return if rules_out_harm(&client_only) && completes_without_faults(&client_only) {
+            RecipeCheck { remedy: Remedy::Policy(client_only), stopgap: None }
         } else {
-            RecipeCheck { remedy: Remedy::None, stopgap: Some(client_fix) }
+            RecipeCheck { remedy: Remedy::None, stopgap: Some(client_only) }
         };
     }
 
     // 2. The service changes too.
     let spec_with_all_changes = changes.spec_with_all_changes();
-    let full_fix = run_safety_check(&named_and_reworded(&spec_with_all_changes), stop, progress);
+    let with_new_service = run_safety_check(&named_and_reworded(&spec_with_all_changes), stop, progress);
     // A change to the service counts as a remedy if it stops the harm, even if the client always has to ask a person.
-    let remedy = if rules_out_harm(&full_fix.swept) {
-        service_remedy(spec, &spec_with_all_changes, changes.service(), full_fix)
+    let remedy = if rules_out_harm(&with_new_service) {
+        service_remedy(spec, &spec_with_all_changes, changes.service(), with_new_service)
     } else {
         Remedy::None
     };
-    RecipeCheck { remedy, stopgap: Some(client_fix) }
+    RecipeCheck { remedy, stopgap: Some(client_only) }
 }
 
-fn run_safety_check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Fix {
-    let swept = sweep::check(spec, &bounds(spec.settings()), stop, progress);
-    Fix { strategy: closest_scenario(spec).strategy, swept }
+fn run_safety_check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> CheckedPolicy {
+    let results = sweep::check(spec, &bounds(spec.settings()), stop, progress);
+    CheckedPolicy { strategy: closest_scenario(spec).strategy, swept: results }
 }
 
 /// Whether every run was simulated, and none has a duplicate or a false report.
-const fn rules_out_harm(results: &SweepResult) -> bool {
-    let SweepResult { wrong: harmful_run, too_long: skipped_runs, .. } = results;
+const fn rules_out_harm(policy: &CheckedPolicy) -> bool {
+    let SweepResult { wrong: harmful_run, too_long: skipped_runs, .. } = &policy.swept;
     harmful_run.is_none() && *skipped_runs == 0
 }
 
-/// The user described the service in a questionnaire, so this remedy lists the answers that have to change.
-fn service_remedy(before: &RunSpec, after: &RunSpec, changes: &[ServiceChange], new_policy: Fix) -> Remedy {
+const fn completes_without_faults(policy: &CheckedPolicy) -> bool {
+    policy.swept.never_works.is_none()
+}
+
+/// The remedy of step 2, in which the service changes too.
+///
+/// `advise` learns about a service by asking questions, such as "How long does the service keep a key?". So the remedy
+/// expresses each change to the service as a new [`Answer`].
+fn service_remedy(before: &RunSpec, after: &RunSpec, changes: &[ServiceChange], new_policy: CheckedPolicy) -> Remedy {
     let answers = changes.iter().map(|change| as_answer(*change, before, after)).collect();
-    // The remedy holds the new policy separately, so its `scenario` has the new service with the old client.
+
+    // This is the user's scenario with those answers applied. They concern only the service.
     let contract = after.settings().contract.clone();
     let scenario = Box::new(Scenario { contract, ..super::without_fault(&before.to_scenario()) });
     Remedy::Answers { answers, scenario, mend: new_policy }
@@ -136,6 +144,7 @@ fn as_answer(change: ServiceChange, before: &RunSpec, after: &RunSpec) -> Answer
     let sentence = Text::new(&change.sentence(&before.settings().contract));
     Answer {
         id: field.to_owned(),
+        // One sentence serves as both the answer's label (`say`) and the instruction to the user (`todo`).
         say: sentence.clone(),
         todo: Some(sentence),
         set: json!({ "contract": { field: value } }),

@@ -1,15 +1,11 @@
 //! Judges a user's retry policy, and picks the runs that a report shows: a counterexample and the recommended policy.
 //!
-//! The input is a `RunSpec`, which is a `Scenario` plus any circumstances and pinned or hashed keys. Its `settings()`
-//! is the base scenario with the circumstances applied.
+//! For example, [`SpecAdvice::judge`] searches many faults, and finds that a naive retry charges twice after a lost
+//! response. That run is the counterexample. [`SpecAdvice::with_fix`] then pins the client's key and searches again.
+//! The changed client is the recommended policy.
 //!
-//! The released [`Advice`] holds only a `Scenario`, so [`SpecAdvice`] keeps the whole spec beside it.
-//!
-//! | Step | Sets in [`Advice`] | Meaning |
-//! |---|---|---|
-//! | `judge` | `now` | The current policy's outcomes under every fault plan of the search |
-//! | `with_fix`, if the policy is unsafe | `mend` | The fix. Until this step it is `Unneeded`, even if one is needed. |
-//! | | `meanwhile` | A stopgap until the service changes, if there is one |
+//! The results go into the released [`Advice`]. That type holds only a `Scenario`, which has no room for a pinned key
+//! or a circumstance, so [`SpecAdvice`] keeps the whole spec beside it.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -31,9 +27,28 @@ use crate::search::safety::{ExtraRuns, Failure, sweep};
 pub struct SpecAdvice {
     spec: RunSpec,
     results: Advice,
-    /// The runs beyond the bounded search, such as an agent crash. `results` does not keep them, so a report simulates
-    /// them again on first use.
+    /// Besides fault plans, the safety check tries some extra runs, such as an agent crash. `results` does not keep
+    /// those runs, so they are simulated again when a report first needs them.
     extra_runs: OnceLock<ExtraRuns>,
+}
+
+/// The client and service of a run, without its fault and expectations.
+pub fn faultless(spec: &RunSpec) -> RunSpec {
+    spec.with(|parts| parts.base_scenario = without_fault(&parts.base_scenario))
+}
+
+/// Like [`faultless`], but it also lets requests overlap. The search injects its faults into this run.
+pub(super) fn ready_for_fault_injection(spec: &RunSpec) -> RunSpec {
+    spec.with(|parts| parts.base_scenario = with_time_for_requests_to_overlap(&without_fault(&parts.base_scenario)))
+}
+
+/// Gives a service that does not lock its keys some processing time. Otherwise two requests could never overlap.
+pub(super) fn with_time_for_requests_to_overlap(scenario: &Scenario) -> Scenario {
+    let mut scenario = scenario.clone();
+    if scenario.contract.in_progress == InProgress::BothRun && scenario.contract.processing.is_zero() {
+        scenario.contract.processing = UNLOCKED_PROCESSING_MIN;
+    }
+    scenario
 }
 
 impl SpecAdvice {
@@ -53,7 +68,9 @@ impl SpecAdvice {
         let mut outcomes = sweep::check(&input, &bounds(spec.settings()), stop, progress);
         add_failure_under_file_fault(&mut outcomes, &input.with_fault(spec.base_scenario().fault.clone()));
 
-        let scenario = without_fault(&spec.to_scenario());
+        let closest_scenario = spec.to_scenario();
+        let scenario = without_fault(&closest_scenario);
+        // `Remedy::Unneeded` is a placeholder here. If the policy is unsafe, `with_fix` replaces it.
         Self::new(spec.clone(), Advice { scenario, now: outcomes, mend: Remedy::Unneeded, meanwhile: None })
     }
 
@@ -116,11 +133,13 @@ impl SpecAdvice {
 
     /// The conditions that the current policy relies on, such as unexpired keys, and which of them have failed.
     pub fn assumptions(&self) -> Assumptions {
-        // The assumptions that explain an example of a failure are listed first. Usually the example is a duplicate or
-        // a false report. But a policy can also fail without doing harm, because the service refuses all its requests.
-        // The example is then a run with such a refusal.
-        let example = self.failure().or_else(|| self.extra_runs().failure_if_never_works(&DUPLICATE_OR_FALSE_REPORT));
-        self.extra_runs().judge_assumptions(&self.run_with_file_fault(), &DUPLICATE_OR_FALSE_REPORT, example.as_ref())
+        let check_criteria = &DUPLICATE_OR_FALSE_REPORT;
+        let extra_runs = self.extra_runs();
+
+        // The report shows one failing run, and first lists the assumptions that this run breaks. If no run does harm,
+        // the check can still fail because the service refuses every request. The report then shows a refused run.
+        let shown_failure = self.failure().or_else(|| extra_runs.failure_if_never_works(check_criteria));
+        extra_runs.judge_assumptions(&self.run_with_file_fault(), check_criteria, shown_failure.as_ref())
     }
 
     /// The run that shows the verdict best. For a safe policy, that is the lost response which it survives.
@@ -157,7 +176,7 @@ impl SpecAdvice {
         if passes_check { with_fault } else { policy }
     }
 
-    /// The `Scenario` that comes closest to [`Self::recommended`].
+    /// The `Scenario` that comes closest to [`Self::recommended`], without that run's fault.
     pub fn recommended_scenario(&self) -> Scenario {
         let recommended = faultless(&self.recommended());
         if self.has_tried_fix() { recipe::closest_scenario(&recommended) } else { recommended.to_scenario() }
@@ -178,25 +197,6 @@ impl HasSpec for SpecAdvice {
 
 fn lost_response() -> Fault {
     Fault::preset("lost-ack").expect("a preset")
-}
-
-/// The client and service of a run, without its fault and expectations.
-pub fn faultless(spec: &RunSpec) -> RunSpec {
-    spec.with(|parts| parts.base_scenario = without_fault(&parts.base_scenario))
-}
-
-/// Like [`faultless`], but it also lets requests overlap. The search injects its faults into this run.
-pub(super) fn ready_for_fault_injection(spec: &RunSpec) -> RunSpec {
-    spec.with(|parts| parts.base_scenario = with_time_for_requests_to_overlap(&without_fault(&parts.base_scenario)))
-}
-
-/// Gives a service that does not lock its keys some processing time. Otherwise two requests could never overlap.
-pub(super) fn with_time_for_requests_to_overlap(scenario: &Scenario) -> Scenario {
-    let mut scenario = scenario.clone();
-    if scenario.contract.in_progress == InProgress::BothRun && scenario.contract.processing.is_zero() {
-        scenario.contract.processing = UNLOCKED_PROCESSING_MIN;
-    }
-    scenario
 }
 
 /// Adds the run under the scenario file's own fault, if it goes wrong. A file may state three faults while the search

@@ -27,7 +27,8 @@ impl Advice {
 
     /// The fix as one paragraph.
     pub fn fix_summary(&self) -> String {
-        SpecAdvice::from(self).fix_lines("").join(" ")
+        let no_bullet = "";
+        SpecAdvice::from(self).fix_lines(no_bullet).join(" ")
     }
 
     /// The fix as short lines. The first one sums it up, and each step starts with `- `, as in a Markdown list.
@@ -46,8 +47,11 @@ fn general_caveats(scenario: &Scenario, results: &SweepResult) -> String {
     if relies_on_key && contract.retention.limit().is_none() {
         caveats.push_str(" This assumes that keys never expire.");
     }
-    // The number of escalations is left out, because a share of simulated runs would read like a rate in production.
-    if results.escalations > 0 {
+
+    // A person has to wait for requests in flight before deciding. The sentence does not say how many runs ask a
+    // person, because a share of simulated runs would read like a rate in production.
+    let some_runs_ask_person = results.escalations > 0;
+    if some_runs_ask_person {
         caveats.push(' ');
         caveats.push_str(PERSON_WAITS);
     }

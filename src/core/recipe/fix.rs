@@ -1,15 +1,15 @@
 //! Finds the fix for one run that went wrong.
 //!
-//! [`Changes`] lists everything that the run's client and service should change, whatever the fault. A set of changes
-//! *corrects* the run if the outcome is then right, or an honest unknown. By simulating the run again, this module
-//! sorts the changes into the three lists of a [`RunFix`]:
+//! [`Changes`] is the full recommendation for the run's client and service, and a [`FixChange`] is one item of it. One
+//! run seldom needs every item. This module simulates the run again to learn which items *correct* it, which means that
+//! the outcome becomes right, or an honest unknown.
 //!
-//! - The changes that are needed to correct this run.
-//! - Further changes, which help against other faults.
-//! - Changes to the service that can be postponed, because the client corrects this run alone.
+//! For example, a client retries after a lost response, and its service ignores keys. The client also has a cache that
+//! mistakes equal arguments for the same operation. The [`RunFix`] sorts the recommendation into three lists:
 //!
-//! For example, take a client that has a pinned key, but reports a timeout as "completed". Its fix is the one change
-//! `After a timeout, retry instead of reporting "completed".`
+//! - Needed for this run: the client sends once.
+//! - Further, against other faults: the client drops its cache.
+//! - Postponed: the service honours keys, and after that the client may resend.
 
 mod changes;
 pub(crate) mod client;
@@ -53,14 +53,16 @@ pub struct RunFix {
 
 /// Prefers a fix that the client can make alone. `None` if no fix could be confirmed by simulation.
 pub fn find(run: &RunSpec) -> Option<RunFix> {
-    let changes = Changes::of(run);
-    let client_is_enough = changes.fixed_client_survives(run);
-    let mut applied: Vec<FixChange> = changes.client_steps().collect();
+    let recommended = Changes::of(run);
+    // The client can make the immediate changes today. The later changes are up to the service. They may end with one
+    // more change to the client, which lets it resend to the improved service.
+    let mut applied: Vec<FixChange> = recommended.immediate_changes().collect();
     let mut postponed = Vec::new();
+    let client_is_enough = is_corrected_by(run, &applied);
     if client_is_enough {
-        postponed.extend(changes.service_steps_then_resend());
+        postponed.extend(recommended.later_changes());
     } else {
-        applied.extend(changes.service_steps_then_resend());
+        applied.extend(recommended.later_changes());
         if !is_corrected_by(run, &applied) {
             return None;
         }
@@ -72,9 +74,9 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
         needed_changes: sentences(needed),
         further: sentences(further),
         closing_remark: if client_is_enough {
-            describe_key_support(&changes)
+            describe_key_support(&recommended)
         } else {
-            describe_client_limit(run, &changes)
+            describe_client_limit(run, &recommended)
         },
         postponed: sentences(postponed),
         changes_service: !client_is_enough,
@@ -82,13 +84,14 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
     })
 }
 
-/// The run with its client fixed for all the faults that `explore` tries. This is cheaper than building [`Changes`],
-/// which also finds the service's changes.
+/// The run with the client that [`Changes::to_pass_safety_check`] recommends. This function is cheaper, because it does
+/// not work out the service's changes.
 pub(crate) fn with_client_following_recipe(run: &RunSpec) -> RunSpec {
     with_fix(run, &client::recipe_for_all_faults(run).into_iter().map(FixChange::Client).collect::<Vec<_>>())
 }
 
-/// Whether a run failed, truthfully, only because the service insists on a key or takes none. That has a fix too.
+/// Whether a run failed because the service requires a key that is missing, or rejects any key. The agent's report of
+/// "failed" is honest, but [`find`] still offers a fix.
 pub fn fails_because_of_key(trace: &Trace) -> bool {
     let is_about_key = |event: &Event| {
         matches!(event.what, EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. })
@@ -132,8 +135,8 @@ fn best_single_change(run: &RunSpec, changes: &[FixChange]) -> Option<usize> {
     changes.iter().position(is_enough)
 }
 
-fn describe_key_support(changes: &Changes) -> &'static str {
-    match changes.reason_to_send_once() {
+fn describe_key_support(recommended: &Changes) -> &'static str {
+    match recommended.reason_to_send_once() {
         Some(SendOnceReason::NoKeys) => "Without keys, no retry is safe.",
         Some(SendOnceReason::ShortRetention) => "Keys expire too soon for a safe retry.",
         None => "The service already honours keys.",
@@ -141,10 +144,10 @@ fn describe_key_support(changes: &Changes) -> &'static str {
 }
 
 /// What the client could do without the changes to the service.
-fn describe_client_limit(run: &RunSpec, changes: &Changes) -> &'static str {
+fn describe_client_limit(run: &RunSpec, recommended: &Changes) -> &'static str {
     let sending_once: Vec<FixChange> =
         client::recipe_for_sending_once(run).into_iter().map(FixChange::Client).collect();
-    if longer_timeout_is_enough(run, changes) {
+    if longer_timeout_is_enough(run, recommended) {
         "A longer timeout helps only until a request is slower still."
     } else if is_corrected_by(run, &sending_once) {
         "Until then, the client is safe only if it sends once."
@@ -153,15 +156,15 @@ fn describe_client_limit(run: &RunSpec, changes: &Changes) -> &'static str {
     }
 }
 
-/// Whether the run would be right if the client waited longer, with or without the client's part of `changes`.
-fn longer_timeout_is_enough(run: &RunSpec, changes: &Changes) -> bool {
+/// Whether the run would be right if the client waited longer, with or without the client's recommended changes.
+fn longer_timeout_is_enough(run: &RunSpec, recommended: &Changes) -> bool {
     let Ok(run_duration) = run.simulate().map(|trace| trace.end().since(Time::ZERO)) else { return false };
     let timeout = run.settings().strategy.timeout;
 
     // Try twice the timeout, and then a timeout as long as the whole original run.
     [timeout + timeout, run_duration].into_iter().any(|longer| {
         let longer = longer.min(SimDuration::MAX);
-        is_right_with_timeout(run, longer) || is_right_with_timeout(&changes.spec_with_client_changes(), longer)
+        is_right_with_timeout(run, longer) || is_right_with_timeout(&recommended.spec_with_client_changes(), longer)
     })
 }
 

@@ -61,8 +61,10 @@ pub enum AssumptionKind {
     CompletedIsTrue,
     /// If the agent reports "failed", for example after a timeout, nothing has taken effect.
     FailedIsTrue,
-    /// If an SDK resends a request on its own, the connection is never refused. Otherwise the SDK would report only the
-    /// refused connection, and hide that its first request may have charged.
+    /// If an SDK resends a request on its own, the resend can always connect.
+    ///
+    /// Suppose that the first request charges, and the resend cannot connect. The SDK reports only that last error, so
+    /// the harness believes that nothing was charged.
     ResendsConnect,
     /// No other worker runs the operation after a report of "failed".
     FailedIsFinal,
@@ -123,7 +125,8 @@ pub fn of(spec: &RunSpec) -> Vec<Assumption> {
 
 /// The assumptions that a simulated run contradicts, beginning with the cause of its first harm.
 pub fn contradicted_by(run: &Trace) -> Vec<Assumption> {
-    let causes = cause::causes_of_harm(run, run.worst(), &of(run.spec()));
+    let worst_outcome = run.worst();
+    let causes = cause::causes_of_harm(run, worst_outcome, &of(run.spec()));
     causes.into_iter().map(|cause| cause.assumption).collect()
 }
 
@@ -147,7 +150,7 @@ impl Assumption {
     }
 
     /// Whether to suggest `pinned-key`: the client has one key per operation, but does not save the first arguments.
-    pub(super) fn is_for_lack_of_record(&self) -> bool {
+    pub(super) fn is_fixed_by_pinned_key(&self) -> bool {
         self.kind == AssumptionKind::SameArguments
             && self.profiles.iter().any(|agent| *agent.key_source() == KeySource::PerIntent)
     }

@@ -4,7 +4,6 @@ mod file;
 
 use self::file::OddsFile;
 use super::bounds::{Bounds, FaultKind};
-use super::walk::Target;
 use crate::model::SimDuration;
 use crate::model::json;
 
@@ -99,11 +98,6 @@ impl Chances {
     pub fn likely(&self, of_lookup: bool) -> impl Iterator<Item = (FaultKind, f64)> {
         let all = FaultKind::ALL.into_iter().filter(move |kind| kind.is_of_lookup() == of_lookup);
         all.map(|kind| (kind, self.of(kind))).filter(|(_, probability)| *probability > 0.0)
-    }
-
-    /// The faults that this call or lookup can have, each with its probability.
-    pub(super) fn possible_faults(&self, target: Target) -> impl Iterator<Item = (FaultKind, f64)> {
-        self.likely(target.is_lookup())
     }
 
     /// Parses the `--odds` file format:

@@ -314,13 +314,13 @@ impl Tree<'_> {
         let earlier_call_faults = plan.calls.len();
         let earlier_lookup_faults = plan.lookups.len();
 
-        let chance_of_any_fault: f64 = chances.possible_faults(target).map(|(_, probability)| probability).sum();
+        let chance_of_any_fault: f64 = chances.likely(target.is_lookup()).map(|(_, probability)| probability).sum();
         let no_fault = (1.0 - chance_of_any_fault).max(0.0);
         if no_fault > 0.0 {
             self.visit(plan, branch.scaled(no_fault));
         }
 
-        for (kind, probability) in chances.possible_faults(target) {
+        for (kind, probability) in chances.likely(target.is_lookup()) {
             self.visit_with_fault(plan, branch.scaled(probability), target, kind);
             // Remove that fault again.
             plan.calls.truncate(earlier_call_faults);
@@ -399,7 +399,7 @@ impl Tree<'_> {
 
 /// Faults hit only the first `chances.calls` calls and lookups, and only if some fault of theirs has a chance.
 fn can_have_fault(target: Target, chances: &Chances) -> bool {
-    target.number() <= chances.calls && chances.possible_faults(target).next().is_some()
+    target.number() <= chances.calls && chances.likely(target.is_lookup()).next().is_some()
 }
 
 /// A sum that keeps its rounding error, so that tiny weights are not lost (Neumaier 1974).

@@ -1,14 +1,11 @@
 //! Searches for the smallest fix of an unsafe retry policy, for the deprecated [`prevent`](super::prevent).
 //!
-//! The fixes are preferred in this order:
+//! Often another retry policy is enough, such as one key for all attempts. Otherwise something around the policy has to
+//! change too, such as how long the service keeps keys. `retryscope advise` has a questionnaire about those things, so
+//! such a change is expressed as a new [`Answer`], such as "24 hours".
 //!
-//! 1. Another retry policy, such as one key for all attempts.
-//! 2. Another policy plus one other change to the client, such as turning off SDK retries.
-//! 3. A policy with a *look-alike lookup*, which searches the ledger for a charge with the same arguments. It ranks low
-//!    because it can match another task's charge, which the search does not simulate.
-//! 4. Any one or two changes, including those to the service, such as keeping keys for 24 hours.
-//!
-//! The changes in 2 and 4 are new *answers* to the questions of `retryscope advise`.
+//! The search avoids a *look-alike lookup*, which searches the ledger for a charge with the same arguments. That lookup
+//! can pass every simulated run, and still match another task's charge in real use.
 
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::AtomicU64;
@@ -25,24 +22,22 @@ use crate::search::fix::{Fix, is_wrong, least_wrong};
 use crate::search::{Bounds, safety};
 
 pub(super) fn find(scenario: &Scenario, stop: &AtomicBool) -> Remedy {
-    let Some(policy) = smallest_safe_policy(scenario, &bounds(scenario), stop) else {
-        // Case 4: no policy is safe on its own.
+    let Some(fix) = smallest_policy_fix(scenario, &bounds(scenario), stop) else {
+        // No policy is safe on its own, so something around the policy has to change.
         return find_answers(scenario, Wanted::AnyFix, stop).unwrap_or(Remedy::None);
     };
-    if policy.strategy.verify.looks_alike() {
-        // Case 2, or else case 3.
-        find_answers(scenario, Wanted::BetterThanLookAlike, stop).unwrap_or(Remedy::Policy(policy))
-    } else {
-        // Case 1.
-        Remedy::Policy(policy)
+    if !fix.strategy.verify.looks_alike() {
+        return Remedy::Policy(fix);
     }
+    // The only policies that pass use a look-alike lookup. Settle for that unless there is an easy alternative.
+    find_answers(scenario, Wanted::EasyAlternativeToLookAlike, stop).unwrap_or(Remedy::Policy(fix))
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Wanted {
-    /// A look-alike lookup is safe already, so only a single, easy change to the client is an improvement.
-    BetterThanLookAlike,
-    /// No policy is safe on its own.
+    /// One new answer about the client, such as turning off SDK retries, that makes a look-alike lookup unnecessary.
+    EasyAlternativeToLookAlike,
+    /// One or two new answers, about the client or the service.
     AnyFix,
 }
 
@@ -60,10 +55,10 @@ fn find_answers(scenario: &Scenario, wanted: Wanted, stop: &AtomicBool) -> Optio
             continue;
         }
 
-        if let Some(policy) = smallest_safe_policy(&changed, &bounds, stop)
-            && (wanted == Wanted::AnyFix || !policy.strategy.verify.looks_alike())
+        if let Some(fix) = smallest_policy_fix(&changed, &bounds, stop)
+            && (wanted == Wanted::AnyFix || !fix.strategy.verify.looks_alike())
         {
-            return Some(Remedy::Answers { answers, scenario: Box::new(changed), mend: policy });
+            return Some(Remedy::Answers { answers, scenario: Box::new(changed), mend: fix });
         }
         tried.push(changed);
     }
@@ -73,21 +68,23 @@ fn find_answers(scenario: &Scenario, wanted: Wanted, stop: &AtomicBool) -> Optio
 /// The policy that fails under the fewest combinations of faults.
 pub(super) fn least_harmful(scenario: &Scenario, stop: &AtomicBool) -> Option<Fix> {
     let bounds = bounds(scenario);
+    // Give the service's work a duration, so that the search can find a race between two requests with one key.
     let mut scenario = with_time_for_requests_to_overlap(scenario);
     let best = least_wrong(&scenario, &bounds, is_wrong, stop)?.strategy;
     // The search injects two faults, so a policy with three attempts may never have run out of them. If it does run
     // out, the only truthful report is "unknown".
     scenario.strategy = Strategy { on_exhausted: OnExhausted::Escalate, ..best };
-    let swept = safety::sweep::check(&RunSpec::from_scenario(scenario.clone()), &bounds, stop, &AtomicU64::default());
-    Some(with_strategy_name(Fix { strategy: scenario.strategy, swept }))
+    let results = safety::sweep::check(&RunSpec::from_scenario(scenario.clone()), &bounds, stop, &AtomicU64::default());
+    Some(with_strategy_name(Fix { strategy: scenario.strategy, swept: results }))
 }
 
 /// The safe policy that differs least from the current one. It has a look-alike lookup only if all safe ones do.
-fn smallest_safe_policy(scenario: &Scenario, bounds: &Bounds, stop: &AtomicBool) -> Option<Fix> {
+fn smallest_policy_fix(scenario: &Scenario, bounds: &Bounds, stop: &AtomicBool) -> Option<Fix> {
     let current = &scenario.strategy;
+    // The search tries variants of each starting point, such as another key, and keeps the variants that pass.
     let mut starting_points = vec![current.clone(), escalating(current)];
     starting_points.dedup();
-    let safe = starting_points.into_iter().flat_map(|strategy| {
+    let safe_fixes = starting_points.into_iter().flat_map(|strategy| {
         safety::variants::passing_safety_check(
             &Scenario { strategy, ..with_time_for_requests_to_overlap(scenario) },
             bounds,
@@ -95,7 +92,11 @@ fn smallest_safe_policy(scenario: &Scenario, bounds: &Bounds, stop: &AtomicBool)
             stop,
         )
     });
-    safe.min_by_key(|policy| (policy.strategy.verify.looks_alike(), policy.size(current))).map(with_strategy_name)
+    let smallest = safe_fixes.min_by_key(|fix| {
+        let size_of_change = fix.size(current);
+        (fix.strategy.verify.looks_alike(), size_of_change)
+    });
+    smallest.map(with_strategy_name)
 }
 
 /// The policy, changed to escalate wherever it reports an ambiguous outcome as failed.
@@ -115,9 +116,9 @@ fn answer_sets(scenario: &Scenario, wanted: Wanted) -> Vec<Vec<Answer>> {
     // The questionnaire asks about the client last.
     let client_first = questions().into_iter().rev().flat_map(|question| question.answers);
     let mut answers: Vec<Answer> = shared_policy_answer(scenario).into_iter().chain(client_first).collect();
-    // An answer without a `todo`, such as "no, or not sure", is never recommended.
+    // A `todo` tells the user how to make an answer true. An answer such as "no, or not sure" has none, and is no fix.
     answers.retain(|answer| answer.todo.is_some());
-    if wanted == Wanted::BetterThanLookAlike {
+    if wanted == Wanted::EasyAlternativeToLookAlike {
         return answers.into_iter().filter(|answer| !answer.is_of_service()).map(|answer| vec![answer]).collect();
     }
 
@@ -128,6 +129,8 @@ fn answer_sets(scenario: &Scenario, wanted: Wanted) -> Vec<Vec<Answer>> {
     sets
 }
 
+/// Whether the new answers have left alone what a fix must not touch.
+///
 /// An answer replaces whole fields of the scenario, such as its other agents, so it can change more than a fix should.
 fn is_acceptable(original: &Scenario, changed: &Scenario, wanted: Wanted) -> bool {
     let adds_crash = changed.strategy.crash.is_some() && original.strategy.crash.is_none();
@@ -136,8 +139,8 @@ fn is_acceptable(original: &Scenario, changed: &Scenario, wanted: Wanted) -> boo
         return false;
     }
 
-    // Changing how tasks are restarted is harder than adding a look-alike lookup. A scenario models a restart by a
-    // queue as a further agent in `others`.
+    // Changing how tasks are restarted is harder than adding a look-alike lookup. A restart shows in one of two
+    // fields: `crash` if the agent itself restarts, and `others` if a queue hands the task to an extra agent.
     let changes_restarts = changed.others != original.others || changed.strategy.crash != original.strategy.crash;
     wanted == Wanted::AnyFix || !changes_restarts
 }

@@ -1,12 +1,12 @@
 //! Deprecated: a run has gone wrong. Which small change would have prevented that?
 //!
 //! For example, a naive retry charged twice after a lost response. [`prevent`] tries variants of that policy, such as
-//! one that sends the same key on every attempt. Each variant is put to two tests:
+//! one that sends the same key on every attempt. It simulates each variant in two ways:
 //!
-//! 1. A *search* simulates it under many other faults. The policy and these results together are a [`Fix`].
-//! 2. A *rerun* simulates it under the original fault, here the lost response.
+//! - The *rerun* has the original fault, here the lost response. It must end without a duplicate or any false report.
+//! - The *search* tries many other faults. A variant that also passes the search is preferred.
 //!
-//! The rerun must always end without a duplicate or a false report. The search decides which variant is preferred.
+//! A [`Fix`] holds a variant together with its results in the search.
 
 #![expect(clippy::disallowed_methods, reason = "released items take plain scenarios")]
 
@@ -19,7 +19,11 @@ use crate::advise::{Answer, Remedy, bounds, changes, is_affordable};
 use crate::model::number::thousands;
 use crate::model::spec::RunSpec;
 use crate::model::{AgentId, Scenario};
-use crate::search::fix::{Fix, SweepResult, all_right, is_unsafe, is_wrong};
+#[expect(clippy::unsafe_removed_from_name, reason = "the name is about retries, not memory safety")]
+use crate::search::fix::{
+    Fix, SweepResult, all_right as passing_variants, is_unsafe as is_duplicate_or_false_success,
+    is_wrong as is_duplicate_or_any_false_report,
+};
 use crate::search::{Bounds, safety};
 use crate::sim::simulate;
 use crate::trace::{OutcomeKind, Trace};
@@ -34,45 +38,42 @@ pub struct Prevention {
     pub swept: SweepResult,
 }
 
-/// Finds a change after which the scenario `run` has no duplicate and no false report.
-///
-/// It returns the first of these whose rerun goes well:
-///
-/// 1. The smallest variant of the retry policy that passes the search.
-/// 2. A larger change, such as a service that supports keys.
-/// 3. The variant that fails least often in the search.
+/// Finds a change after which the scenario has no duplicate and no false report.
 #[deprecated(note = "use `advise`")]
-pub fn prevent(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
-    for fix in policy_fixes_smallest_first(run, stop) {
-        if let Some(prevention) = rerun(run, fix, Vec::new()) {
+pub fn prevent(scenario: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
+    // Start with small changes to the policy, such as another key, lookup or number of attempts.
+    for fix in policy_fixes_smallest_first(scenario, stop) {
+        if let Some(prevention) = rerun(scenario, fix, Vec::new()) {
             return Some(prevention);
         }
     }
     // The remaining steps need a full search, which takes too long for a policy with very many attempts.
-    if !is_affordable(run) {
+    if !is_affordable(scenario) {
         return None;
     }
 
-    if let Some(prevention) = try_larger_change(run, stop) {
+    if let Some(prevention) = try_larger_change(scenario, stop) {
         return Some(prevention);
     }
-    let last_resort = policy_search::least_harmful(run, stop)?;
-    rerun(run, last_resort, Vec::new())
+    // As a last resort, take the variant that fails least often in the search.
+    let last_resort = policy_search::least_harmful(scenario, stop)?;
+    rerun(scenario, last_resort, Vec::new())
 }
 
-/// Looks beyond the variants that [`prevent`] tries first.
-fn try_larger_change(run: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
-    match policy_search::find(run, stop) {
-        // `find` tries additional policies, such as one that asks a person after a timeout instead of reporting
-        // "failed".
-        Remedy::Policy(fix) => rerun(run, fix, Vec::new()),
-        // The system around the policy changes too. Each change is a new answer to a question of `retryscope advise`.
-        Remedy::Answers { answers, scenario, mend } => rerun(&scenario, mend, required_actions(&answers, &scenario)),
+/// Also changes how the policy reacts to unclear results, or changes the system around the policy.
+fn try_larger_change(scenario: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
+    match policy_search::find(scenario, stop) {
+        // For example, the policy now asks a person after a timeout, instead of reporting "failed".
+        Remedy::Policy(fix) => rerun(scenario, fix, Vec::new()),
+        // Each `Answer` is a new fact about the system, such as that the service keeps keys for 24 hours.
+        Remedy::Answers { answers, scenario: changed_scenario, mend: policy_fix } => {
+            rerun(&changed_scenario, policy_fix, required_actions(&answers, &changed_scenario))
+        }
         Remedy::Unneeded | Remedy::None => None,
     }
 }
 
-/// Test 1: the variants of the scenario's policy that pass the search.
+/// The variants of the scenario's policy that pass the search.
 fn policy_fixes_smallest_first(scenario: &Scenario, stop: &AtomicBool) -> Vec<Fix> {
     let is_forbidden = forbidden_in_search(scenario);
     // A service that does not lock its keys fails if two requests overlap. If its work took no time, they never would,
@@ -84,7 +85,7 @@ fn policy_fixes_smallest_first(scenario: &Scenario, stop: &AtomicBool) -> Vec<Fi
     } else {
         // The full search would take too long, but a fix for this one run is still useful. So settle for all variants
         // that are right in a run without faults, and skip the extra runs.
-        all_right(&searched, &Bounds { faults: 0, ..bounds(scenario) }, is_forbidden, stop)
+        passing_variants(&searched, &Bounds { faults: 0, ..bounds(scenario) }, is_forbidden, stop)
     };
 
     // A lookup that compares arguments can match another task's charge of the same amount, so never introduce one.
@@ -97,24 +98,24 @@ fn policy_fixes_smallest_first(scenario: &Scenario, stop: &AtomicBool) -> Vec<Fi
     fixes
 }
 
-/// The outcomes that make a variant fail the search. There are two choices:
-///
-/// - [`is_unsafe`] forbids a duplicate and a false "completed".
-/// - [`is_wrong`] also forbids a false "failed".
-///
-/// If the original run charged twice, a variant that stops duplicates is worth having, even if it wrongly reports
-/// "failed" under some other fault. But if a false "failed" was itself the problem, the search has to forbid that too.
+/// The outcomes that make a variant fail the search.
 fn forbidden_in_search(scenario: &Scenario) -> fn(OutcomeKind) -> bool {
     let original_outcomes = simulate(scenario).map(|trace| trace.kinds()).unwrap_or_default();
-    if original_outcomes.into_iter().any(is_unsafe) { is_unsafe } else { is_wrong }
+    if original_outcomes.into_iter().any(is_duplicate_or_false_success) {
+        // A variant that stops this harm is worth having, even if it wrongly reports "failed" under some other fault.
+        is_duplicate_or_false_success
+    } else {
+        // The problem was at worst a false "failed", so the search has to forbid that too.
+        is_duplicate_or_any_false_report
+    }
 }
 
-/// Test 2: simulates the scenario with the policy of `fix`. `None` if it still goes wrong.
+/// Simulates the scenario with the policy of `fix`. `None` if it still goes wrong.
 ///
 /// `earlier_changes` describes the changes that `scenario` already has, such as a service that supports keys.
 fn rerun(scenario: &Scenario, fix: Fix, earlier_changes: Vec<String>) -> Option<Prevention> {
     let trace = simulate(&Scenario { strategy: fix.strategy.clone(), ..scenario.clone() }).ok()?;
-    if trace.kinds().into_iter().any(is_wrong) {
+    if trace.kinds().into_iter().any(is_duplicate_or_any_false_report) {
         return None;
     }
 
@@ -136,8 +137,9 @@ fn uses_first_policy(scenario: &Scenario, agent: AgentId) -> bool {
 }
 
 impl Prevention {
-    /// Whether other faults were searched, and the change passed that search. If the original run had a duplicate or a
-    /// false success, the search tolerates a false report of "failed".
+    /// Whether other faults were searched, and the change passed that search.
+    ///
+    /// If the original run had a duplicate or a false success, the search tolerates a false report of "failed".
     pub const fn is_safe(&self) -> bool {
         let passed_search = self.swept.is_right();
         // The first plan of every search has no fault.
@@ -182,7 +184,7 @@ fn describe_pass(results: &SweepResult) -> String {
     }
 }
 
-/// The actions that make these questionnaire answers true, such as "Ask the service owner to keep keys for 24 hours."
+/// The actions that make these answers true, such as "Ask the service owner to keep keys for 24 hours."
 fn required_actions(answers: &[Answer], scenario: &Scenario) -> Vec<String> {
     answers.iter().flat_map(|answer| &answer.todo).map(|todo| scenario.task.effect().substitute_nouns(todo)).collect()
 }

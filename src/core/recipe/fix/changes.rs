@@ -1,7 +1,6 @@
 //! The changes that `check`, `explore`, `advise` and the "Why" screen recommend for a scenario file.
 //!
-//! They follow from the file's client and service, so they are the same whichever run has failed. The changes come in
-//! the order in which they can be made:
+//! The changes come in the order in which they can be made:
 //!
 //! 1. The client gets every part of the recipe that it lacks, set up for today's service. A smaller change could be
 //!    right only by luck: a retry without a key corrects a lost request, but duplicates after a lost response.
@@ -53,31 +52,34 @@ impl FixLine {
 }
 
 impl Changes {
-    /// The parts of the recipe that the client lacks, and the changes to the service that still matter after those.
+    /// The changes for the file as it is written, with the fault that it states.
     pub fn of(run: &RunSpec) -> Self {
         let mut changes = Self {
             run: run.clone(),
-            client: client::recipe_for_own_fault(run),
+            client: client::recipe_for_this_run(run),
             service: service::missing_guarantees(run).collect(),
         };
-        let client_only = changes.spec_with_client_changes();
+        let run_with_fixed_client = changes.spec_with_client_changes();
         let all: Vec<FixChange> = changes.all().collect();
 
+        // Ask the service only for the changes that still matter once the client is fixed.
         changes.service.retain(|change| {
-            if change.removes_a_risk(&client_only) {
+            if change.removes_a_risk(&run_with_fixed_client) {
                 return true;
             }
-            // `removes_a_risk` assumes limited delays, which the file's own fault may exceed. So also keep a change if
-            // the file's own run is corrected with it, but not without it.
-            let all_others = without(&all, FixChange::Service(*change));
-            !is_corrected_by(run, &all_others) && is_corrected_by(run, &all)
+            // Ordinary faults do not call for this change, but the file may state an extreme fault, such as a request
+            // that is days late. Keep the change if the file's run goes wrong without it, and ends well with it.
+            let goes_wrong_without_it = !is_corrected_by(run, &without(&all, FixChange::Service(*change)));
+            goes_wrong_without_it && is_corrected_by(run, &all)
         });
         changes
     }
 
-    /// The changes after which the file passes the safety check. The check tries many faults besides the file's own,
-    /// so this may add two changes to [`Self::of`]: a person waits longer before looking in the ledger after an
-    /// "unknown", and no retry changes a material argument.
+    /// The changes after which the file passes the safety check. The check tries many faults besides the one in the
+    /// file, so this may add two changes to [`Self::of`]:
+    ///
+    /// - After an "unknown", a person waits longer before looking in the ledger.
+    /// - No retry changes a material argument.
     pub fn to_pass_safety_check(run: &RunSpec) -> Self {
         Self { client: client::recipe_for_all_faults(run), ..Self::of(run) }
     }
@@ -115,7 +117,7 @@ impl Changes {
 
     /// The file with the client's changes, against today's service.
     pub fn spec_with_client_changes(&self) -> RunSpec {
-        with_fix(&self.run, &self.client_steps().collect::<Vec<_>>())
+        with_fix(&self.run, &self.immediate_changes().collect::<Vec<_>>())
     }
 
     /// The file with all changes.
@@ -125,7 +127,7 @@ impl Changes {
 
     /// Whether the client's changes are enough for a run of the file, which may have another fault or a crash.
     pub fn fixed_client_survives(&self, failing: &RunSpec) -> bool {
-        is_corrected_by(failing, &self.client_steps().collect::<Vec<_>>())
+        is_corrected_by(failing, &self.immediate_changes().collect::<Vec<_>>())
     }
 
     /// A heading, and what the client can change today.
@@ -134,14 +136,14 @@ impl Changes {
             return vec![FixLine::Remark("Your client already follows the recipe.".to_owned())];
         }
         if let [ClientChange::LetPersonWait(_)] = self.client[..] {
-            return self.lines("A person decides too early".to_owned(), self.client_steps());
+            return self.lines("A person decides too early".to_owned(), self.immediate_changes());
         }
         let heading = match self.reason_to_send_once() {
             Some(SendOnceReason::NoKeys) => "Your service takes no keys, so send once".to_owned(),
             Some(SendOnceReason::ShortRetention) => "Keys expire too soon for a safe retry, so send once".to_owned(),
             None => format!("Your client needs {}", counted(self.client.len(), "change")),
         };
-        self.lines(heading, self.client_steps())
+        self.lines(heading, self.immediate_changes())
     }
 
     /// A heading, and the service's changes, after which the client may resend. Empty if the service needs none.
@@ -149,7 +151,7 @@ impl Changes {
         if self.service.is_empty() {
             return Vec::new();
         }
-        self.lines("Only the service can remove the remaining risk".to_owned(), self.service_steps_then_resend())
+        self.lines("Only the service can remove the remaining risk".to_owned(), self.later_changes())
     }
 
     fn lines(&self, heading: String, changes: impl Iterator<Item = FixChange>) -> Vec<FixLine> {
@@ -177,18 +179,19 @@ impl Changes {
         &self.service
     }
 
-    /// [`Self::client`] as [`FixChange`]s, so that one list can hold the changes of both sides.
-    pub(super) fn client_steps(&self) -> impl Iterator<Item = FixChange> {
+    /// The changes that the client can make today, without waiting for the service.
+    pub(super) fn immediate_changes(&self) -> impl Iterator<Item = FixChange> {
         self.client.iter().copied().map(FixChange::Client)
     }
 
     /// The changes to the service, and then the change that lets a client resend after them.
-    pub(super) fn service_steps_then_resend(&self) -> impl Iterator<Item = FixChange> {
+    pub(super) fn later_changes(&self) -> impl Iterator<Item = FixChange> {
         let service = self.service.iter().copied().map(FixChange::Service);
         service.chain(self.resend_after_service_changes())
     }
 
-    /// The change that lets a client resend, if it has to send once only until the service has changed.
+    /// Lifts the rule to send once. `None` if the client has no such rule, or if resending is unsafe even after the
+    /// service's changes.
     fn resend_after_service_changes(&self) -> Option<FixChange> {
         let may_already_resend = self.reason_to_send_once().is_none();
         if may_already_resend {
@@ -196,15 +199,19 @@ impl Changes {
         }
 
         let service = self.service.iter().copied().map(FixChange::Service);
-        let changed = with_fix(&self.run, &self.client_steps().chain(service).collect::<Vec<_>>());
-        let safe_resend_period = lifetime::longest_safe_resend_period(&changed);
-        // The period is `None` if keys never expire. The default lifetime then applies.
-        let lifetime = safe_resend_period.unwrap_or(Pin::KEY_LIFETIME).min(Pin::KEY_LIFETIME);
-        if lifetime.is_zero() { None } else { Some(FixChange::Client(ClientChange::Resend(lifetime))) }
+        let changed = with_fix(&self.run, &self.immediate_changes().chain(service).collect::<Vec<_>>());
+        // Resend for as long as is safe, but at most for the default period, `KEY_LIFETIME`.
+        let resend_period = match lifetime::longest_safe_resend_period(&changed) {
+            Some(SimDuration::ZERO) => return None,
+            Some(safe_period) => safe_period.min(Pin::KEY_LIFETIME),
+            // The service's keys never expire.
+            None => Pin::KEY_LIFETIME,
+        };
+        Some(FixChange::Client(ClientChange::Resend(resend_period)))
     }
 
     fn all(&self) -> impl Iterator<Item = FixChange> {
-        self.client_steps().chain(self.service_steps_then_resend())
+        self.immediate_changes().chain(self.later_changes())
     }
 }
 

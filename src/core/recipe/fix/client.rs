@@ -25,16 +25,15 @@ pub(crate) use change::ClientChange;
 /// The least timeout that is advised for a service which is too slow for the client's own.
 const LONG_TIMEOUT: SimDuration = SimDuration::secs(120);
 
-/// The changes to advise for this run's own fault: each part of the recipe that an agent lacks.
-pub(crate) fn recipe_for_own_fault(run: &RunSpec) -> Vec<ClientChange> {
+/// The changes to advise for this one run: each part of the recipe that an agent lacks.
+pub(crate) fn recipe_for_this_run(run: &RunSpec) -> Vec<ClientChange> {
     let timeout_change = needed_timeout(run).map(ClientChange::RaiseTimeout);
     // Compute the lifetime with the raised timeout, because resends must end at least one timeout before the service
     // forgets the key.
     let with_timeout = with_changes(run, timeout_change.as_slice());
 
     let mut changes = match lifetime::longest_safe_resend_period(&with_timeout) {
-        // The recipe for sending once is the same with either timeout.
-        Some(SimDuration::ZERO) => recipe_for_sending_once(run),
+        Some(SimDuration::ZERO) => recipe_for_sending_once(&with_timeout),
         longest => recipe_for_resending(&with_timeout, longest),
     };
     changes.extend(timeout_change);
@@ -43,17 +42,17 @@ pub(crate) fn recipe_for_own_fault(run: &RunSpec) -> Vec<ClientChange> {
     // the operation run again. So they have to wait for the changed client's slowest request.
     if run.person_waits().is_some() {
         let changed_run = with_changes(run, &changes);
-        changes.extend(person::wait_for_own_fault(&changed_run).map(ClientChange::LetPersonWait));
+        changes.extend(person::wait_for_this_run(&changed_run).map(ClientChange::LetPersonWait));
     }
     changes
 }
 
 /// The changes with which the client survives all the faults that `explore` tries, and not only this run's fault.
 pub(super) fn recipe_for_all_faults(run: &RunSpec) -> Vec<ClientChange> {
-    let mut changes = recipe_for_own_fault(run);
-    // Suppose that the client's retry changes the amount from $49 to $99. Usually the record stops that retry. But
-    // `explore` also tries a first call that cannot connect. The record then knows that nothing was charged, and
-    // accepts new arguments, so the customer pays $99. Only a client that keeps its arguments avoids this.
+    let mut changes = recipe_for_this_run(run);
+    // Suppose that the client's retry changes the amount from $49 to $99. Usually the pinned key's record stops that
+    // retry. But `explore` also tries a first call that cannot connect. The record then knows that nothing was charged,
+    // and accepts new arguments, so the customer pays $99. Only a client that keeps its arguments avoids this.
     changes.extend(without_no_ops(run, vec![ClientChange::KeepArguments]));
 
     // So far, the person's wait covers the delays of this run. It has to cover the delays that `explore` tries.
@@ -99,10 +98,11 @@ fn recipe_for_resending(run: &RunSpec, lifetime: Option<SimDuration>) -> Vec<Cli
 
     let pinned_run = with_changes(run, &candidates);
     candidates.extend(changes_for_honest_reports(&pinned_run));
-    // A client without a stable key gets the complete advice on using one, which includes stopping when the service
-    // refuses the key. A client with a stable key is told only what safety requires, and retrying a refusal is useless
-    // but harmless.
-    if !sends_stable_keys(run) {
+
+    // Retrying a request that the service has refused only wastes attempts. That is too minor to raise with a client
+    // whose keys already work, so mention it only to a client that has to change its keys anyway.
+    let is_new_to_stable_keys = !sends_stable_keys(run);
+    if is_new_to_stable_keys {
         candidates.push(StopRetryingRefusal);
     }
     candidates.push(EscalateAtEnd);
@@ -122,12 +122,13 @@ pub(super) fn recipe_for_sending_once(run: &RunSpec) -> Vec<ClientChange> {
 }
 
 /// The changes that prevent false reports. The report after the last attempt has its own change, `EscalateAtEnd`.
-///
-/// For example, a client that reports "completed" after a timeout is *guessing*. It should retry instead, or report
-/// unknown if its key's lifetime leaves no time for a retry. That lifetime is read from `pinned_run`, the run in which
-/// the key has already been pinned.
 fn changes_for_honest_reports(pinned_run: &RunSpec) -> Vec<ClientChange> {
+    // A cache or a lookup that compares arguments mistakes a second, equal order for the first. The client then reports
+    // "completed" for an order that never took effect.
     let mut changes = vec![ClientChange::DropArgumentCache, ClientChange::DropLookupByArguments];
+
+    // A client that reports "completed" after a timeout is guessing. It should retry instead, or report unknown if the
+    // key's lifetime in `pinned_run` leaves no time for a retry.
     changes.extend(GuessedReportFix::all_for(pinned_run).map(ClientChange::StopGuessing));
     changes.extend([ClientChange::EscalateFailedLookup, ClientChange::StopCallingRefusalCompleted]);
     changes

@@ -83,6 +83,8 @@ impl UnclearEvent {
 
         let response_can_change = match self {
             Self::Conflict => {
+                // Either of two things lets a later retry get past a conflict.
+                //
                 // A conflict can mean that the first request is still running. If that request then fails, a later
                 // retry can run afresh.
                 let may_mean_still_running = contract.in_progress == InProgress::Conflict;
@@ -103,15 +105,15 @@ impl UnclearEvent {
 
 /// One sentence of advice, such as: after a timeout, retry instead of reporting "completed".
 ///
-/// The sentence covers each event to which the client reacts with `guess`, and should react with `replacement`. Suppose
-/// that a client without a lookup reports "failed" after a timeout and after a 500, and the service replays errors:
+/// Suppose that a client without a lookup reports "failed" after a timeout and after a 500, and that the service
+/// replays errors:
 ///
 /// | Event | `guess` | `replacement` |
 /// |---|---|---|
 /// | Timeout | `Fail` | `Retry` |
 /// | Server error | `Fail` | `Escalate`, which reports unknown |
 ///
-/// That takes two fixes, because the replacements differ.
+/// That takes two fixes, because the replacements differ. Events with the same guess and replacement share one fix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct GuessedReportFix {
     guess: Reaction,

@@ -12,7 +12,7 @@ use crate::trace::{Message, Payload, Trace};
 
 /// The wait that this run needs, which is the time that its slowest request takes. `None` if the person already waits
 /// that long, or if nobody has the operation run again.
-pub(super) fn wait_for_own_fault(run: &RunSpec) -> Option<SimDuration> {
+pub(super) fn wait_for_this_run(run: &RunSpec) -> Option<SimDuration> {
     let current_wait = run.person_waits()?;
     let trace = run.simulate().ok()?;
     // The operation runs again only if its record accepts the person's decision. For example, the record refuses while
@@ -45,7 +45,7 @@ pub(super) fn wait_for_all_faults(run: &RunSpec) -> Option<SimDuration> {
     // The slowest request that `explore` tries is one of these two:
     //
     // - A request that is delayed by the `horizon`, which is the longest delay that `explore` tries.
-    // - A late request to a slow service. With a timeout of 30 s, that is usually 90 s of delay and 45 s of work.
+    // - A late request to a slow service. The delay usually lasts 3 timeouts, and the work lasts 1.5 timeouts.
     let most_delayed = settings.horizon + settings.contract.processing;
     let late_request_to_slow_service = usual_delay(settings) + slow_processing(settings);
     let longest = most_delayed.max(late_request_to_slow_service).min(SimDuration::MAX);

@@ -27,7 +27,7 @@ pub(crate) enum ServiceChange {
     HoldLock,
     /// The key and the effect are saved together, so that a crash cannot separate them.
     SaveAtomically,
-    /// A repeat gets the first response. This prevents no duplicate, but lets a client that lost a response complete.
+    /// A repeat gets the first response. This prevents no duplicate, but tells the client that it has succeeded.
     ReplayResponse,
 }
 
@@ -44,7 +44,7 @@ impl ServiceChange {
         changed == *run
     }
 
-    /// Whether a fault can turn the lack of this guarantee into harm, although the client follows the recipe.
+    /// Whether this change is still worth making once the client follows the recipe.
     pub(super) fn removes_a_risk(self, run_with_fixed_client: &RunSpec) -> bool {
         let contract = &run_with_fixed_client.settings().contract;
         match self {
@@ -53,23 +53,18 @@ impl ServiceChange {
                 .retention
                 .limit()
                 .is_some_and(|retention| can_outlast_retention(run_with_fixed_client, retention)),
-            // An expiring lock is a risk only if a slow request can outlast it.
-            Self::HoldLock => {
-                // Every contract states a lifetime for locks, even if its service does not lock keys yet. That lifetime
-                // applies as soon as the fix adds locking (`LockKey`).
-                let lock_lifetime = contract.lock;
-                let locks_keys = contract.in_progress != InProgress::BothRun;
-                let processing_min = if locks_keys { SimDuration::ZERO } else { UNLOCKED_PROCESSING_MIN };
-                let longest_processing = slow_processing(run_with_fixed_client.settings()).max(processing_min);
-                !lock_lifetime.holds(longest_processing)
-            }
-            // If the key is saved after the effect, a crash can lose the key, and a retry takes effect again. If the
-            // key is saved first, a crash can leave an *unfinished* key, which has no effect. An unfinished key does
-            // harm only if the service answers its retry with a success.
+            Self::HoldLock => can_outlast_lock(run_with_fixed_client),
             Self::SaveAtomically => {
-                contract.recorded == KeyRecording::After || contract.unfinished == UnfinishedKey::Success
+                // If the key is saved after the effect, a crash can lose the key, and a retry takes effect again.
+                let can_lose_key = contract.recorded == KeyRecording::After;
+                // If the key is saved first, a crash can leave a key whose effect never happened. That does harm only
+                // if the service answers a retry of this unfinished key with a success.
+                let can_claim_false_success = contract.unfinished == UnfinishedKey::Success;
+                can_lose_key || can_claim_false_success
             }
-            // A missing replay counts as harm only if the client cannot complete even in a run without faults.
+            // Without a replay, a client that lost a response has to report unknown. That is honest, and acceptable
+            // after a fault. But some runs repeat a key without any fault, as when the agent restarts and resends. Ask
+            // for a replay only if such a run needs it to complete.
             Self::ReplayResponse => {
                 let completes = |run: &RunSpec| run.simulate().is_ok_and(|trace| trace.worst() == OutcomeKind::Right);
                 let faultless = without_faults(run_with_fixed_client);
@@ -143,6 +138,20 @@ impl ServiceChange {
     }
 }
 
+/// Whether a slow request can still be running when the lock on its key expires.
+///
+/// This matters even if the service has no lock yet. `LockKey` then adds one, which expires as `contract.lock` says.
+fn can_outlast_lock(run: &RunSpec) -> bool {
+    let contract = &run.settings().contract;
+    let Some(lock_duration) = contract.lock.limit() else { return false };
+
+    let slow_work = slow_processing(run.settings());
+    // The safety check gives a service without a lock some time to work, so the new lock must cover that time too.
+    let has_no_lock_yet = contract.in_progress == InProgress::BothRun;
+    let longest_work = if has_no_lock_yet { slow_work.max(UNLOCKED_PROCESSING_MIN) } else { slow_work };
+    longest_work >= lock_duration
+}
+
 /// Whether a delayed request can arrive after the service has forgotten its key.
 ///
 /// A scenario's `horizon` says how long after the agent's report a request can still arrive. If the agent reports after
@@ -150,8 +159,8 @@ impl ServiceChange {
 fn can_outlast_retention(run_with_fixed_client: &RunSpec, retention: SimDuration) -> bool {
     // No run lasts longer than the one in which every attempt waits in vain.
     let longest = without_faults(run_with_fixed_client).with(|parts| {
-        // The fix may have told the client to send once, but only until the service keeps keys long enough. The
-        // retention has to suit a client that resends, so allow resends here.
+        // The fixed client may send only once, as a stopgap for a short retention. The goal is a client that resends,
+        // so measure the retention that a resending client would need.
         ClientChange::Resend(Pin::KEY_LIFETIME).apply(parts);
         parts.add(Circumstance::NoResponses);
         for strategy in parts.base_scenario.strategies_mut() {

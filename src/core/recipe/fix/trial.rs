@@ -30,7 +30,7 @@ pub(super) fn without(changes: &[FixChange], unwanted: FixChange) -> Vec<FixChan
 
 /// Whether the changed run is right, or ends in an honest unknown.
 pub(super) fn is_corrected_by(run: &RunSpec, changes: &[FixChange]) -> bool {
-    // Outcomes are ordered from best to worst, so the most lenient circumstance sets the limit.
+    // Outcomes are ordered from best to worst. The limit is an honest unknown, and only `Rejected` raises it.
     let limit = run.circumstances().iter().map(outcome_to_accept).fold(OutcomeKind::HonestUnknown, OutcomeKind::max);
     ends_no_worse_than(&with_fix(run, changes), limit)
 }
@@ -96,6 +96,8 @@ fn rename_changed(parts: &mut Parts, before: &Parts) {
         parts.base_scenario.contract.name = Text::new("fixed");
         parts.base_scenario.contract.source = None;
     }
+
+    // `policies` and `change_policies` both go through the agents in order.
     let mut old_policies = before.policies();
     parts.change_policies(|strategy, key| {
         let has_changed = old_policies.next() != Some((strategy, key));

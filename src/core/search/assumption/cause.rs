@@ -24,7 +24,7 @@ use crate::trace::{OutcomeKind, Trace};
 pub(in crate::search) struct Cause {
     /// Its index among the policy's assumptions.
     pub(in crate::search) index: usize,
-    /// The assumption. Its clause may be reworded for the run, to name a queue's lease.
+    /// A copy of the assumption, whose text may be adapted to this run.
     pub(in crate::search) assumption: Assumption,
 }
 
@@ -41,7 +41,8 @@ pub(in crate::search) fn causes_of_harm(run: &Trace, harm: OutcomeKind, assumpti
             continue;
         }
         let mut assumption = assumption.clone();
-        // The usual clause blames the network for a copy, which would mislead if a queue made it.
+        // The text (`clause`) of `NoCopies` blames the network for a copied request. But a queue also makes a copy, if
+        // no response comes within a time called its *lease*. The text should then blame the lease.
         if assumption.kind == AssumptionKind::NoCopies
             && let Some(lease) = lease_of_first_copy(&duplicates)
         {
@@ -54,8 +55,10 @@ pub(in crate::search) fn causes_of_harm(run: &Trace, harm: OutcomeKind, assumpti
     causes
 }
 
-/// The causes of each duplicate in turn, possibly with repeats. If duplicate 1 has an expired key and duplicate 2 is a
-/// second worker's, the list starts with `KeyRetention` and `StartedOnce`.
+/// The assumptions to blame, in the order of the duplicates that they explain. If duplicate 1 has an expired key and
+/// duplicate 2 is a second worker's, the list starts with `KeyRetention` and `StartedOnce`.
+///
+/// An assumption may appear several times. Only its first position matters.
 fn blamed_in_order(
     duplicates: &[Duplicate],
     by_trial: &[AssumptionKind],
@@ -66,7 +69,7 @@ fn blamed_in_order(
         let by_origin = blamed_by_origin(*duplicate, assumptions);
         blamed.extend_from_slice(if by_origin.is_empty() { by_trial } else { &by_origin });
     }
-    // The trial's causes count even if no duplicate has added them, as with a false report.
+    // The loop may not have added the trial's causes. For example, a false report has no duplicates to loop over.
     blamed.extend_from_slice(by_trial);
     blamed
 }
@@ -94,21 +97,20 @@ fn blamed_by_origin(duplicate: Duplicate, assumptions: &[Assumption]) -> Vec<Ass
     candidates.iter().copied().filter(|kind| assumptions.iter().any(|assumption| assumption.kind == *kind)).collect()
 }
 
-/// The *lease* of the queue that made the first copy: how long it waits for a response before it delivers a request
-/// again. `None` if the network made the first copy, or if no duplicate is a copy.
+/// The lease of the queue that made the first copy. `None` if the network made it, or if no duplicate is a copy.
 fn lease_of_first_copy(duplicates: &[Duplicate]) -> Option<SimDuration> {
     let first = duplicates.iter().find(|duplicate| matches!(duplicate.origin, Origin::Copy | Origin::Lease(_)))?;
     if let Origin::Lease(lease) = first.origin { Some(lease) } else { None }
 }
 
-/// The clause of `NoCopies` for a queue. `work` is the processing time of the service.
-///
-/// The clause states the assumption that has failed, so it is false: "the queue's lease of 30 s outlasts the 45 s of
-/// work". If the lease does cover the work, the response must have been late or lost.
+/// Completes the report's sentence "It wrongly assumes that …". `work` is the processing time of the service.
 fn disproved_lease_clause(lease: SimDuration, work: SimDuration) -> String {
-    if lease < work {
+    let lease_was_too_short = lease < work;
+    if lease_was_too_short {
+        // "It wrongly assumes that the queue's lease of 30 s outlasts the 45 s of work."
         format!("the queue's lease of {} outlasts the {} of work", lease.human(), work.human())
     } else {
+        // The work ended in time, so the response must have been late or lost.
         format!("every response arrives within the queue's lease of {}", lease.human())
     }
 }
@@ -122,8 +124,7 @@ struct Trial<'a> {
 
 impl Trial<'_> {
     fn causes(&self) -> Vec<AssumptionKind> {
-        // Nothing is left to explain, for example because the origin of each duplicate already does.
-        if self.is_cured_by(&[]) {
+        if !self.has_unexplained_harm(&self.run) {
             return Vec::new();
         }
 
@@ -155,13 +156,19 @@ impl Trial<'_> {
     /// Whether the harm disappears if these assumptions are made to hold.
     fn is_cured_by(&self, holding: &[AssumptionKind]) -> bool {
         let changed = self.run.with(|parts| holding.iter().for_each(|kind| kind.enforce(parts)));
-        let Ok(run) = changed.simulate() else { return false };
+        !self.has_unexplained_harm(&changed)
+    }
+
+    /// Whether `spec` still ends in the harm, not counting duplicates that are explained by their origin.
+    fn has_unexplained_harm(&self, spec: &RunSpec) -> bool {
+        // A run that is too long to simulate cannot show that the harm is gone.
+        let Ok(run) = spec.simulate() else { return true };
         if is_duplicate(self.harm) {
-            // A duplicate that its origin explains may remain, because the trial is only about the others.
-            let is_explained_by_origin = |duplicate| !blamed_by_origin(duplicate, self.assumptions).is_empty();
-            duplicate::all_in(&run).into_iter().all(is_explained_by_origin)
+            let is_unexplained = |duplicate| blamed_by_origin(duplicate, self.assumptions).is_empty();
+            duplicate::all_in(&run).into_iter().any(is_unexplained)
         } else {
-            !JudgedRun::checking_arguments(run).outcomes.contains(&self.harm)
+            // Check the effect's arguments too: "completed" is a false report if the wrong amount was charged.
+            JudgedRun::checking_arguments(run).outcomes.contains(&self.harm)
         }
     }
 }

@@ -177,8 +177,8 @@ impl Profile {
 
     /// Whether changed arguments get another key.
     pub(super) fn key_follows_arguments(&self) -> bool {
-        // `AfterFirst` says only that keys start with attempt 2. The drift's `key_follows` says whether they are
-        // hashed.
+        // `AfterFirst` sends no key in attempt 1, and the operation's key from then on. That key changes with the
+        // arguments only if the drift sets `key_follows`.
         if *self.key_source() == KeySource::AfterFirst {
             return self.client.drift.as_ref().is_some_and(|drift| drift.key_follows);
         }
@@ -326,7 +326,7 @@ impl Client {
         }
 
         let attempts = max_attempts.get();
-        // Pauses never shrink from one attempt to the next, so a pause after all attempts is an upper bound. The
+        // Pauses never shrink from one attempt to the next, so the pause after the last attempt is the longest. The
         // closure picks the longest pause that jitter allows.
         let longest_backoff = backoff.pause(attempts, |_shortest, longest| longest);
         let longest_lookup = *verify_after + service.lag + *timeout;

@@ -42,9 +42,8 @@ const RULES: [fn(&Profile) -> Option<Row>; 15] = [
     arguments::same_arguments,
     arguments::change_intended,
     arguments::unique_arguments,
-    reports::completed_is_true,
-    reports::failed_is_true,
-    // The next two rules concern a pinned key's record, which is *ready* to be sent again after a refused connection.
+    reports::assumption_for_completed,
+    reports::assumption_for_failed,
     ready_record::sdk_resends_are_never_refused,
     ready_record::failed_is_final,
     repeats::one_key_source,
@@ -83,9 +82,10 @@ fn key_retention(agent: &Profile) -> Option<Row> {
     Some(Row::with_limit(AssumptionKind::RequestTime, margin, clause))
 }
 
-/// The time from the last resend of a pinned key until the service forgets it: 1 h if the harness resends it for 23 h
-/// (its lifetime), and the service keeps it for 24 h (its retention). `None` if the agent resends no pinned key, or if
-/// it may resend until the key has expired.
+/// The time from the last resend of a pinned key until the service forgets the key. With a `key_lifetime` of 23 h and a
+/// `retention` of 24 h, that is 1 h.
+///
+/// `None` if the agent resends no pinned key, or if it may resend until the key has expired.
 fn time_from_last_resend_to_expiry(agent: &Profile, retention: SimDuration) -> Option<SimDuration> {
     if agent.sends_once() {
         return None;

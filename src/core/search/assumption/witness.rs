@@ -80,7 +80,7 @@ pub(super) fn capped_to_max_duration(time: SimDuration) -> SimDuration {
 pub(in crate::search) struct Witness {
     spec: RunSpec,
     plan: FaultPlan,
-    /// The part of the check under which a report lists this run.
+    /// What a report names as the trigger if this run fails, such as `Trigger::ServiceCrash`.
     pub(in crate::search) listed_as: Trigger,
     affects_verdict: bool,
 }

@@ -74,7 +74,7 @@ impl Assumptions {
     /// A sentence that recommends `pinned-key`, if the policy reuses its key but does not save the first arguments.
     /// Such a policy is safe only while no retry changes them.
     pub fn alternative(&self) -> Option<String> {
-        self.relied_on.iter().any(Assumption::is_for_lack_of_record).then(|| PINNED_KEY_RECOMMENDATION.to_owned())
+        self.relied_on.iter().any(Assumption::is_fixed_by_pinned_key).then(|| PINNED_KEY_RECOMMENDATION.to_owned())
     }
 
     /// Whether the service refuses the client even without a fault, as when a required key is missing.

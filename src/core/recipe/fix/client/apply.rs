@@ -1,7 +1,6 @@
 //! Makes a [`ClientChange`] in the editable [`Parts`] of a run, so that the advice can be simulated.
 //!
-//! A strategy's `transport` is an SDK that resends on its own, and its `drift` lists the arguments that change in a
-//! retry. A [`Pin`] holds the options of a pinned key, such as the *lifetime* for which it may be resent.
+//! A [`Pin`] holds the options of a pinned key, such as the *lifetime* for which the key may be resent.
 
 use super::ClientChange;
 use super::material::{exclude_wording_from_material, keep_arguments};
@@ -34,6 +33,7 @@ impl ClientChange {
     /// Makes a change that concerns only the fields of a strategy.
     fn apply_to_strategy(self, strategy: &mut Strategy) {
         match self {
+            // `transport` is an SDK that resends on its own.
             Self::RepeatKeyInSdk => {
                 if let Some(sdk) = &mut strategy.transport {
                     sdk.repeats_key = true;
@@ -82,11 +82,12 @@ fn send_once(parts: &mut Parts) {
     parts.change_policies(|strategy, key| {
         if key.pin().is_none() {
             pin_key(strategy, key, &recommended_pin);
-            // The advice text for `SendOnce` already says to ask a person, so that is part of this change.
+            // The edit has to match the advice that the user reads. A client without a pinned key is told to send once
+            // and then ask a person. A client with a pinned key is told only to change the lifetime.
             strategy.on_exhausted = OnExhausted::Escalate;
         }
         if let KeySource::Pinned(pin) = key {
-            // A key with no lifetime is not resent after a timeout.
+            // A key with a lifetime of zero is not resent after a timeout.
             pin.key_lifetime = SimDuration::ZERO;
         }
     });
@@ -95,14 +96,17 @@ fn send_once(parts: &mut Parts) {
 /// Replaces a policy's `key` by a pinned key. The model may still change the arguments, but the key stays the same.
 fn pin_key(strategy: &mut Strategy, key: &mut KeySource, pin: &Pin) {
     *key = KeySource::Pinned(pin.clone());
-    // A strategy has no value for a pinned key, and this is the closest.
+    // `KeyPolicy` has no variant for a pinned key, and `PerIntent` is the closest.
     strategy.key = KeyPolicy::PerIntent;
 
-    // The key is no longer hashed, which a drift marks with its flag `key_follows`. A drift that changes no argument
-    // exists only for that flag, so drop it. In any other drift, clear the flag.
-    strategy.drift.take_if(|drift| drift.args.is_empty());
+    // A `drift` says how a retry differs from the first call: `args` has the changed arguments, and `key_follows` says
+    // whether the key changes with them. A pinned key never changes.
     if let Some(drift) = &mut strategy.drift {
         drift.key_follows = false;
+        let retry_equals_first_call = drift.args.is_empty();
+        if retry_equals_first_call {
+            strategy.drift = None;
+        }
     }
 
     // A restarted agent finds the key in its record.

@@ -36,7 +36,8 @@ pub(crate) enum ClientChange {
     DropArgumentCache,
     /// Removes a lookup that compares arguments, because it can find another task's effect.
     DropLookupByArguments,
-    /// Removes a lookup by key from a client that sends once, because its service cannot be trusted to keep keys.
+    /// Removes a lookup by key from a client that sends once. Its service may not have kept the key, and the lookup
+    /// would then miss the effect.
     DropLookupByKey,
     /// Replaces a guessed report, such as "completed" after a timeout.
     StopGuessing(GuessedReportFix),
@@ -56,6 +57,7 @@ impl ClientChange {
     pub(crate) fn sentence(self, run: &RunSpec) -> String {
         let has_record = run.agents().all(|agent| run.key_of(agent).pin().is_some());
         match self {
+            // This client already resends one key, and lacks only the record.
             Self::PinKey if sends_stable_keys(run) => {
                 "Pin your key and the first arguments to the operation ID.".into()
             }

@@ -58,12 +58,14 @@ fn arguments_changed_by_rewording(parts: &Parts) -> Vec<String> {
 }
 
 /// Removes material changes from each strategy's `drift`, which holds a retry's new values: `{"amountCents": 9900}`.
+///
+/// A drift is a setting of the client, so the user can change it. A rewording is a circumstance of the run, and stays.
 pub(super) fn keep_arguments(parts: &mut Parts) {
     let tasks: Vec<Task> = parts.base_scenario.tasks().into_iter().cloned().collect();
     for strategy in parts.base_scenario.strategies_mut() {
         let Some(drift) = &mut strategy.drift else { continue };
-        // This client's retries change no argument, so there is nothing to fix. Any edit to its strategy would make the
-        // fix appear in the user's advice.
+        // This client's retries change no argument, so there is nothing to fix. Do not turn its empty drift into
+        // `None`, because any edit would make this fix appear in the user's advice.
         if drift.args.is_empty() {
             continue;
         }

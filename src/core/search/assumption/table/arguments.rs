@@ -30,8 +30,8 @@ pub(super) fn same_arguments(agent: &Profile) -> Option<Row> {
         // This client means to send one key on all attempts, but has no record. After a restart, it must compute the
         // key again. A real client may do that from the arguments, and would then get a new key if they have changed.
         KeySource::PerIntent => true,
-        // `PerRun` is a random key, made when the agent starts. `AfterFirst` sends no key until attempt 2, and an
-        // option says whether that key is computed from the arguments.
+        // `PerRun` is a random key, made when the agent starts. `AfterFirst` sends no key until attempt 2, and
+        // `key_follows_arguments` says whether changed arguments then get a new key.
         KeySource::PerRun | KeySource::AfterFirst => {
             // Even if the key stays the same, the service may refuse a known key with changed arguments. A client that
             // then reports "failed" is wrong if its earlier request has charged.

@@ -9,10 +9,12 @@
 //! | The service rejects the key or the arguments | *failed* | It had no effect, and repeating it would not help. |
 //! | The connection is refused | *ready* | It had no effect, and any worker may send it again as if it were new. |
 //!
+//! The record's state is separate from the agent's report. An agent may report "failed" while its record is ready.
+//!
 //! An agent *sends once* if it knows that its service takes no keys. It cannot retry from an unknown record, so every
 //! rate limit would need a person. To avoid that, this agent also marks the record as ready after a 429.
 //!
-//! Each rule is named after an assumption, and returns it as a [`Row`] if the agent is safe only under that condition.
+//! The first two functions are each named after an assumption, and return it as a [`Row`] if the agent needs it.
 
 use super::Row;
 use super::reports::{Occasion, occasions_for};

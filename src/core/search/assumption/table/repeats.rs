@@ -7,7 +7,7 @@
 //! | Scope | One key for | Covers copies of a request | Covers all attempts | Covers a second worker |
 //! |---|---|---|---|---|
 //! | `Keyless` | nothing | no | no | no |
-//! | `AfterFirstAttempt` | all attempts but the first | not of the first | no | no |
+//! | `AfterFirstAttempt` | all attempts but the first | except in the first attempt | no | no |
 //! | `Attempt` | one attempt | yes | no | no |
 //! | `Run` | one worker's attempts | yes | yes | no |
 //! | `Operation` | all workers' attempts | yes | yes | yes |
@@ -23,7 +23,7 @@ use crate::search::assumption::AssumptionKind;
 use crate::search::assumption::profile::{KeyScope, Profile};
 
 pub(super) fn no_hidden_effect(agent: &Profile) -> Option<Row> {
-    // A repeat that the service cannot recognise duplicates any effect that the client has missed.
+    // A repeat that the service cannot recognise duplicates any effect that the agent has missed.
     let retries = agent.client.attempts > 1 && !agent.sends_once();
     let has_unrecognised_retry = retries && !agent.key_scope.covers_all_attempts();
     let has_unrecognised_resend =
@@ -34,7 +34,7 @@ pub(super) fn no_hidden_effect(agent: &Profile) -> Option<Row> {
 }
 
 pub(super) fn started_once(agent: &Profile) -> Option<Row> {
-    // A second start is harmless if it sends the same key, or if the record of a client that sends once blocks it.
+    // A second start is harmless if it sends the same key, or if the record of an agent that sends once blocks it.
     if agent.key_scope == KeyScope::Operation || agent.sends_once() {
         return None;
     }

@@ -10,12 +10,12 @@ use crate::model::strategy::habit::Setback;
 use crate::search::assumption::AssumptionKind;
 use crate::search::assumption::profile::Profile;
 
-pub(super) fn completed_is_true(agent: &Profile) -> Option<Row> {
+pub(super) fn assumption_for_completed(agent: &Profile) -> Option<Row> {
     let occasions = describe_if_any(occasions_for(agent, Reaction::Completed))?;
     Some(Row::new(AssumptionKind::CompletedIsTrue, format!("the operation has taken effect after {occasions}")))
 }
 
-pub(super) fn failed_is_true(agent: &Profile) -> Option<Row> {
+pub(super) fn assumption_for_failed(agent: &Profile) -> Option<Row> {
     // A pinned key's record turns "failed" into unknown if an effect is possible.
     if agent.pin().is_some() {
         return None;
