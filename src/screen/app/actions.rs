@@ -13,8 +13,6 @@ use crate::screens::reply::SaveRequest;
 
 impl App {
     pub(super) fn act(&mut self, action: Action) {
-        // Esc on a lesson page opens the page's run. That may be an accident, so at first PgDn leads back to the page.
-        // Once the speaker starts exploring the run, PgDn gets its usual meaning back.
         self.restore_usual_keys_if_exploring(action);
 
         // A run that is observed from a real client gives some keys another meaning.
@@ -57,7 +55,7 @@ impl App {
                 self.seek(clock::event_before(&self.played_runs(), at).unwrap_or(at));
             }
             Action::Start => self.seek(Time::ZERO),
-            Action::End => self.seek(self.end_on_screen()),
+            Action::End => self.seek(self.end_of_visible_runs()),
             Action::Play => self.toggle_playback(),
             Action::Replay => self.replay(),
             Action::Speed(direction) => self.change_speed(direction),
@@ -68,7 +66,7 @@ impl App {
             Action::ResetContract => self.switch_contract(self.grid().scenario_as_opened().contract.clone()),
             Action::Theme => self.look.theme = self.look.theme.next(),
             Action::Notes => self.notes = !self.notes,
-            Action::LargeType => self.toggle_type_size(),
+            Action::LargeType => self.toggle_letter_size(),
             Action::Save => self.save_request = Some(SaveRequest::Page),
             // This does nothing if the action names no screen.
             _ => self.open_screen(action),

@@ -28,14 +28,14 @@ impl App {
         let is_run_opened_by_esc = self.place.origin.is_escape_from_page();
         let leads_back = if is_run_opened_by_esc {
             // A step past the end of a run usually opens the summary, which would give the ending away if the talk is
-            // between its first and its last page.
+            // between its first and its last page. In that case, the step returns to the page instead.
             let steps_past_end =
                 action == Some(Action::StepClock(StepDirection::Forward)) && self.clock_time() >= self.end_of_run();
             is_page_key || (steps_past_end && self.is_mid_talk())
         } else {
             self.is_side_screen_of_page() && (is_page_key || self.is_arrow_unused(key))
         };
-        leads_back.then_some(Command::BackToPage)
+        leads_back.then_some(Command::ReturnToLesson)
     }
 
     fn is_popup_on_first_page(&self) -> bool {
@@ -47,7 +47,8 @@ impl App {
         }
     }
 
-    /// A user who explores the run after Esc has left the page on purpose, so the keys get their usual meaning back.
+    /// Esc on a lesson page opens the page's run. That may be an accident, so at first `PgDn` leads back to the page.
+    /// A speaker who starts exploring the run has left on purpose, so the keys get their usual meaning back.
     pub(super) fn restore_usual_keys_if_exploring(&mut self, action: Action) {
         // An arrow steps the run's clock, but in the middle of a talk the speaker probably meant to turn the page.
         let may_mean_page_turn = matches!(action, Action::StepClock(_)) && self.is_mid_talk();
@@ -71,8 +72,8 @@ impl App {
         let why = self.analysis.why.as_ref();
         match (self.view(), key) {
             (View::WhatIf, KeyCode::Left) => self.clock_time() == Time::ZERO,
-            (View::WhatIf, KeyCode::Right) => self.clock_time() >= self.end_on_screen(),
-            // The "Why" screen explains one duplicate at a time, and the arrows choose which.
+            (View::WhatIf, KeyCode::Right) => self.clock_time() >= self.end_of_visible_runs(),
+            // The "Why" screen explains one duplicate at a time, and the arrows choose which. `←` stops at the first.
             (View::Why, KeyCode::Left) => why.is_none_or(Why::is_on_first_duplicate),
             // `→` wraps around, so it has a use whenever there is a second duplicate.
             (View::Why, KeyCode::Right) => why.is_none_or(|why| why.duplicates().nth(1).is_none()),

@@ -1,4 +1,6 @@
-//! Clicks of the mouse and taps in a seat. Both go to the targets that the views add while they draw.
+//! Mouse clicks in the terminal, and taps in a player's browser.
+//!
+//! Both go to the targets that the views add while they draw.
 
 use ratatui::layout::Position;
 
@@ -59,8 +61,9 @@ impl App {
         }
 
         self.finish_playback();
-        // Only the lesson's last summary lets the user select a run. From an earlier one, go to a summary that does.
-        if self.is_on_lesson_page() && !self.is_on_last_summary() {
+        // Some lesson pages show the summary without a cursor. From there, `Action::Summary` leads to a summary
+        // with a cursor.
+        if self.is_on_lesson_page() && !self.is_on_selectable_summary() {
             self.act(Action::Summary);
         }
         self.move_summary_cursor_to(cell);

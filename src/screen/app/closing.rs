@@ -33,7 +33,7 @@ impl App {
             Command::Choose(Target::AllPreparedAnswers) => {
                 self.stack_depth_after_opening_chapter(self.lesson_ignoring_quiz().advanced_chapters().start)
             }
-            Command::BackToPage => self.depth_of_nearest(View::Page, self.depth()),
+            Command::ReturnToLesson => self.depth_of_nearest(View::Page, self.depth()),
             _ => self.depth(),
         }
     }
@@ -51,7 +51,8 @@ impl App {
                 self.depth_of_nearest(View::Page, top_without_quiz)
             }
             Action::FirstPage | Action::Chapter(StepDirection::Back) if self.place.origin.is_prepared_answer() => {
-                self.depth_of_nearest(View::Page, self.depth_below(Origin::is_prepared_answer))
+                let top_without_answer = self.depth_below(Origin::is_prepared_answer);
+                self.depth_of_nearest(View::Page, top_without_answer)
             }
 
             // Only one quiz can be open at a time: the menu's, or a workshop's quiz before or after the talk.
@@ -68,16 +69,20 @@ impl App {
     /// Opening a chapter first closes any open quiz or prepared answer. If the new chapter is itself a prepared
     /// answer, it opens over the remaining places. For any other chapter, the app returns to the lesson's page.
     fn stack_depth_after_opening_chapter(&self, chapter: usize) -> usize {
-        let depth = self.depth_below(|origin| origin.is_quiz() || origin.is_prepared_answer());
+        let depth = self.depth_without_quiz_or_prepared_answer();
         let is_prepared_answer = self.lesson_ignoring_quiz().advanced_chapters().contains(&chapter);
         if is_prepared_answer { depth } else { self.depth_of_nearest(View::Page, depth) }
     }
 
-    /// The depth just below the lowest place with such an origin, or the top depth if there is none. With a quiz opened
+    pub(super) fn depth_without_quiz_or_prepared_answer(&self) -> usize {
+        self.depth_below(|origin| origin.is_quiz() || origin.is_prepared_answer())
+    }
+
+    /// The depth just below the lowest place that must close, or the top depth if no place must. With a quiz opened
     /// over the lesson's page, `depth_below(Origin::is_quiz)` is 0.
-    pub(super) fn depth_below(&self, is_wanted: fn(&Origin) -> bool) -> usize {
+    pub(super) fn depth_below(&self, must_close: fn(&Origin) -> bool) -> usize {
         // `places()` starts at the bottom, so a position is a depth.
-        match self.places().position(|place| is_wanted(&place.origin)) {
+        match self.places().position(|place| must_close(&place.origin)) {
             // A quiz or a prepared answer is opened over another place, so its depth is at least 1.
             Some(depth) => depth - 1,
             None => self.depth(),

@@ -8,7 +8,7 @@
 
 use retryscope_core::model::Time;
 
-use super::{App, Layer, Modal};
+use super::{App, Layer, Modal, View};
 use crate::keys::{Action, ControlFlow};
 use crate::lesson::state::PageKind;
 use crate::runs::grid::Cell;
@@ -29,7 +29,7 @@ pub(super) enum Command {
     /// An entry of the menu or of the list of *prepared answers*: advanced chapters, for the audience's questions.
     Choose(Target),
     /// Closes the screens that were opened over a lesson page.
-    BackToPage,
+    ReturnToLesson,
     /// Clears the answers of the open lesson or quiz.
     RestartLesson,
     /// Discards a workshop that has just resumed.
@@ -69,10 +69,11 @@ impl App {
         match self.layer() {
             Layer::Blank => Command::UnboundKey,
             Layer::Join => self.resolve_on_join_screen(action),
-            Layer::Screen(_) => match self.action_on_page(action) {
-                Action::FirstPage if self.home_restarts() => Command::RestartLesson,
+            Layer::Screen(View::Page) => match self.meaning_on_lesson_page(action) {
+                Action::FirstPage => self.resolve_home_key(),
                 action => Command::Act(action),
             },
+            Layer::Screen(_) => Command::Act(action),
             popup => self.resolve_in_popup(popup, action),
         }
     }
@@ -91,28 +92,34 @@ impl App {
         }
     }
 
-    /// Whether Home restarts the lesson. Usually the first press only jumps to the first page, and offers a restart,
-    /// which the second press confirms.
-    fn home_restarts(&self) -> bool {
-        let Some(lesson) = self.lesson_if_on_page() else { return false };
+    /// On a lesson page, the first press of Home usually jumps to the first page, and offers to restart the lesson.
+    /// A second press accepts the offer.
+    fn resolve_home_key(&self) -> Command {
         if self.is_awaiting_confirmation_of(Command::RestartLesson) {
-            return true;
+            return Command::RestartLesson;
         }
 
-        // The jump needs no confirmation, so a stray Home could disturb an audience's vote. If the jump would do so,
-        // even the first press counts as a restart, because the app asks before it restarts.
-        let is_quiz = lesson.is_taking_quiz();
-        let jump_disturbs_vote = match lesson.page().kind {
+        // A jump happens at once, whereas `RestartLesson` does nothing until the user confirms. A stray press must not
+        // disturb an audience's vote, so leave out the jump, and only offer the restart.
+        if self.has_voting_audience() && self.jump_to_first_page_disturbs_vote() {
+            return Command::RestartLesson;
+        }
+        Command::Act(Action::FirstPage)
+    }
+
+    fn jump_to_first_page_disturbs_vote(&self) -> bool {
+        let is_quiz = self.lesson_or_quiz.is_taking_quiz();
+        match self.lesson_or_quiz.page().kind {
             // Leaving a lesson's question closes its vote. In a quiz, the host may move freely among the questions.
             PageKind::Question => !is_quiz,
             // Going from a quiz's results to its first question reopens the vote.
             PageKind::Results => is_quiz,
             PageKind::Text | PageKind::Answer => false,
-        };
-        self.has_voting_audience() && jump_disturbs_vote
+        }
     }
 
-    /// Asks the popup what it would do with the action. `popup` is a copy, so the real selection does not move yet.
+    /// Asks the popup what it would do with the action. This is a dry run on a copy of the popup. The real popup gets
+    /// the action later, when the app executes `Command::InPopup`.
     fn resolve_in_popup(&mut self, popup: Layer, action: Action) -> Command {
         let reply = match popup {
             Layer::Details { mut first_paragraph } => {

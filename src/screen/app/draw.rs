@@ -1,4 +1,6 @@
 //! Rendering, as a pure function of the state.
+//!
+//! Everything is first drawn in normal size. Some terminals can then show the headline in double size.
 
 use std::cell::RefCell;
 
@@ -24,7 +26,9 @@ pub fn draw(frame: &mut Frame<'_>, app: &App) {
 pub(super) fn annotated(app: &App, (width, height): (u16, u16)) -> (Picture, Annotations) {
     let area = Rect::new(0, 0, width, height);
     let view = ViewInput { annotations: Some(RefCell::default()), ..app.view_input(area) };
-    let picture = Picture::painted((width, height), |frame| _ = draw_in_normal_size(frame, app, &view));
+    let picture = Picture::painted((width, height), |frame| {
+        draw_in_normal_size(frame, app, &view);
+    });
     (picture, view.annotations.unwrap_or_default().into_inner())
 }
 

@@ -17,7 +17,6 @@
 use super::command::Command;
 use super::{App, Modal, Opener, Origin, Place, View};
 use crate::keys::Action;
-use crate::screens::advice::state::AdviceState;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Escape {
@@ -71,6 +70,7 @@ impl App {
         if let Some(modal) = self.modal {
             return Some(Escape::CloseList(modal));
         }
+        let was_screen_set_by_library_caller = self.view() != self.place.view();
         match (self.view(), self.place_below()) {
             (View::Page, _) if self.talk.before_jump.is_some() => Some(Escape::UndoJump),
             (View::Search, _) if self.search_screen().task().is_running() => Some(Escape::StopSearch),
@@ -81,9 +81,9 @@ impl App {
 
             // In the remaining arms, no screen is below this one.
             (View::Page, None) => Some(Escape::ExplorePage),
-            // A caller of the library can show another screen by assigning to `App::screen`. `view` is then that
-            // screen, and `self.place` is still the previous screen, to which Esc returns.
-            (view, None) if view != self.place.view() => Some(Escape::Back(self.place.view())),
+            // Rule 4 again. A caller of the library can open a screen by assigning to `App::screen`. The new screen is
+            // not on the stack yet, so Esc returns to the top of the stack.
+            (_, None) if was_screen_set_by_library_caller => Some(Escape::Back(self.place.view())),
             (_, None) => (self.opener == Opener::Findings).then_some(Escape::BackToFindings),
         }
     }
@@ -96,13 +96,18 @@ impl App {
                 _ = self.search_screen_mut().stop();
             }
             Some(Escape::StopGrading) => self.analysis.challenges.grading.cancel_submission(),
-            Some(Escape::PreviousAdvicePage) => self.analysis.advising.iter_mut().for_each(AdviceState::go_back),
+            Some(Escape::PreviousAdvicePage) => {
+                if let Some(advice) = &mut self.analysis.advising {
+                    advice.go_back();
+                }
+            }
             Some(Escape::Back(_)) if self.is_on_workshop_quiz() => {
                 self.pop();
                 self.show_hint("The quiz keeps its votes. The menu (m) leads back to it.");
             }
             Some(Escape::Back(_)) => self.pop(),
             Some(Escape::ExplorePage) => self.explore_page(),
+            // The list of findings handles that Esc itself, by closing this app.
             Some(Escape::BackToFindings) | None => {}
         }
     }
@@ -115,14 +120,14 @@ impl App {
             Escape::UndoJump => "undo the jump",
             Escape::StopSearch | Escape::StopGrading => "stop the search",
             Escape::PreviousAdvicePage => "go back one page",
-            Escape::ExplorePage if self.is_on_last_summary() => "explore the selected run",
+            Escape::ExplorePage if self.is_on_selectable_summary() => "explore the selected run",
             Escape::ExplorePage if self.shows_summary() => "explore: open any run",
             Escape::ExplorePage => "explore this run yourself",
             Escape::BackToFindings => "go back to the findings",
             // A question on the "What if" screen has changed the run. Going back undoes the change.
             Escape::Back(_) if matches!(self.place.origin, Origin::WhatIfQuestion) => "take the question back",
             Escape::Back(_) if self.place.origin.is_quiz() => "leave the quiz",
-            Escape::Back(View::Page) if !self.is_over_summary() => "go back to the lesson",
+            Escape::Back(View::Page) if !self.was_opened_from_summary() => "go back to the lesson",
             Escape::Back(View::Page | View::Summary) => "go back to the summary",
             Escape::Back(View::Run) => "go back to the run",
             Escape::Back(View::Incidents) => "go back to the incidents",
@@ -138,7 +143,7 @@ impl App {
     }
 
     /// Whether the place below is the summary screen, or the lesson's last page with a summary.
-    pub(super) fn is_over_summary(&self) -> bool {
+    pub(super) fn was_opened_from_summary(&self) -> bool {
         match self.place_below().map(Place::view) {
             Some(View::Summary) => true,
             Some(View::Page) => self.lesson_or_quiz.is_on_last_summary(),

@@ -24,6 +24,7 @@ impl App {
                 // Any key closes the blank screen and the address for phones, even a key without a binding.
                 self.overlay.take_if(|overlay| matches!(overlay, Overlay::Blank | Overlay::Join));
             }
+            // A popup, such as the help or the menu, is the top layer of the screen.
             Command::InPopup(action) => _ = self.offer_to_layer(self.layer(), action),
             Command::Act(Action::Quit) => {
                 self.save_abandoned_quiz();
@@ -38,9 +39,9 @@ impl App {
             Command::Act(action) => self.act(action),
             Command::Choose(target) => self.go_to(target),
             // Close every screen that is open over the lesson's page.
-            Command::BackToPage => self.unwind_to(self.stack_depth_after(command)),
+            Command::ReturnToLesson => self.unwind_to(self.stack_depth_after(command)),
             Command::RestartLesson => self.restart_lesson(),
-            Command::DiscardWorkshop => self.start_afresh(),
+            Command::DiscardWorkshop => self.discard_workshop(),
             Command::SaveResults => self.save_results(),
             Command::Seek(at) => self.seek(at),
             Command::OpenRun(cell) => self.open_clicked_run(cell),

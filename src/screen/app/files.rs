@@ -1,21 +1,23 @@
-//! Reloads a saved scenario, and hands out requests to write a file. The caller does the reading and writing.
+//! Reloads the scenario when its file changes on disk, and hands out requests to write a file.
+//!
+//! The app does no I/O. Its caller watches, reads and writes the files.
 
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
 
+use super::switching::run_not_shown_message;
 use super::{App, Origin, View};
-use crate::frame::input::StatusMessage;
 use crate::runs::grid::Grid;
 use crate::screens::reply::SaveRequest;
 
 impl App {
-    /// Whether saving the scenario file reloads it. Lessons and challenges have their own runs.
+    /// Whether the caller should reload the scenario file when it changes. Lessons and challenges have their own runs.
     pub fn follows_file(&self) -> bool {
         !self.is_on_lesson_page() && self.challenges().open.is_none()
     }
 
     /// Replaces the scenario, keeping the clock and the open screen. An invalid scenario leaves the run unchanged. The
-    /// editor can undo the reload.
+    /// app's editor screen can undo the reload.
     pub fn reload(&mut self, scenario: Result<Scenario, String>) {
         self.reload_spec(scenario.map(RunSpec::from_scenario));
     }
@@ -32,16 +34,19 @@ impl App {
 
         // A user of the library may have switched screens by setting `App::screen`.
         self.follow_public_screen_field();
-        let at = self.place.at;
-        let compared_by = self.analysis.compare.as_ref().map(|compare| compare.by);
 
-        // `show_reloaded_run` reports a failure by showing a problem. Clear the message first, so that an older
-        // problem is not mistaken for such a failure.
-        self.clear_message();
-        self.show_reloaded_run(spec);
-        self.file_is_wrong = matches!(self.message(), Some(StatusMessage::Problem(_)));
+        // The steps below rebuild the screen. Remember its clock, and whether it compares strategies or faults.
+        let clock_time = self.clock_time();
+        let comparison_axis = self.analysis.compare.as_ref().map(|compare| compare.by);
 
-        self.pause_at(at.min(self.trace().end()));
+        let result = self.show_reloaded_run(spec);
+        self.file_is_wrong = result.is_err();
+        match result {
+            Ok(()) => self.clear_message(),
+            Err(problem) => self.show_problem(problem),
+        }
+
+        self.pause_at(clock_time.min(self.trace().end()));
         // A caller of the library may reload even during a lesson or a challenge, whose screens must stay open.
         if self.follows_file() {
             // The screens under this one show the old scenario, so Esc must lead to the new run instead.
@@ -49,32 +54,28 @@ impl App {
             self.rebuild_stack_for_changed_run(root_depth, Origin::Ordinary);
         }
 
-        match (self.view(), compared_by) {
+        match (self.view(), comparison_axis) {
+            // Leave the error message on screen.
             (View::Editor, _) if self.file_is_wrong => {}
             (View::Editor, _) => self.show_news("Reloaded the saved file. Press u to undo."),
-            (View::Compare, Some(by)) => self.prepare_comparison(by),
+            (View::Compare, Some(axis)) => self.prepare_comparison(axis),
             _ => self.prepare_screen_state(),
         }
-        // Background work, such as a search, must follow the new run.
-        self.update_tasks();
+        self.update_background_tasks();
     }
 
-    /// Simulates the reloaded scenario, and shows its run. If the run has too many events, shows a problem instead.
-    fn show_reloaded_run(&mut self, spec: RunSpec) {
-        // If the editor holds the run on screen, the reload becomes one more edit, which `u` can undo.
-        let edit_of_run = self.analysis.edit.as_mut().filter(|edit| edit.spec() == self.place.grid.current_spec());
-        if let Some(edit) = edit_of_run {
-            edit.replace_spec(spec.clone());
+    /// Simulates the reloaded scenario, and shows its run. Returns an error message if the run has too many events.
+    fn show_reloaded_run(&mut self, spec: RunSpec) -> Result<(), String> {
+        // The editor keeps its undo history even after its screen has closed. If that history is about the current
+        // run, add the reload as one more edit, so that the user can undo the reload.
+        if let Some(editor) = &mut self.analysis.edit
+            && editor.spec() == self.place.grid.current_spec()
+        {
+            editor.replace_spec(spec.clone());
             self.place.grid.replace_opened_scenario(spec);
-            self.show_edited();
-            // Report the error even if the editor is closed.
-            match self.editor_state().and_then(|edit| edit.refused.as_ref()) {
-                Some(reason) => self.show_problem(format!("Not shown: {reason}")),
-                None => self.clear_message(),
-            }
-        } else {
-            self.replace_grid_and_rewind(Grid::around_spec_sharing_settings(&spec));
+            return self.try_show_edited().map_err(|error| format!("Not shown: {error}."));
         }
+        self.try_replace_grid_and_rewind(Grid::around_spec_sharing_settings(&spec)).map_err(run_not_shown_message)
     }
 
     /// Takes the pending request to write a file.

@@ -38,6 +38,7 @@ use crate::keys::{self, Action, Context};
 /// The fast repeats of a held key arrive within this time.
 const HELD_WITHIN: Duration = Duration::from_millis(140);
 /// A deliberate double press arrives within this time, which is too soon for the first repeat of a held key.
+/// [`Confirmation`] explains how the later, fast repeats are told from a double press.
 const DOUBLE_PRESS_WITHIN: Duration = Duration::from_millis(400);
 /// The first repeat comes after 500 ms on macOS and GNOME, and after 660 ms on X11. A later key is a new press.
 const RELEASED_AFTER: Duration = Duration::from_millis(700);
@@ -79,7 +80,7 @@ pub(super) struct Prompt {
 /// | | Under 400 ms | 400 to 699 ms | From 700 ms |
 /// |---|---|---|---|
 /// | `AnyPress` | confirms | confirms | confirms |
-/// | `DoublePressOrPause` | confirms | too soon | confirms |
+/// | `SeparatePress` | confirms | too soon | confirms |
 /// | `AfterPause`, `AfterReminder` | too soon | too soon | confirms |
 ///
 /// A held key never passes for a double press. Suppose that `q` is held. The press opens the prompt. The first repeat
@@ -89,7 +90,7 @@ pub(super) struct Prompt {
 pub(super) enum Confirmation {
     AnyPress,
     /// A double press confirms, but the repeat of a held key does not.
-    DoublePressOrPause,
+    SeparatePress,
     /// Only a press after the key has been released for long enough to read the prompt.
     AfterPause,
     /// Like `AfterPause`, but the prompt already says that a press came too soon.
@@ -166,7 +167,7 @@ impl App {
         if let Some(prompt) = self.prompt.filter(|prompt| prompt.command == command) {
             let confirms = match prompt.confirmation {
                 Confirmation::AnyPress => true,
-                Confirmation::DoublePressOrPause => source.repeats_within(DOUBLE_PRESS_WITHIN),
+                Confirmation::SeparatePress => source.repeats_within(DOUBLE_PRESS_WITHIN),
                 Confirmation::AfterPause | Confirmation::AfterReminder => false,
             };
             return !confirms;
@@ -183,7 +184,8 @@ impl App {
             Command::Act(Action::StepClock(Forward) | Action::JumpToEvent(Forward)) => {
                 is_held && self.context() == Context::Run && self.clock_time() >= self.end_of_run()
             }
-            Command::BackToPage => is_held,
+            // Likewise, a held key stops before it closes the screen and returns to the lesson.
+            Command::ReturnToLesson => is_held,
             _ => false,
         }
     }
@@ -211,7 +213,7 @@ impl App {
             Command::UnboundKey
             | Command::DismissNotice
             | Command::Choose(_)
-            | Command::BackToPage
+            | Command::ReturnToLesson
             | Command::DiscardWorkshop
             | Command::SaveResults
             | Command::Seek(_) => true,

@@ -26,7 +26,7 @@ impl App {
         Some(PositionBeforeJump { lesson: self.lesson_if_on_page()?.clone(), return_page })
     }
 
-    /// Called after the command. Returns `None` if there is nothing to undo.
+    /// Called after the command. Returns the new value of `talk.before_jump`: `None` if there is nothing to undo.
     pub(super) fn lesson_to_restore(&self, start: PositionBeforeJump) -> Option<Box<LessonState>> {
         let now = self.lesson_if_on_page()?;
         let mut before = start.lesson;
@@ -43,7 +43,7 @@ impl App {
     pub(super) fn undo_jump(&mut self) {
         if let Some(lesson) = self.talk.before_jump.take() {
             self.lesson_or_quiz = *lesson;
-            self.show_page_without_animation();
+            self.show_end_of_page();
         }
     }
 }

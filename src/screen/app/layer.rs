@@ -6,7 +6,8 @@
 //! A [`Context`] names a set of key bindings. Three methods return a context, and they usually agree:
 //!
 //! - `context` says what the user is working with. If the help covers the menu, that is still the menu.
-//! - `context_for_hints` says which keys the key bar and the help list.
+//! - `context_for_hints` says which keys the key bar and the help list. It differs from `context` only on the
+//!   lesson's title page, which has extra keys.
 //! - `context_for_input` says which keys work right now. If the help is open, those are the help's own keys.
 
 mod routes;
@@ -24,6 +25,7 @@ pub(super) enum Layer {
     Help {
         page: usize,
     },
+    /// A description of the current run, such as its settings and its fault.
     Details {
         first_paragraph: usize,
     },
@@ -93,8 +95,8 @@ impl App {
     /// The context whose keys appear in the key bar and the help.
     pub(super) fn context_for_hints(&self) -> Context {
         match self.context() {
-            // `FirstPage` adds the digits, which pick a strategy, to the lesson's keys. They are not
-            // offered if the speaker has *locked* the lesson (Ctrl-L), so that only the keys for presenting work.
+            // `FirstPage` adds the digits, which pick a strategy, to the lesson's keys. A *locked* lesson (Ctrl-L)
+            // accepts only the presenter's keys, so it does not offer the digits.
             Context::Lesson if self.is_on_title_page_with_run() && !self.is_locked() => Context::FirstPage,
             context => context,
         }

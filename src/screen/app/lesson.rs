@@ -3,8 +3,11 @@
 //! A quiz has the same type as the lesson, and can open over the lesson. The field `lesson_or_quiz` then holds the
 //! quiz. `lesson_ignoring_quiz()` always returns the lesson.
 //!
-//! A lesson has main chapters, which the talk goes through, and then *advanced chapters*. Those are the speaker's
-//! prepared answers to likely questions from the audience, and open only on request.
+//! The talk goes through the lesson's main chapters. After those come the *advanced* chapters, which open only on
+//! request. Each advanced chapter is a *prepared answer* to a likely question from the audience.
+//!
+//! Some pages show the *summary*, the table of all runs. A summary is *selectable* if it has a cursor for picking a
+//! run.
 //!
 //! A key's meaning depends on how far the page has played its run. For example, a question may withhold its options
 //! until its run has ended. `2` then skips to the end of the run, and a second `2` picks option 2.
@@ -36,7 +39,7 @@ use retryscope_core::lesson::Slide;
 use super::command::Command;
 use super::gate::Prompt;
 use super::risk::Risk;
-use super::{App, Layer, Modal, View};
+use super::{App, Modal, View};
 use crate::frame::input::Medium;
 use crate::keys::step::StepDirection;
 use crate::keys::{Action, Direction};
@@ -137,29 +140,27 @@ impl App {
 
         let is_jump = matches!(action, Action::Chapter(_) | Action::FirstPage | Action::End | Action::Summary);
         if is_jump || action == Action::Autoplay {
-            self.show_page_without_animation();
+            self.show_end_of_page();
         }
-        self.close_prepared_answer_if_left(action);
+        self.close_prepared_answer_if_exited(action);
         true
     }
 
     /// What an action means on a page. Some clickers send arrows, so those turn the page unless there is something to
     /// select.
-    pub(super) fn action_on_page(&self, action: Action) -> Action {
-        let is_page_on_top = self.layer() == Layer::Screen(View::Page);
-        if !is_page_on_top {
-            return action;
-        }
+    pub(super) fn meaning_on_lesson_page(&self, action: Action) -> Action {
         let lesson = &self.lesson_or_quiz;
         let selects_answer = lesson.has_open_question() && !self.is_page_text_withheld();
-        let selects_run = self.is_on_last_summary() && !self.is_page_unfinished();
+        let selects_run = self.is_on_selectable_summary() && !self.is_page_unfinished();
         let arrows_turn_page = !selects_answer && !selects_run;
-        let is_summary_on_last_page = self.is_on_last_summary() && lesson.next_index().is_none();
+        let has_next_page = lesson.next_index().is_some();
         match action {
             Action::Move(Direction::Down | Direction::Right) | Action::Open if arrows_turn_page => Action::PageForward,
             Action::Move(Direction::Up | Direction::Left) if arrows_turn_page => Action::PageBack,
-            // Space turns a page that has finished playing. A summary with no page after it plays again instead.
-            Action::Play if !self.has_more_to_play() && !is_summary_on_last_page => Action::PageForward,
+            // If the lesson ends on its summary, Space always plays that summary.
+            Action::Play if self.is_on_selectable_summary() && !has_next_page => Action::Play,
+            // Space turns any other page once the page has finished playing.
+            Action::Play if !self.has_more_to_play() => Action::PageForward,
             // Without an audience there are no hands to count, so the same keys change the speed.
             Action::CountHand(step) if !self.has_voting_audience() => Action::Speed(step),
             _ => action,
@@ -186,8 +187,8 @@ impl App {
         if !self.quiz_covers_lesson() {
             self.talk.elapsed = Duration::ZERO;
         }
-        self.show_page_without_animation();
-        self.close_prepared_answer_if_left(Action::FirstPage);
+        self.show_end_of_page();
+        self.close_prepared_answer_if_exited(Action::FirstPage);
     }
 
     /// Whether all keys except the presentation keys are silently ignored.
@@ -195,20 +196,20 @@ impl App {
         self.lesson_if_on_page().is_some_and(|lesson| lesson.locked) && self.modal.is_none()
     }
 
-    /// Whether quitting would lose the speaker's place: the lesson is past its first page, and not on its last.
+    /// Whether quitting would lose the speaker's place: the talk has left its first page, and is not over yet.
     pub(super) fn is_mid_talk(&self) -> bool {
         let lesson = self.lesson_ignoring_quiz();
-        // The talk ends on the last page of the main chapters. `is_at_end` alone would also accept the last page of the
-        // advanced chapters.
-        let is_on_last_page = lesson.is_at_end() && !lesson.is_advanced();
-        self.was_lesson_ever_shown() && !lesson.is_first_page() && !is_on_last_page
+        // A speaker in an advanced chapter is still answering a question, even on that chapter's last page.
+        let is_talk_over = lesson.is_at_end() && !lesson.is_advanced();
+        self.was_lesson_ever_shown() && !lesson.is_first_page() && !is_talk_over
     }
 
-    /// Whether an audience may be watching. That is so once the lesson has left its first page, and even on its last
-    /// page, which stays up for questions. If the program was started with the lesson, the summary screen counts too.
+    /// Whether an audience may be watching. This includes the talk's last page, which stays up for questions.
     pub(super) fn is_presenting(&self) -> bool {
+        let has_left_first_page = !self.lesson_ignoring_quiz().is_first_page();
+        // A speaker can also open the talk's summary straight from the first page, with `s`.
         let shows_summary_of_talk = self.started_with_lesson() && self.shows_summary();
-        self.was_lesson_ever_shown() && (shows_summary_of_talk || !self.lesson_ignoring_quiz().is_first_page())
+        self.was_lesson_ever_shown() && (has_left_first_page || shows_summary_of_talk)
     }
 
     /// Whether the user has opened the lesson, at startup or later. A program that was started with a quiz has that

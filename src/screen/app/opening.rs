@@ -1,8 +1,10 @@
 //! Opens screens.
 //!
 //! The open screens, or *places*, form a stack. A place has a `View`, which names the screen, a clock, and a *grid* of
-//! runs: every strategy under every fault. A new place usually starts on the run that the user is looking at, the
-//! *focused* run. For example, the "Why" screen explains the run under the summary's cursor.
+//! runs: every strategy under every fault. One cell of the grid holds the *current* run.
+//!
+//! A new place usually starts on the run that the user is looking at, the *focused* run. On most screens, that is the
+//! current run. But the summary and "Compare" also have a cursor, and there the run under the cursor is focused.
 
 mod focus;
 mod levels;
@@ -20,7 +22,7 @@ impl App {
     /// Opens a view of the focused run, or returns to that view if it is open already.
     pub(super) fn open_view(&mut self, view: View) {
         let place = match view {
-            // These lists bring their own runs.
+            // Every place needs a grid. These two lists are not about the focused run, so any grid will do.
             View::Incidents | View::Levels => Place::new(view, self.grid().clone(), self.clock_time()),
             _ => self.place_for_focused_run(view),
         };
@@ -64,13 +66,15 @@ impl App {
             // every strategy gets this run's timeout, crash and rewording.
             _ => self.replace_grid_and_rewind(Grid::around_spec_sharing_settings(run)),
         }
+        // Whichever way the run was found, show it from its start.
         self.pause_at(Time::ZERO);
     }
 
     /// Opens the run under the cursor of the "Compare" screen or the summary.
-    pub(super) fn open_selected_run(&mut self) {
+    pub(super) fn open_run_under_cursor(&mut self) {
         // A run from the summary starts at zero, unless the user returns to the run that they left midway.
-        let is_cursor_on_current_run = self.grid().cursor() == self.grid().chosen;
+        let current_cell = self.grid().chosen;
+        let is_cursor_on_current_run = self.grid().cursor() == current_cell;
         let was_left_midway = is_cursor_on_current_run && self.clock_time() < self.end_of_run();
         let restarts = self.shows_summary() && !was_left_midway;
 
@@ -84,12 +88,19 @@ impl App {
         }
     }
 
-    /// Opens the run or the summary of the lesson page as a screen of its own. If the page's summary has a cursor, this
-    /// opens the selected run.
+    /// Opens what the lesson page shows as a screen of its own:
+    ///
+    /// | The page shows | The new screen shows |
+    /// |---|---|
+    /// | A run | The same run |
+    /// | A summary without a cursor | The summary |
+    /// | A summary with a cursor | The run under the cursor |
     pub(super) fn explore_page(&mut self) {
-        let opens_summary = self.shows_summary() && !self.is_on_last_summary();
-        // These pages show the end of a run, where there is nothing left to step through.
-        let restarts = self.lesson_or_quiz.is_title_page() || self.is_on_last_summary();
+        let summary_has_cursor = self.is_on_selectable_summary();
+        let opens_summary = self.shows_summary() && !summary_has_cursor;
+        // The title page and a summary show runs at their end, where the user would have nothing left to step through.
+        let restarts = self.lesson_or_quiz.is_title_page() || summary_has_cursor;
+
         let place = self.place_for_focused_run(if opens_summary { View::Summary } else { View::Run });
         self.push(place.opened_by(Origin::EscapeFromPage));
         if restarts {

@@ -101,7 +101,7 @@ pub(super) struct Place {
     /// A run for each strategy and fault, one of which is the current run.
     pub(super) grid: Grid,
     /// The time on the clock. Keys set it, and a playhead moves it.
-    pub(super) at: Time,
+    pub(super) clock_time: Time,
     /// The playback in progress, if any.
     pub(super) playhead: Option<Playhead>,
     /// How far a page has played.
@@ -112,12 +112,12 @@ pub(super) struct Place {
 }
 
 impl Place {
-    pub(super) fn new(view: View, grid: Grid, at: Time) -> Self {
+    pub(super) fn new(view: View, grid: Grid, clock_time: Time) -> Self {
         Self {
             view,
             origin: Origin::Ordinary,
             grid,
-            at,
+            clock_time,
             playhead: None,
             // A page opens at its end, until it is told to play.
             progress: Progress::OpenedAtEnd,
@@ -175,7 +175,8 @@ impl App {
     /// Opens a place over the top one.
     pub(super) fn push(&mut self, mut place: Place) {
         let public_state = self.save_public_state();
-        // While the lab records a real client, only the top place gets the new events, so hand that run on.
+        // The app may be showing a run that `retryscope lab` is still recording. Only the top place receives the new
+        // events, so every new top place takes over the recorded run.
         place.grid.inherit_recorded_run(&self.place.grid);
         let covered = mem::replace(&mut self.place, place);
         self.stack.0.push(CoveredPlace { place: covered, public_state });
@@ -233,20 +234,21 @@ impl App {
 
     fn on_top_place_changed(&mut self) {
         self.player.pause();
-        // End the short time after a page turn in which another forward press skips the page's run.
+        // Just after a page turn, a second `→` *skims*: it turns the page again, without waiting for the animation.
+        // Skimming must not carry over to another screen.
         self.talk.skim_time_left = None;
         self.update_public_screen_field();
     }
 }
 
-/// The state of a screen that is in released fields of [`App`], and so cannot move into [`Place`].
+/// State that belongs to one place, but is stored in public fields of [`App`] for API compatibility.
 ///
 /// All places share those fields. In the stack `Compare, Run, Compare`, the second comparison overwrites the first.
 /// So `push` saves the fields, and `pop` restores them.
 #[derive(Debug)]
 struct PublicState {
-    /// The setting that lets a preview show the events after the time on the clock.
-    future: bool,
+    /// The user's setting for drawing the *future*: the events that the clock has not reached yet.
+    future_setting: bool,
     why: Option<Why>,
     /// The faults of a single message, if the "What if" screen lists those instead of its questions.
     message_faults: Option<MessageFaults>,
@@ -259,16 +261,17 @@ impl App {
     /// Called before the top place is covered. The next place starts without the state of the "Why" screen, and
     /// without a challenge's edit. It inherits the other fields.
     fn save_public_state(&mut self) -> PublicState {
-        let future = self.future;
+        let future_setting = self.future;
         if self.place.view == View::Page {
-            // A page overrides the setting: a question hides later events, because they show the answer. A screen
-            // that opens over the page must hide them too, so the page's choice becomes the setting until `pop`.
-            self.future = self.shows_future();
+            // A lesson page ignores the user's setting. For example, a question hides the future, which would give the
+            // answer away. A screen that opens over the page must do the same, so override the setting until `pop`.
+            let page_shows_future = self.shows_future();
+            self.future = page_shows_future;
         }
 
         let is_challenge = matches!(self.place.view, View::Game | View::Fix);
         PublicState {
-            future,
+            future_setting,
             why: self.analysis.why.take(),
             message_faults: self.analysis.what_if.clone(),
             compare: self.analysis.compare.clone(),
@@ -278,7 +281,7 @@ impl App {
 
     /// Called once the covered place is on top again.
     fn restore_public_state(&mut self, saved: PublicState) {
-        self.future = saved.future;
+        self.future = saved.future_setting;
         self.analysis.why = saved.why;
         self.analysis.what_if = saved.message_faults;
         self.analysis.compare = saved.compare;

@@ -36,6 +36,7 @@ impl App {
     pub(super) fn refusal_of_command(&self, command: Command) -> Option<StatusMessage> {
         let action = match command {
             // The action stays inside a popup, such as the help, so the rules of the covered screen do not apply.
+            // A seat's limits still do. For example, a player in a seat may not save a file.
             Command::InPopup(action) => return self.refusal_of_seat(action).map(hint),
             Command::RestartLesson | Command::Act(FirstPage) if self.is_on_unsaved_workshop_quiz() => {
                 // Pressing Home twice restarts a quiz, which erases its answers. They must be saved first, because the
@@ -105,7 +106,8 @@ impl App {
 
     fn refusal_on_page(&self, lesson: &LessonState, action: Action) -> Option<&'static str> {
         match action {
-            // These keys move within the page's run, so they also work on the first and the last page.
+            // These keys move within the page's run, so they also work on the first and the last page. A
+            // *stop* is a time at which the page pauses its run.
             PageForward if self.is_page_unfinished() => None,
             PageBack if self.back_key_rewinds_to_stop() => None,
 

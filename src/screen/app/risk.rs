@@ -104,11 +104,13 @@ impl App {
         };
 
         let is_on_results = lesson.page().kind == PageKind::Results;
+        let goes_back = matches!(action, Action::PageBack | Action::Chapter(Back));
+        if goes_back && is_on_results && self.has_voting_audience() {
+            return Some(Risk::ReopensVote);
+        }
+
         let are_notes_shown = self.notes;
         let is_safe = match action {
-            Action::PageBack | Action::Chapter(Back) if is_on_results && self.has_voting_audience() => {
-                return Some(Risk::ReopensVote);
-            }
             // Turning the page is how the speaker reveals the answer on purpose.
             // A quiz opens over the question, and returns to it afterwards.
             Action::PageForward | Action::PageBack | Action::Quiz | Action::QuizBefore | Action::QuizAfter => true,
@@ -126,15 +128,15 @@ impl App {
     /// How the user must press the key again in order to confirm:
     ///
     /// - `AnyPress`: in any way, even by holding the key down.
-    /// - `DoublePressOrPause`: with a separate press. Holding the key down does not count.
+    /// - `SeparatePress`: with a separate press. Holding the key down does not count.
     /// - `AfterPause`: only after enough time to read the prompt. This protects the vote of an audience.
     pub(super) fn confirmation_for(&self, risk: Risk) -> Confirmation {
         match risk {
             Risk::RevealsRightAnswer | Risk::LeavesQuiz | Risk::ReopensVote if self.has_voting_audience() => {
                 Confirmation::AfterPause
             }
-            Risk::DiscardsQuiz | Risk::DiscardsEdits => Confirmation::DoublePressOrPause,
-            _ if self.has_voting_audience() || self.has_edits() => Confirmation::DoublePressOrPause,
+            Risk::DiscardsQuiz | Risk::DiscardsEdits => Confirmation::SeparatePress,
+            _ if self.has_voting_audience() || self.has_edits() => Confirmation::SeparatePress,
             _ => Confirmation::AnyPress,
         }
     }

@@ -12,6 +12,7 @@ use crate::screens::menu::contents::Contents;
 #[derive(Debug)]
 pub(super) enum Role {
     Alone,
+    /// A workshop takes this role only once it opens the seats, when it first reaches the levels.
     /// The `Audience` has the progress of all seats, which the list of levels shows.
     Host(Audience),
     Seat,

@@ -6,16 +6,8 @@
 //! 2. `reply_of_view` gives that action to `why::actions::act`, which selects the next cause.
 //! 3. `draw_view` calls `why::view::draw`.
 //!
-//! Each screen gets only the state that it needs, from these fields of the app.
-//!
-//! | Field | Holds |
-//! |---|---|
-//! | `place` | The open screen's clock (`at`), and its `grid` of runs: every strategy under every fault |
-//! | `analysis` | A field for each of several screens, such as `why`, or `cases` for the list of incidents |
-//! | `evidence` | The state of the Search screen and its Map tab |
-//!
-//! The "What if" screen has two modes. It normally lists questions, such as "What if the agent restarts?" The user can
-//! switch it to a list of the faults that one message could have. `analysis.what_if` is set only in that second mode.
+//! Each screen gets only the state that it needs. `self.place` is the open screen, with its clock and its `grid` of
+//! runs: every strategy under every fault. Most screens have further state in a field of `self.analysis`.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -31,7 +23,8 @@ use crate::screens::{advice, challenges, compare, editor, incidents, run, search
 impl App {
     pub(super) fn context_of_view(&self, view: View) -> Context {
         match view {
-            View::Page if self.is_on_last_summary() => Context::Summary,
+            // On this lesson page, the user can select a run from the table, as on the summary screen.
+            View::Page if self.is_on_selectable_summary() => Context::Summary,
             View::Page if self.lesson_or_quiz.page().kind == PageKind::Question => Context::Question,
             View::Page => Context::Lesson,
             View::Summary => Context::Summary,
@@ -42,7 +35,7 @@ impl App {
             View::Why => Context::Why,
             View::WhatIf => Context::WhatIf,
             View::Compare => Context::Compare,
-            View::Search if self.evidence.tab == Tab::Map => Context::Map,
+            View::Search if self.search_screen().tab == Tab::Map => Context::Map,
             View::Search => Context::Search,
             View::Editor => self.editor_state().map_or(Context::Edit, editor::actions::context),
             View::Game | View::Fix => challenges::actions::context(self.challenges(), self.editor_state()),
@@ -56,20 +49,22 @@ impl App {
     pub(super) fn reply_of_view(&mut self, view: View, action: Action) -> Option<Reply> {
         let terminal_size = self.terminal_size_if_known();
         // The open screens form a stack. `place_below` is the screen from which the current screen was opened.
-        let clock_of_previous_screen = self.place_below().unwrap_or(&self.place).at;
-        let Analysis { cases, why, what_if: message_faults, compare, edit, challenges, advising, .. } =
+        let clock_of_previous_screen = self.place_below().unwrap_or(&self.place).clock_time;
+        let Analysis { cases: incidents, why, what_if: message_faults, compare, edit, challenges, advising, .. } =
             &mut self.analysis;
 
         let reply = match view {
             // The lesson controls the other screens, so the app handles its actions.
             View::Page => Reply::handled_if(self.act_in_lesson(action)),
             View::Run => {
-                let is_at_simulated_end = self.place.at >= self.end_of_run() && !self.is_observed();
+                let is_at_simulated_end = self.place.clock_time >= self.end_of_run() && !self.is_observed();
                 run::actions::act(action, &self.place.grid, is_at_simulated_end)
             }
             View::Summary => self.act_on_summary_table(action),
-            View::Incidents => incidents::actions::act(cases, action),
+            View::Incidents => incidents::actions::act(incidents, action),
             View::Why => why::actions::act(why.as_mut()?, action, self.place.grid.current_run()),
+            // This screen normally lists questions, such as "What if the agent restarts?" While `message_faults` is
+            // set, it lists the faults that one message could have instead.
             View::WhatIf => what_if::actions::act(
                 self.place.what_if_questions.as_mut(),
                 message_faults,
@@ -78,7 +73,10 @@ impl App {
                 clock_of_previous_screen,
             ),
             View::Compare => compare::actions::act(compare.as_mut()?, action, &self.place.grid),
-            View::Search => search_map::actions::act(&mut self.evidence, action, self.place.grid.current_spec()),
+            View::Search => {
+                let search_screen = &mut self.evidence;
+                search_map::actions::act(search_screen, action, self.place.grid.current_spec())
+            }
             View::Editor => editor::actions::act(edit.as_mut()?, action),
             View::Game | View::Fix => challenges::actions::act(challenges, edit.as_mut()?, action, &self.spawner),
             View::Levels => challenges::actions::act_in_list(challenges, action),
@@ -89,24 +87,26 @@ impl App {
 
     /// Draws a screen. Returns `None` if its state is missing.
     pub(super) fn draw_view(&self, frame: &mut Frame<'_>, area: Rect, view: View, input: &ViewInput<'_>) -> Option<()> {
-        let Analysis { cases, why, what_if: message_faults, compare, edit, challenges, advising, .. } = &self.analysis;
+        let Analysis { cases: incidents, why, what_if: message_faults, compare, edit, challenges, advising, .. } =
+            &self.analysis;
         match view {
             // A lesson page is drawn as a run, a summary or a comparison.
             View::Page => self.draw_view(frame, area, self.drawn_view(), input)?,
             View::Run => run::view::draw(frame, area, &self.run_input(&self.page_input(input))),
             View::Summary => summary::view::draw(frame, area, &self.page_input(input)),
-            View::Incidents => incidents::view::draw(frame, area, cases, input),
+            View::Incidents => incidents::view::draw(frame, area, incidents, input),
             View::Why => why::view::draw(frame, area, why.as_ref()?, input),
             View::WhatIf => {
                 what_if::view::draw(frame, area, self.place.what_if_questions.as_ref(), message_faults.as_ref(), input);
             }
             View::Compare => compare::view::draw(frame, area, compare.as_ref()?, &self.page_input(input)),
-            View::Search => search_map::view::draw(frame, area, &self.evidence, input),
+            View::Search => search_map::view::draw(frame, area, self.search_screen(), input),
             View::Editor => editor::view::draw(frame, area, edit.as_ref()?, input),
             View::Game | View::Fix => {
                 open::draw(frame, area, &ChallengeInput { view: input, challenges, edit: edit.as_ref()? });
             }
             View::Levels => match self.seated_audience() {
+                // The host of a workshop sees a board with the players' progress.
                 Some(audience) => challenges::view::board::draw(frame, area, challenges, audience, input),
                 None => challenges::view::draw(frame, area, challenges, input),
             },
@@ -117,7 +117,7 @@ impl App {
 
     /// The number of items that the digit keys select from.
     pub fn selectable_count(&self) -> usize {
-        let Analysis { why, what_if: message_faults, compare, .. } = &self.analysis;
+        let Analysis { cases: incidents, why, compare, .. } = &self.analysis;
         // Use the same key bindings as the hints in the footer. They belong to the open popup, or else to the screen.
         let listed = match self.context_for_hints() {
             Context::Question => Some(self.lesson_or_quiz.poll().option_count()),
@@ -127,13 +127,15 @@ impl App {
             // stores each answer as an extra chapter, which it calls *advanced*.
             Context::PreparedAnswers => Some(self.lesson_or_quiz.advanced_chapters().len()),
             Context::Search | Context::Map => Some(Tab::SHOWN.len()),
+            // The digits pick a link in the chain of causes.
             Context::Why => why.as_ref().map(|why| why.links.len()),
-            Context::WhatIf => match message_faults {
+            Context::WhatIf => match self.message_faults() {
                 Some(message_faults) => Some(message_faults.alternative_count()),
-                None => self.question_list().map(|list| list.answers.len()),
+                // Each question has one answer.
+                None => self.place.what_if_questions.as_ref().map(|questions| questions.answers.len()),
             },
             Context::Compare => compare.as_ref().map(|compare| compare.runs.rows.len()),
-            Context::Incidents => Some(self.analysis.cases.listed().count()),
+            Context::Incidents => Some(incidents.listed().count()),
             Context::Challenges => Some(self.challenges().iter_with_status().len()),
             // Each kind of move has a fixed digit, and only some moves are possible at a time. The number of possible
             // moves therefore does not limit the digit.

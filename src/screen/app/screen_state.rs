@@ -21,12 +21,13 @@ use crate::screens::compare::state::Compare;
 use crate::screens::editor::state::Edit;
 use crate::screens::game::state::GameState;
 use crate::screens::incidents::state::Cases;
-use crate::screens::search_map::state::Evidence;
+use crate::screens::search_map::state::Evidence as SearchScreen;
 use crate::screens::what_if::state::QuestionList;
 use crate::screens::why::state::Why;
 
 /// The state of the secondary screens, computed when they open rather than for each frame.
-/// It also holds `quiz_out` and `phones`, which cannot move because they are library API.
+///
+/// The struct and its fields are public API. That is why it keeps its name, and also holds `quiz_out` and `phones`.
 #[derive(Debug, Default)]
 pub struct Analysis {
     /// The Incidents screen.
@@ -40,16 +41,17 @@ pub struct Analysis {
     pub quiz_out: Option<PathBuf>,
     pub phones: Option<Phones>,
     pub challenges: LazyCell<Challenges>,
+    /// The Advice screen.
     pub advising: Option<AdviceState>,
 }
 
-/// Private state of the Advice and Map screens. Most screens keep their state in the public [`Analysis`].
+/// The runs that two screens last worked on. Each screen uses its run to tell whether its state is out of date.
 #[derive(Debug, Default)]
 pub(super) struct AdviceAndMapRuns {
-    /// The run for which Advice was last opened.
-    pub(super) advice_run: Option<RunSpec>,
-    /// The run whose settings the map varies.
-    pub(super) map_run: Option<RunSpec>,
+    /// For Advice, the questionnaire that recommends how to retry.
+    pub(super) last_advised_run: Option<RunSpec>,
+    /// For the Map tab of the Search screen, which plots a run's outcome against two settings.
+    pub(super) last_mapped_run: Option<RunSpec>,
 }
 
 impl App {
@@ -63,12 +65,12 @@ impl App {
         self.analysis.quiz_out.is_some()
     }
 
-    /// The state of the Search screen and its Map tab.
-    pub(super) const fn search_screen(&self) -> &Evidence {
+    /// The screen that searches for faults that break a strategy. Its public name is "evidence".
+    pub(super) const fn search_screen(&self) -> &SearchScreen {
         &self.evidence
     }
 
-    pub(super) const fn search_screen_mut(&mut self) -> &mut Evidence {
+    pub(super) const fn search_screen_mut(&mut self) -> &mut SearchScreen {
         &mut self.evidence
     }
 
@@ -100,14 +102,21 @@ impl App {
             && self.advice_state().is_some_and(|advising| advising.page() != Page::Questions)
     }
 
-    /// The "What if" questions, unless the user has switched that screen to the faults of a single message.
+    /// The faults of a single message, if the "What if" screen lists those.
+    pub(super) const fn message_faults(&self) -> Option<&MessageFaults> {
+        self.analysis.what_if.as_ref()
+    }
+
+    /// The questions of the "What if" screen, if it lists those.
     pub(crate) fn question_list(&self) -> Option<&QuestionList> {
-        if self.analysis.what_if.is_some() { None } else { self.place.what_if_questions.as_ref() }
+        if self.message_faults().is_some() { None } else { self.place.what_if_questions.as_ref() }
     }
 
     /// Whether the menu's selection is a chapter of the lesson. The chapters are numbered after the screens.
     pub(crate) fn is_menu_on_chapters(&self) -> bool {
-        matches!(self.modal, Some(Modal::Menu { selected }) if selected >= self.menu_contents().entry_count())
+        let Some(Modal::Menu { selected }) = self.modal else { return false };
+        let screen_count = self.menu_contents().entry_count();
+        selected >= screen_count
     }
 
     /// The run selected on Search or Map. `None` if there is none or it exceeds the event limit.
@@ -121,12 +130,20 @@ impl App {
 
     /// Whether the current screen can show and hide code.
     pub(crate) fn has_code(&self) -> bool {
-        // The only slide with code is the slide that shows the recipe.
-        let is_slide_without_code = self.slide().is_some() && !self.is_on_recipe();
-        let is_run_hidden = is_slide_without_code
-            || self.is_on_text_only_page()
-            || matches!(self.context(), Context::Details | Context::Menu);
-        self.drawn_view() == View::Run && !self.is_observed() && !is_run_hidden
+        // Only a simulated run has code.
+        if self.drawn_view() != View::Run || self.is_observed() {
+            return false;
+        }
+        let is_covered = matches!(self.context(), Context::Details | Context::Menu);
+        if is_covered {
+            return false;
+        }
+        // A lesson page counts as `View::Run` even if it shows only text or a slide. Of those pages, only the slide
+        // with the recipe has code.
+        if self.is_on_text_only_page() {
+            return false;
+        }
+        self.slide().is_none() || self.is_on_recipe()
     }
 
     pub(crate) fn shows_code(&self) -> bool {
@@ -140,7 +157,11 @@ impl App {
 
     /// The code that goes with the current page or run, at the current time. `None` if there is none to show.
     pub fn code(&self) -> Option<CodeView> {
-        self.place.run.code(self.lesson_if_on_page(), &self.place.grid, &Snapshot::at(self.trace(), self.place.at))
+        self.place.run.code(
+            self.lesson_if_on_page(),
+            &self.place.grid,
+            &Snapshot::at(self.trace(), self.place.clock_time),
+        )
     }
 
     /// The game of a challenge, if it is on screen and uncovered. Only then does a seat offer the game's buttons.

@@ -37,8 +37,8 @@ const MOVES_MAX: usize = 100;
 /// The height in which a list and its explanation fit.
 const LIST_ROWS: u16 = 24;
 
-const ANIMATION_FRAME: Duration = Duration::from_millis(125);
-const SEARCH_FRAME: Duration = Duration::from_millis(400);
+const ANIMATION_FRAME_INTERVAL: Duration = Duration::from_millis(125);
+const SEARCH_FRAME_INTERVAL: Duration = Duration::from_millis(400);
 
 /// An app needs a lesson. A seat must not get the built-in one, which contains the speaker's notes.
 const BLANK_LESSON: &str = r#"{"title": "A seat", "about": "A seat has no lesson.", "chapters": [{"title": "A seat",
@@ -96,13 +96,13 @@ pub struct Seat {
 }
 
 impl Seat {
-    /// Opens the first challenge. `spawner` runs the seat's searches.
+    /// Opens the first challenge. `spawner` runs the seat's background searches, for a par, a grade or advice.
     pub fn new(template: &SeatTemplate, theme: Theme, spawner: Spawner) -> Self {
         Self::resumed(template, &Standing::default(), theme, spawner)
     }
 
-    /// A seat with the solved challenges of an earlier one. It starts that seat's challenge again, or else the first
-    /// unsolved one.
+    /// A seat with the solved challenges of an earlier one. It reopens the challenge that was open there. If that
+    /// challenge is solved, it opens the next unsolved challenge instead.
     pub fn resumed(template: &SeatTemplate, standing: &Standing, theme: Theme, spawner: Spawner) -> Self {
         let SeatTemplate { catalogue, lesson, first_run } = template.clone();
         let mut app = App::with_spawner(first_run, lesson, Appearance { theme, ..Appearance::default() }, spawner);
@@ -170,7 +170,7 @@ impl Seat {
     /// The time until the picture changes by itself. It is longer than in a terminal, because all seats share one
     /// computer.
     pub fn time_until_change(&self) -> Option<Duration> {
-        let soonest = if self.app.player.playing { ANIMATION_FRAME } else { SEARCH_FRAME };
+        let soonest = if self.app.player.playing { ANIMATION_FRAME_INTERVAL } else { SEARCH_FRAME_INTERVAL };
         self.app.time_to_next_advance().map(|wake| wake.max(soonest))
     }
 

@@ -1,7 +1,7 @@
 //! Switches the runs on screen: to another cell, contract or grid, or to the edited run.
 //!
 //! A *grid* holds every strategy under every fault, and a *cell* is one of those runs. Each *place*, an entry in the
-//! stack of open screens, has its own grid. `self.place` is the top one, and `place.at` is its clock.
+//! stack of open screens, has its own grid. `self.place` is the top one, and `place.clock_time` is its clock.
 
 use retryscope_core::model::{Contract, Time};
 use retryscope_core::sim::TooManyEvents;
@@ -25,7 +25,7 @@ impl App {
         if cell.strategy != self.place.grid.chosen.strategy {
             self.place.run.code_subject = CodeSubject::Harness;
         }
-        self.place.at = self.place.grid.select_cell(cell, self.clock_time());
+        self.place.clock_time = self.place.grid.select_cell(cell, self.clock_time());
     }
 
     /// The new run plays if the previous run was playing.
@@ -43,16 +43,21 @@ impl App {
     }
 
     pub(super) fn report_too_many_events(&mut self) {
-        self.show_problem(format!("This run cannot be shown: {TooManyEvents}."));
+        self.show_problem(run_not_shown_message(TooManyEvents));
     }
 
     /// Replaces the grid, and resets the clock and the state of the run screen.
     pub(super) fn replace_grid_and_rewind(&mut self, grid: Grid) {
-        self.place.run = RunState::default();
-        match self.replace_grid(grid) {
-            Ok(()) => self.place.at = Time::ZERO,
-            Err(TooManyEvents) => self.report_too_many_events(),
+        if self.try_replace_grid_and_rewind(grid).is_err() {
+            self.report_too_many_events();
         }
+    }
+
+    pub(super) fn try_replace_grid_and_rewind(&mut self, grid: Grid) -> Result<(), TooManyEvents> {
+        self.place.run = RunState::default();
+        self.replace_grid(grid)?;
+        self.place.clock_time = Time::ZERO;
+        Ok(())
     }
 
     /// Replaces the grid, keeping the clock and any run that was recorded from a real client.
@@ -104,14 +109,19 @@ impl App {
 
     /// Runs the edited scenario, keeping the clock. An edit that exceeds the event limit is undone.
     pub(super) fn show_edited(&mut self) {
-        let Some(spec) = self.editor_state().map(|edit| edit.spec().clone()) else { return };
+        // The editor displays any error itself.
+        _ = self.try_show_edited();
+    }
+
+    pub(super) fn try_show_edited(&mut self) -> Result<(), TooManyEvents> {
+        let Some(spec) = self.editor_state().map(|edit| edit.spec().clone()) else { return Ok(()) };
         let was_at_end = self.clock_time() >= self.end_of_run();
         if let Err(error) = self.replace_grid(self.place.grid.around_edited_spec(&spec)) {
             if let Some(edit) = &mut self.analysis.edit {
                 edit.undo();
                 edit.refused = Some(format!("{error}."));
             }
-            return;
+            return Err(error);
         }
 
         // In a level of the game, every edit is graded.
@@ -122,13 +132,14 @@ impl App {
             }
             let last_event_time = self.trace().end();
             self.set_clock(last_event_time);
-            return;
+            return Ok(());
         }
 
         if was_at_end {
             self.set_clock(self.end_of_run());
         }
         self.rebuild_stack_for_changed_run(self.depth_below_analysis_screens(), Origin::Edit);
+        Ok(())
     }
 
     /// The depth of the highest place that does not edit or analyse a run, or 0 (the root) if there is none.
@@ -175,4 +186,8 @@ impl App {
     pub(super) fn has_edits_above(&self, depth: usize) -> bool {
         self.places().skip(depth + 1).any(|place| matches!(place.origin, Origin::Edit))
     }
+}
+
+pub(super) fn run_not_shown_message(error: TooManyEvents) -> String {
+    format!("This run cannot be shown: {error}.")
 }

@@ -2,12 +2,12 @@
 //!
 //! Three parts of the app run searches in the background:
 //!
-//! - The Search screen, with its Map tab. Its state is `App::evidence`.
-//! - The Advice screen, which recommends how to retry. Its state is `Analysis::advising`.
+//! - The Search screen, which looks for faults that break a strategy. Its Map tab plots outcomes against two settings.
+//! - The Advice screen, which recommends how to retry.
 //! - A level of the game, which searches for its par, and grades what the player submits.
 //!
-//! In some levels, the player submits a fixed strategy. Grading then looks for a *counterexample*, a run in which that
-//! strategy still fails.
+//! In some levels, the player submits a fix for a strategy. Grading then looks for a *counterexample*, a run in which
+//! the strategy still fails.
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::search::safety::Failure;
@@ -19,8 +19,9 @@ use crate::screens::reply::SaveRequest;
 
 impl App {
     /// Starts the tasks that the current screen needs. The tasks of other screens are cancelled until the user returns
-    /// to them. This also drops the state of the Why screen once that screen has closed.
-    pub(super) fn update_tasks(&mut self) {
+    /// to them.
+    pub(super) fn update_background_tasks(&mut self) {
+        // The Why screen has no task, but its state is needed only while that screen is drawn.
         if self.drawn_view() != View::Why {
             self.analysis.why = None;
         }
@@ -37,15 +38,17 @@ impl App {
 
         if self.view() == View::Search {
             let appearance = self.appearance();
-            let last_mapped_run = &mut self.advice_and_map.map_run;
-            self.evidence.start_tab_unless_cached(
+            let search_screen = &mut self.evidence;
+            // The map is cached, and is computed again if the current run differs from this run.
+            let last_mapped_run = &mut self.advice_and_map.last_mapped_run;
+            search_screen.start_tab_unless_cached(
                 self.place.grid.current_spec(),
                 last_mapped_run,
                 appearance,
                 &self.spawner,
             );
         } else {
-            self.evidence.suspend_task();
+            self.search_screen_mut().suspend_task();
         }
     }
 
@@ -78,12 +81,12 @@ impl App {
             let graded = edit.as_mut().and_then(|edit| challenges::apply_finished_search(challenges, edit, finished));
             let Some(Graded { grade, editor_has_counterexample, failure_outside_moves }) = graded else { continue };
 
-            // Grading first tries the faults that the level offers. If they break the fix, `apply_finished_search` has
-            // added them to the run in the editor.
+            // Grading first tries the level's *moves*, which are the faults that it offers. If they break the fix,
+            // they have already been added to the run in the editor.
             if editor_has_counterexample {
                 self.show_edited();
             }
-            // A fix that survives those faults may be tested further, for example with a 503 or a crash.
+            // A fix that survives the moves may be tested further, for example with a 503 or a crash.
             if let Some(failure) = failure_outside_moves {
                 self.show_failure(failure);
             }
@@ -107,6 +110,7 @@ impl App {
     /// The tasks of Search, Map and Advice. Grading is polled separately, by `collect_grades`.
     pub(super) fn tasks(&mut self) -> impl Iterator<Item = &mut dyn AnyTask> {
         let advising = self.analysis.advising.iter_mut().map(|advising| advising.search_mut() as &mut dyn AnyTask);
-        self.evidence.tasks().into_iter().chain(advising)
+        let search_screen = &mut self.evidence;
+        search_screen.tasks().into_iter().chain(advising)
     }
 }

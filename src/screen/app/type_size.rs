@@ -1,4 +1,4 @@
-//! The size of the type in which a verdict and a headline are shown.
+//! The size of the letters in which a verdict and a headline are shown.
 //!
 //! A run's verdict appears either as a *bar* of ordinary text, or as a taller *banner*. The run screen chooses between
 //! them. For example, it shows a bar until the run has finished. This module chooses the banner's [`LetterSize`]:
@@ -39,9 +39,9 @@ impl App {
         self.big == Some(true)
     }
 
-    pub(crate) const fn type_size(&self, screen: Size) -> LetterSize {
+    pub(crate) const fn letter_size(&self, screen: Size) -> LetterSize {
         match self.big {
-            Some(true) => largest_type(screen),
+            Some(true) => largest_letter_size(screen),
             // A recorded run has no rows to spare, and ASCII lacks the block characters that form large letters.
             None if fits(screen, LARGE_FROM) && !self.is_observed() && !self.appearance().ascii => LetterSize::Large,
             None | Some(false) => LetterSize::Normal,
@@ -67,18 +67,21 @@ impl App {
     }
 
     /// Switches to the largest type, or back to normal type if the text is already as large as it can be.
-    pub(super) fn toggle_type_size(&mut self) {
+    pub(super) fn toggle_letter_size(&mut self) {
         let screen = self.terminal_size();
+        // A double headline counts as the largest size.
         if self.shows_double_headline(screen) {
             self.big = Some(false);
             return;
         }
 
-        let current_size = if self.shows_verdict_as_bar(screen) { LetterSize::Normal } else { self.type_size(screen) };
-        let can_grow = current_size != largest_type(screen);
+        let current_size =
+            if self.shows_verdict_as_bar(screen) { LetterSize::Normal } else { self.letter_size(screen) };
+        let can_grow = current_size != largest_letter_size(screen);
         self.big = Some(can_grow);
     }
 
+    /// Asks the run screen, with the input from which it would be drawn. That screen calls the verdict its *status*.
     fn shows_verdict_as_bar(&self, screen: Size) -> bool {
         let view = self.view_input(Rect::from((Position::ORIGIN, screen)));
         if self.drawn_view() != View::Run {
@@ -89,7 +92,7 @@ impl App {
     }
 }
 
-const fn largest_type(screen: Size) -> LetterSize {
+const fn largest_letter_size(screen: Size) -> LetterSize {
     if fits(screen, HUGE_FROM) { LetterSize::Huge } else { LetterSize::Large }
 }
 

@@ -192,7 +192,7 @@ impl App {
     }
 
     /// The right answers of both quizzes, from which each phone gets its score. They are secret until the second quiz
-    /// is past its questions, and whenever the lesson is withheld.
+    /// is past its questions. They are also secret while the lesson is withheld.
     fn revealed_quiz_answers(&self) -> Option<[Vec<CorrectAnswer>; 2]> {
         let second_quiz = self.workshop_quiz(WorkshopQuiz::After)?;
         if second_quiz.page().kind == PageKind::Question || self.withholds_lesson_from_phones() {

@@ -49,7 +49,7 @@ fn forward_label(app: &App, context: Context, default: Option<&'static str>) -> 
 }
 
 /// `]` goes to the next chapter. A lesson page advertises it only at the end of the talk, where the advanced chapters
-/// come next.
+/// come next. The label calls those chapters "questions" if all their titles end in a question mark.
 fn chapter_label(app: &App, default: Option<&'static str>) -> Option<&'static str> {
     if let Some(lesson) = app.lesson_if_on_page()
         && !lesson.leads_to_advanced_chapters()
@@ -110,7 +110,7 @@ fn screen_specific_label(
         }
 
         // Advice is a questionnaire. Its result page hides the keys that change an answer or the service. On that
-        // page, `=` applies the advice.
+        // page, `Check` (the key `=`) applies the advice.
         (Context::Advice, Action::Move(_) | Action::Contract(_)) if app.shows_advice_result() => None,
         (Context::Advice, Action::Check) if app.shows_advice_result() => Some("apply"),
 

@@ -64,7 +64,7 @@ fn is_worth_showing(app: &App, context: Context, action: Action) -> bool {
         // Stepping is for a run that is paused.
         (Context::Lesson | Context::Question, Action::StepClock(_)) => !app.player.playing && app.can_page_play(),
         (Context::Summary, Action::StepClock(_)) => !app.player.playing && app.has_more_to_play(),
-        // The bar offers "play" or "replay", but never both.
+        // On a lesson page and on the summary, the bar offers "play" or "replay", but never both.
         (Context::Lesson | Context::Question | Context::Summary, Action::Play) => offers_play(app),
         (_, Action::Replay) => !offers_play(app),
         _ => true,
@@ -77,7 +77,7 @@ fn offers_play(app: &App) -> bool {
 }
 
 /// A screen that an audience sees has a *shortlist* of keys, the most important first. This keeps only the first few
-/// of those keys that are in `entries`.
+/// of those keys that are in `entries`, and the key that steps the clock.
 pub(super) fn shorten_for_audience(entries: &mut Vec<Entry>, app: &App) {
     let Some(shortlist) = shortlist(app) else { return };
     let limit = if app.is_on_lesson_page() { KEYS_ON_PAGE_MAX } else { KEYS_ON_RUN_MAX };

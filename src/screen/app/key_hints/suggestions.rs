@@ -36,7 +36,7 @@ pub(super) fn offer_next_steps(entries: &mut Vec<Entry>, app: &App, input: &View
             offer_next_screen(entries, app);
         }
         // If the "What if" screen was opened from a lesson page, `→` returns to that page.
-        Context::WhatIf if app.is_side_screen_of_page() && app.clock_time() >= app.end_on_screen() => {
+        Context::WhatIf if app.is_side_screen_of_page() && app.clock_time() >= app.end_of_visible_runs() => {
             offer_next_screen(entries, app);
         }
         _ => {}
@@ -57,6 +57,7 @@ fn offer_fix(entries: &mut [Entry], input: &ViewInput<'_>) {
         hint.key = (index + 1).to_string();
     }
     hint.label = "see the fix";
+    // A narrow key bar drops the hints of lower rank first.
     hint.rank = Rank::Core;
     hint.is_suggested = true;
 }

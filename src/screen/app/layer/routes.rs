@@ -48,7 +48,7 @@ impl App {
                 self.modal = Some(modal);
                 reply
             }
-            Layer::Screen(View::Page) if self.is_on_last_summary() => {
+            Layer::Screen(View::Page) if self.is_on_selectable_summary() => {
                 Reply::handled_if(self.act_on_summary_page(action))
             }
             Layer::Screen(view) => self.reply_of_view(view, action).unwrap_or(Reply::Ignored),

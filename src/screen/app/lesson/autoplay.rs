@@ -1,6 +1,7 @@
 //! Autoplay, also called kiosk mode, in which the lesson turns its own pages and starts again after the last one.
 //!
 //! Each page plays its run, and then stays for its reading time. A page with 20 words stays for 2.5 s + 20 × 0.35 s.
+//! Some pages pause their run midway. Autoplay waits for a reading time there too, and then plays on.
 
 use std::time::Duration;
 
@@ -47,7 +48,7 @@ impl App {
         } else if self.lesson_or_quiz.is_at_end() {
             self.lesson_or_quiz.restart();
             // Showing the first page loads its runs, which can then play.
-            self.show_page_without_animation();
+            self.show_end_of_page();
             self.play_page();
         } else {
             self.page_forward();

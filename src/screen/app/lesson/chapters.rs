@@ -2,7 +2,7 @@
 //!
 //! For a chapter of the main lesson, the lesson simply jumps there. But the lesson also has advanced chapters, which
 //! are *prepared answers* to likely questions. Suppose that, on page 5, someone asks "Does my SDK retry?". The speaker
-//! picks that answer, and it opens over page 5, on the stack of open screens. There are three ways to turn out of it:
+//! picks that answer, and it opens over page 5, on the stack of open screens. There are three ways to leave it:
 //!
 //! | The speaker presses | And then sees |
 //! |---|---|
@@ -22,10 +22,9 @@ enum Destination {
 
 impl App {
     pub(in crate::app) fn open_chapter(&mut self, chapter: usize) {
-        // The list is a modal popup. Close it, and any quiz or earlier answer. An `Origin` says why a screen is open.
+        // Close the list of chapters, and then any quiz or earlier answer.
         self.modal = None;
-        let last_screen_to_keep = self.depth_below(|origin| origin.is_quiz() || origin.is_prepared_answer());
-        self.unwind_to(last_screen_to_keep);
+        self.unwind_to(self.depth_without_quiz_or_prepared_answer());
 
         if self.lesson_or_quiz.advanced_chapters().contains(&chapter) {
             self.push_page(Origin::PreparedAnswer { return_page: self.lesson_or_quiz.page_index() });
@@ -33,11 +32,11 @@ impl App {
             self.return_to_lesson();
         }
         self.lesson_or_quiz.open_chapter(chapter);
-        self.show_page_without_animation();
+        self.show_end_of_page();
     }
 
     /// Called after `action` has turned the page. Closes a prepared answer if the new page is outside it.
-    pub(super) fn close_prepared_answer_if_left(&mut self, action: Action) {
+    pub(super) fn close_prepared_answer_if_exited(&mut self, action: Action) {
         let is_in_main_chapters = !self.lesson_or_quiz.is_advanced();
         let has_left_answer = self.place.origin.is_prepared_answer() && is_in_main_chapters;
         if !has_left_answer {
@@ -57,7 +56,7 @@ impl App {
             Destination::Page(page) => {
                 self.return_to_lesson();
                 self.lesson_or_quiz.open_page(page);
-                self.show_page_without_animation();
+                self.show_end_of_page();
             }
         }
     }
@@ -67,14 +66,10 @@ impl App {
             return Destination::Summary;
         }
 
-        // The lesson does not know from which screen the answer was opened. So when the speaker pages off either end
-        // of the answer, the lesson turns to a default: its summary or, without one, its last page. The app does know
-        // that screen, and returns there instead.
+        // When the speaker pages off either end of an answer, the lesson lands on the page to which `s` and End jump.
+        // Those two keys were handled above, so landing there is the sign that the speaker has paged off the answer.
         let lesson = &self.lesson_or_quiz;
-        if lesson.is_on_summary_jump_target() {
-            Destination::PreviousScreen
-        } else {
-            Destination::Page(lesson.page_index())
-        }
+        let has_paged_off_answer = lesson.is_on_summary_jump_target();
+        if has_paged_off_answer { Destination::PreviousScreen } else { Destination::Page(lesson.page_index()) }
     }
 }

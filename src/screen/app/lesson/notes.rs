@@ -10,14 +10,14 @@ impl App {
         let lesson = &self.lesson_or_quiz;
 
         // The audience can vote twice on a question, before and after discussing it. The round is 0 or 1.
-        let voting_round = lesson.poll().count;
+        let voting_round = lesson.poll().round();
         let options = lesson.beat().question.iter().flat_map(|question| &question.options);
         let answers = options
             .zip(lesson.poll().totals_by_option())
             .map(|(option, votes_by_round)| (option.right, option.text.clone(), votes_by_round[voting_round]));
 
         // A page may withhold its text until its run has ended. Meanwhile it shows an *interim sentence*, which
-        // introduces the run. If an answer or a summary has no such sentence, it plays without any text.
+        // introduces the run. If an answer page or a summary has no such sentence, it plays without any text.
         let page_text = lesson.text_with_question(lesson.page());
         let is_playing_summary = self.is_page_unfinished() && self.shows_summary();
         let (text_on_screen, next_text) = if let Some(sentence) = self.interim_sentence() {

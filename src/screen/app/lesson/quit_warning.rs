@@ -43,12 +43,12 @@ impl App {
             return self.has_anyone_joined().then_some(QUIT_AFTER_SAVE);
         }
 
-        let has_any_vote = self.has_answers_worth_keeping();
+        let has_answers_worth_keeping = self.has_answers_worth_keeping();
         // A workshop stores its answers automatically, so warn only about the room.
-        if self.workshop.is_some() && (has_any_vote || self.is_mid_talk()) {
+        if self.workshop.is_some() && (has_answers_worth_keeping || self.is_mid_talk()) {
             return Some(QUIT_CLOSES_ROOM);
         }
-        if has_any_vote {
+        if has_answers_worth_keeping {
             return Some("Press q again to quit and discard all answers.");
         }
         self.has_anyone_joined().then_some(QUIT_CLOSES_ROOM)

@@ -73,8 +73,8 @@ impl App {
             return true;
         }
 
-        // The join screen hides the question, so it delays a new vote, but does not close an open one. A vote that a
-        // restart of the program has interrupted also goes on, because phones are still sending their answers.
+        // The join screen hides the question, so it delays a new vote, but does not close an open one. A vote also
+        // continues after the program restarts, because phones are still sending their answers.
         let is_vote_open = self.phones().is_some_and(|phones| phones.open_question.is_some());
         is_vote_open || self.has_workshop_just_resumed()
     }

@@ -5,7 +5,8 @@
 //! host saves with Ctrl-S.
 //!
 //! For example, `q` in the middle of a quiz warns that a second `q` discards the answers, and calls
-//! `save_abandoned_quiz`. Once the file is written, "The answers so far are saved" replaces the warning.
+//! `save_abandoned_quiz`. The warning stays if the save fails. Once the file is written,
+//! "The answers so far are saved" replaces the warning.
 
 use crate::app::App;
 use crate::lesson::state::PageKind;

@@ -27,7 +27,7 @@ use crate::screens::reply::Reply;
 use crate::screens::summary;
 
 impl App {
-    pub(crate) fn is_on_last_summary(&self) -> bool {
+    pub(crate) fn is_on_selectable_summary(&self) -> bool {
         self.lesson_if_on_page().is_some_and(LessonState::is_on_last_summary)
     }
 
@@ -91,7 +91,7 @@ impl App {
             Action::Move(Direction::Down) if is_lowest && has_next_page => self.act(Action::PageForward),
 
             Action::Move(_) | Action::Nth(_) => return self.offer_to_layer(Layer::Screen(View::Summary), action),
-            Action::Open => self.open_selected_run(),
+            Action::Open => self.open_run_under_cursor(),
             // The user is already on the page that `s` opens.
             Action::Summary if self.lesson_or_quiz.is_on_main_summary() => {
                 self.show_hint("This is the summary. Enter opens the selected run.");

@@ -27,8 +27,8 @@ impl App {
             _ => task_of_first_page(lesson),
         };
 
-        // The exercises keep their original wording only for `Task::default()`. The built-in lesson's task is the same
-        // charge with another ID, and passing it on would reword them needlessly.
+        // Any task other than `Task::default()` makes the exercises rewrite their text. The built-in lesson's task is
+        // the default charge with another ID, which is no reason for a rewrite.
         let is_built_in = task == task_of_first_page(&Talk::built_in().lesson);
         if is_built_in { Task::default() } else { task.clone() }
     }

@@ -25,7 +25,7 @@ impl App {
     pub(super) fn cell_under_cursor(&self) -> Option<Cell> {
         match self.view() {
             View::Summary => Some(self.grid().cursor()),
-            View::Page if self.is_on_last_summary() => Some(self.grid().cursor()),
+            View::Page if self.is_on_selectable_summary() => Some(self.grid().cursor()),
             View::Compare => self.compared_runs().and_then(|runs| runs.rows[runs.row].cell),
             _ => None,
         }
@@ -46,7 +46,7 @@ impl App {
         let mut place = Place::new(view, self.grid().clone(), self.clock_time().min(self.end_of_run()));
         if let Some(cell) = self.cell_under_cursor().filter(|cell| self.grid().run(*cell).is_some()) {
             // Selecting a run returns its last clock stop at or before the requested time.
-            place.at = place.grid.select_cell(cell, self.clock_time());
+            place.clock_time = place.grid.select_cell(cell, self.clock_time());
         }
         // The code pane goes on showing the same side: the harness or the service.
         place.run.code_subject = self.place.run.code_subject;

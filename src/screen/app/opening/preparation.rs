@@ -4,7 +4,7 @@
 //!
 //! `grid()` has a run for every strategy under every fault. The screen's run is `trace()`, which ends at
 //! `end_of_run()`. The screens "Compare" and "What if" have several runs, the longest of which ends at
-//! `end_on_screen()`.
+//! `end_of_visible_runs()`.
 
 use retryscope_core::model::Time;
 use retryscope_core::trace::Snapshot;
@@ -38,7 +38,7 @@ impl App {
         }
         // At its start, a run shows no difference between two strategies or settings.
         if matches!(self.view(), View::Compare | View::Editor) && self.clock_time() == Time::ZERO {
-            self.pause_at(self.end_on_screen());
+            self.pause_at(self.end_of_visible_runs());
         }
     }
 
@@ -58,7 +58,7 @@ impl App {
         self.place.what_if_questions = Some(QuestionList::new(self.grid(), rewording.as_ref()));
         // While `analysis.what_if` is set, the screen lists the faults of one message. Start on the questions instead.
         self.analysis.what_if = None;
-        self.pause_at(self.end_on_screen());
+        self.pause_at(self.end_of_visible_runs());
     }
 
     /// The editor keeps its state if the run has not changed.
@@ -72,12 +72,12 @@ impl App {
     /// Advice keeps its answers if it is reopened on the same run, or on the run that those answers produced.
     fn prepare_advice(&mut self) {
         let run = self.spec().clone();
-        let is_same_run = self.advice_and_map.advice_run.as_ref() == Some(&run);
+        let is_same_run = self.advice_and_map.last_advised_run.as_ref() == Some(&run);
         let keeps_answers =
             self.analysis.advising.as_ref().is_some_and(|answers| is_same_run || answers.is_about_run(&run));
         if !keeps_answers {
             self.analysis.advising = Some(AdviceState::of(&run));
         }
-        self.advice_and_map.advice_run = Some(run);
+        self.advice_and_map.last_advised_run = Some(run);
     }
 }

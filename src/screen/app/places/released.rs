@@ -102,7 +102,9 @@ impl App {
             }
             None => self.push(place),
         }
-        self.analysis.why = why_from_program.or(self.analysis.why.take());
+        if why_from_program.is_some() {
+            self.analysis.why = why_from_program;
+        }
         self.player = playback_from_program;
     }
 }

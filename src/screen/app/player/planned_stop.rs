@@ -8,7 +8,7 @@ use crate::app::App;
 use crate::lesson::input::StopProgress;
 
 impl App {
-    pub(in crate::app) fn stop_progress(&self) -> StopProgress {
+    pub(in crate::app) fn planned_stop_progress(&self) -> StopProgress {
         if self.is_at_planned_stop() {
             StopProgress::Waiting
         } else if self.has_reached_planned_stop() {

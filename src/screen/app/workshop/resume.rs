@@ -47,7 +47,7 @@ impl App {
 
         self.lesson_or_quiz = lesson;
         self.talk.elapsed = Duration::from_secs(checkpoint.talked_s.into());
-        self.show_page_without_animation();
+        self.show_end_of_page();
         for quiz in quizzes {
             self.keep_closed_quiz(quiz);
         }
@@ -92,7 +92,7 @@ impl App {
     }
 
     /// Discards the workshop that has resumed. The join screen stays open.
-    pub(in crate::app) fn start_afresh(&mut self) {
+    pub(in crate::app) fn discard_workshop(&mut self) {
         self.unwind_to(0);
         // The app hosts no seats until the levels are shown again.
         self.role = Role::Alone;
@@ -100,7 +100,7 @@ impl App {
         // The host may have locked the keyboard to the keys for presenting.
         self.lesson_or_quiz.locked = false;
         self.talk.elapsed = Duration::ZERO;
-        self.show_page_without_animation();
+        self.show_end_of_page();
         if let Some(phones) = &mut self.analysis.phones {
             // The open question closes first, so that no vote arrives after the others have been cleared.
             phones.close_vote(&mut self.lesson_or_quiz);

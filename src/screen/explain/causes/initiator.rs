@@ -17,7 +17,7 @@ pub(crate) enum Initiator {
     Sdk,
     /// The agent lost its progress in a crash.
     Restart,
-    /// A later step failed, so the agent ran the operation again.
+    /// Something later in the agent's turn failed, so the agent ran the operation again.
     RepeatedTurn,
     /// A person chose "failed", which lets the operation run again.
     Person,

@@ -91,8 +91,8 @@ impl History<'_> {
         if one.agent != other.agent {
             return false;
         }
-        let (Some(one), Some(other)) = (one.request, other.request) else { return false };
-        let [first, second] = self.requests_in_sending_order(one, other);
+        let (Some(one_request), Some(other_request)) = (one.request, other.request) else { return false };
+        let [first, second] = self.requests_in_sending_order(one_request, other_request);
 
         let between = self.events_after(first).take_while(|event| event.what != EventKind::Sent(*second));
         let mut key_losses =

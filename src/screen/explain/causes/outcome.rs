@@ -1,8 +1,14 @@
 //! Why a run without a duplicate ended as it did.
 //!
-//! The causes are the trouble that one agent met, any shortcut, and its report. A *shortcut* is whatever took the place
-//! of a new effect: the harness's record or cache, a response that the service replayed, or a lookup. For example:
-//! response 1 was lost, the harness resent its key, and the service recognised it.
+//! The explanation is a list of *causes* about one agent. There are three kinds:
+//!
+//! 1. An *obstacle* is something that went wrong, such as a lost response.
+//! 2. A *shortcut* took the place of a new effect: the harness's record or cache, a replayed response, or a lookup.
+//! 3. The agent's report is a cause too, unless the agent rightly reported "completed".
+//!
+//! For example: response 1 was lost (an obstacle), and no response settled the outcome, so the agent asked a person.
+//!
+//! A [`History`] is a run's `trace`, together with a `snapshot` of its state at the time on the clock.
 
 use retryscope_core::internal::steps::StepKind;
 use retryscope_core::internal::{caveat, steps};
@@ -39,7 +45,7 @@ impl<'a> History<'a> {
         }
 
         // If the worst outcome is `Right`, every agent is right. Prefer an agent with a shortcut, because the other
-        // agents may have met no trouble to explain.
+        // agents may have met no obstacle to explain.
         if kind == OutcomeKind::Right {
             return self.explain_success(self.last_agent_with_shortcut().unwrap_or(worst_agent));
         }
@@ -51,7 +57,7 @@ impl<'a> History<'a> {
         let kind = OutcomeKind::Right;
         let shortcut = self.shortcut(agent, kind);
         let decision = self.decision_of_person(agent);
-        let mut causes = self.troubles(agent, kind);
+        let mut causes = self.obstacle_causes(agent, kind);
 
         let outcome = self.outcome_sentence(agent, kind);
         let (headline, detail) = match &shortcut {
@@ -72,8 +78,8 @@ impl<'a> History<'a> {
         let shortcut = self.shortcut(agent, kind);
         let decision = self.decision_of_person(agent);
         let is_decided_by_person = decision.is_some();
-        let has_shortcut = shortcut.is_some();
-        let mut causes = self.troubles(agent, kind);
+        let report_cause = self.reason_for_report(agent, kind, shortcut.as_ref());
+        let mut causes = self.obstacle_causes(agent, kind);
         // If a person has decided the outcome, list that decision as the cause instead of the shortcut.
         causes.extend(decision.or(shortcut));
 
@@ -86,24 +92,18 @@ impl<'a> History<'a> {
             (self.outcome_sentence(agent, kind), last_cause)
         };
 
-        // For a false success, `reason_for_report` says that the agent got no successful response. Leave that cause out
-        // if it may be untrue. A shortcut, such as a replay, may have given the agent a success. A real client may also
-        // have got a success for an operation that the scenario does not list.
-        let may_have_seen_success = has_shortcut || self.has_unlisted_tasks();
-        let reason_may_be_untrue = kind == OutcomeKind::FalseSuccess && may_have_seen_success;
-        if !reason_may_be_untrue {
-            causes.extend(self.reason_for_report(agent, kind));
-        }
+        causes.extend(report_cause);
         Explanation { headline, detail, causes: latest_causes(causes) }
     }
 
-    /// Whether this is a recording of a real client with charges for more operations than its scenario lists.
+    /// Every trace has a scenario, even a recording of a real client. The client may have charged three invoices,
+    /// although the scenario lists one operation. The other two operations are then *unlisted*.
     fn has_unlisted_tasks(self) -> bool {
         self.trace.has_more_tasks()
     }
 
     /// What went wrong with the agent's first request, its last request and its last lookup.
-    fn troubles(self, agent: AgentId, kind: OutcomeKind) -> Vec<Cause> {
+    fn obstacle_causes(self, agent: AgentId, kind: OutcomeKind) -> Vec<Cause> {
         // If the agent wrongly reports "failed", explain the request that took effect instead of the first request.
         let unnoticed_success =
             if kind == OutcomeKind::FalseFailure { self.request_that_took_effect(agent) } else { None };
@@ -181,6 +181,7 @@ impl<'a> History<'a> {
         let noun = &effect.noun;
         let has_unlisted_tasks = self.has_unlisted_tasks();
         let has_several_tasks = self.snapshot.charged_each().len() > 1 || has_unlisted_tasks;
+        // With unlisted operations, one agent has performed several, so "its operation" would be ambiguous.
         let of_task = if has_unlisted_tasks {
             " for one operation"
         } else if has_several_tasks {
@@ -207,10 +208,14 @@ impl<'a> History<'a> {
     }
 
     /// How the agent came to its report, for any outcome but `Right`.
-    fn reason_for_report(self, agent: AgentId, kind: OutcomeKind) -> Option<Cause> {
+    fn reason_for_report(self, agent: AgentId, kind: OutcomeKind, shortcut: Option<&Cause>) -> Option<Cause> {
         let name = agent_name(self.trace, agent);
         let (at, report) = self.snapshot.report_of(agent)?;
+        // A shortcut, such as a replay, may have given the agent a successful response. So may an unlisted operation.
+        let may_have_seen_success = shortcut.is_some() || self.has_unlisted_tasks();
         let clause = match (kind, report) {
+            // Give no reason, because "without a successful response" might be untrue.
+            (OutcomeKind::FalseSuccess, _) if may_have_seen_success => return None,
             (_, Report::UnknownEscalate) => format!("no response settled the outcome, so {name} asked a person"),
             (_, Report::Completed) => format!("{name} reported \"completed\" without a successful response"),
             (OutcomeKind::FalseFailure, _) => format!("{name} reported \"failed\", which it could not know"),
