@@ -112,6 +112,7 @@ impl Challenge {
     pub fn from_json(text: &str) -> Result<Self, Errors> {
         json::checked(text, |challenge: &Self| {
             challenge.check_texts()?;
+            // This type cannot hold circumstances.
             let circumstance_count = 0;
             challenge.check_solution_if_read_challenge(circumstance_count)?;
             challenge.scenario.check().map_err(|errors| errors.under("scenario"))

@@ -6,7 +6,7 @@ use super::spec::ChallengeSpec;
 use crate::lesson::retelling::retell;
 use crate::model::Task;
 use crate::model::gallery::files;
-use crate::model::spec::{KeySource, RunSpec};
+use crate::model::spec::{KeySource, Parts, RunSpec};
 
 /// The name and the JSON text of each file.
 const FILES: [(&str, &str); 14] = files! { "challenges":
@@ -41,7 +41,7 @@ fn read_with_task(text: &str, original_run: &RunSpec, task: &Task) -> Option<Cha
     file["scenario"]["task"] = json!(task);
     if let KeySource::Pinned(_) = original_run.key() {
         // The material arguments must be those of the new task. Pinning the key again chooses them.
-        let pinned = original_run.with(|parts| parts.base_scenario.task = task.clone()).with_record();
+        let pinned = original_run.with(|parts| parts.base_scenario.task = task.clone()).with(Parts::pin_key);
         file["scenario"]["strategy"]["material"] = json!(pinned.key().pin()?.material);
     }
 

@@ -17,7 +17,7 @@ use crate::lesson::retelling::retell;
 use crate::model::Task;
 use crate::model::circumstance::CircumstanceKind;
 use crate::model::gallery::files;
-use crate::model::spec::RunSpec;
+use crate::model::spec::{Parts, RunSpec};
 
 const FILES: [(&str, &str); 17] = files! { "earlier-challenges":
     "01-naive-retry" "02-verify-then-retry" "03-new-key-each-time" "04-hashed-key"
@@ -39,7 +39,7 @@ impl ChallengeSpec {
 
         let rewording = CircumstanceKind::Rewording.with_default_options(&challenge.scenario);
         let late_or_copied = vec![Exclusion::LateRequests, Exclusion::Copies];
-        // A solution may not use the faults in `without`. It may use `discouraged_faults`, but gets a lower grade.
+        // A solution may not use `forbidden_faults`. It may use `discouraged_faults`, but then gets a lower grade.
         match file_name {
             "01-naive-retry" => rules.discouraged_faults = late_or_copied,
             "02-verify-then-retry" => rules.forbidden_faults = vec![Exclusion::Copies],
@@ -50,7 +50,9 @@ impl ChallengeSpec {
             }
             "06-fix-without-keys" => {
                 rules.forbidden_faults = vec![Exclusion::Copies];
-                rules.best_fix_excludes_lookup_by_arguments = true;
+                // For the top grade, a player's fix must do as well as a reference fix, which the program searches for.
+                // Here, the reference fix may not look for an earlier charge by its customer and amount.
+                rules.reference_fix_avoids_lookup_by_arguments = true;
             }
             _ => {}
         }
@@ -58,9 +60,10 @@ impl ChallengeSpec {
         // A `Mend` challenge asks the player to fix a strategy. In the 17 files, the fix must survive a reworded retry.
         if challenge.kind == Kind::Mend {
             spec = spec.with(|parts| parts.add(rewording));
-            // The old key `per-intent` does not say whether a reworded retry keeps the key. Treat it as pinned.
+            // These files write `per-intent` for "one key for all attempts". Such a key could be pinned or hashed, and
+            // the difference matters once a retry is reworded. If the file leaves that open, pin the key.
             if !spec.key().defines_reworded_retry(&challenge.scenario.strategy) {
-                spec = spec.with_record();
+                spec = spec.with(Parts::pin_key);
             }
         }
         Self::new(challenge, spec, rules)

@@ -12,7 +12,8 @@ use crate::search::bounds::FaultKind;
 #[serde(rename_all = "kebab-case")]
 pub enum Exclusion {
     /// Every fault, so the network is perfect.
-    Faults,
+    #[serde(rename = "faults")]
+    AllFaults,
     /// Requests that arrive late.
     LateRequests,
     /// Requests that are delivered more than once.
@@ -23,17 +24,17 @@ impl Exclusion {
     /// The faults that a solution may not use, in words: `a late request or a copy`.
     pub fn describe(exclusions: &[Self]) -> String {
         let noun = |exclusion: &Self| match exclusion {
-            Self::Faults => "a fault",
+            Self::AllFaults => "a fault",
             Self::LateRequests => "a late request",
             Self::Copies => "a copy",
         };
         exclusions.iter().map(noun).collect::<Vec<_>>().join(" or ")
     }
 
-    /// Its name in a list of hazards that were not tested.
-    pub(super) const fn hazard(self) -> &'static str {
+    /// Its name in a sentence such as "Not tested: late requests, redelivery."
+    pub(super) const fn name_in_untested_list(self) -> &'static str {
         match self {
-            Self::Faults => "faults",
+            Self::AllFaults => "faults",
             Self::LateRequests => "late requests",
             Self::Copies => "redelivery",
         }
@@ -41,7 +42,7 @@ impl Exclusion {
 
     pub(super) fn covers(self, kind: FaultKind) -> bool {
         match self {
-            Self::Faults => true,
+            Self::AllFaults => true,
             Self::LateRequests => kind == FaultKind::RequestLate,
             // `Leased` makes copies too: a queue redelivers the request when its lease expires without a response.
             Self::Copies => matches!(kind, FaultKind::Copied | FaultKind::Leased),
@@ -51,7 +52,7 @@ impl Exclusion {
     pub(super) fn occurs_in(self, plan: &FaultPlan) -> bool {
         let mut requests = plan.calls.iter().map(|call| call.request);
         match self {
-            Self::Faults => !plan.is_empty(),
+            Self::AllFaults => !plan.is_empty(),
             // `Delayed` has a fixed delay, and `Drawn` has a random one.
             Self::LateRequests => requests.any(|request| {
                 matches!(request, RequestDelivery::Once(MessageDelivery::Delayed(_) | MessageDelivery::Drawn { .. }))

@@ -22,8 +22,8 @@ use crate::model::spec::file::SpecFile;
 use crate::model::{Task, Text};
 use rules::RulesFile;
 
-/// The fields of the released [`Challenge`], plus `notes`, `moral` and `rules`. Its scenario can also have
-/// circumstances, and a pinned or hashed key.
+/// The fields of the released [`Challenge`], plus `notes`, `moral` and `rules`. This struct's `scenario` can also
+/// have circumstances, and a pinned or hashed key.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct ChallengeFile {
@@ -72,7 +72,8 @@ impl ChallengeFile {
     fn resolve(self) -> Result<ChallengeSpec, Errors> {
         let Self { name, kind, ask, faults, hints, notes, moral, rules, scenario } = self;
 
-        // An error in `name` or `ask` is reported first. The scenario's errors are held back until after that check.
+        // `scenario.resolve` returns a spec even if the scenario is invalid. The scenario's errors are held back, so
+        // that an error in `name` or `ask` is reported first.
         let (spec, scenario_validity) = scenario.resolve(&Task::default());
         let challenge = Challenge { name, kind, ask, faults, hints, scenario: spec.to_scenario() };
         challenge.check_texts()?;

@@ -1,7 +1,7 @@
 //! "You are the network": a run that stops wherever the player has a choice.
 //!
 //! A *stop* is such an instant, for example halfway along a message. A *move* is what the player does there, and a
-//! *trick* is a move that a healthy system would not make. A player holds a message in one of two *hands*.
+//! *trick* is a move that a healthy system would not make.
 //!
 //! A challenge offers circumstances in one of two ways. If its file *lists its tricks*, the player adds a circumstance
 //! during the run, with a trick such as `crash`. Otherwise, the player *switches* circumstances on before the run.
@@ -33,7 +33,7 @@ use crate::model::{AgentId, SimDuration, Text, Time};
 use crate::sim::TooManyEvents;
 use crate::trace::{Message, MessageId, Trace};
 
-/// The most messages that a player can hold at once.
+/// The player has this many *hands*, and can hold one message in each.
 const HANDS: usize = 2;
 /// A game pauses each message halfway. Time passes in whole milliseconds, so a faster message has no halfway point.
 pub(super) const LATENCY_MIN: SimDuration = SimDuration::ms(2);
@@ -53,6 +53,7 @@ pub struct Game {
     circumstances: Vec<Circumstance>,
     /// Whether the player has already decided if the model rewords its second call.
     has_decided_rewording: bool,
+    /// The moves so far. Switching a circumstance off removes the move that switched it on.
     played: Vec<PlayedMove>,
     now: Time,
     previous_stop_at: Time,
@@ -103,9 +104,9 @@ impl Game {
     pub fn new(challenge: &ChallengeSpec) -> Result<Self, TooManyEvents> {
         let mut start = challenge.initial_run();
         let rules = challenge.rules();
-        // A rewording sets the words of the first call as well as the retry's. Adding it in the middle of a game would
-        // change that first call, and so its hash. So start with a rewording whose retry repeats the first words. The
-        // trick `Reword` later replaces it, which changes only the retry.
+        // A rewording sets the words of both calls: "March invoice" first, and "Bill for March" in the retry. Adding it
+        // in the middle of a game would change the first call, which the player has already seen. So start with a
+        // placeholder that says "March invoice" both times. The trick `Reword` then changes only the retry.
         if let Some(Circumstance::Rewording(rewording)) = rules.circumstance_of(Trick::Reword) {
             let placeholder = Circumstance::Rewording(rewording.with_same_words());
             start = start.with(|parts| parts.add(placeholder));

@@ -7,7 +7,8 @@
 //! | `break` | The *claim* that no run breaks the strategy | A search, in [`claim`] |
 //! | `mend` | A retry policy, the *fix* | A search, in [`fix`] |
 //!
-//! Each fault or circumstance that the player adds to a run is one *move*. The *par* is the fewest moves that win.
+//! Each fault or circumstance that the player adds to a run is one *move*, which a level calls a trick.
+//! The *par* is the fewest moves that win.
 //!
 //! A submission gets one of three grades: unsolved, solved, or solved with the *best mark*. A run must be at par to
 //! earn the best mark. If the par is 1, a duplicate after two faults solves the challenge, but without the best mark.
@@ -51,7 +52,7 @@ pub struct Grade {
     pub at_par: bool,
     /// The feedback for the player.
     pub told: String,
-    /// If the challenge's moves break a fix, these are the faults among those moves.
+    /// The faults of the run that broke the fix, if the challenge's moves did break it.
     pub counterexample: Option<FaultPlan>,
 }
 
@@ -190,6 +191,7 @@ impl ChallengeSpec {
     pub fn best_moves(&self) -> Option<Moves> {
         match self.challenge.kind {
             Kind::Break => self.shortest_solution(),
+            // The spec of a `read` challenge is the target run, so the moves in that run are the solution.
             Kind::Read => Some(Moves {
                 plan: self.spec.base_scenario().fault.plan.clone(),
                 circumstances: self.rules.chosen_in(&self.spec).cloned().collect(),

@@ -38,9 +38,10 @@ pub struct ChallengeRules {
     pub discouraged_faults: Vec<Exclusion>,
     /// The lifetimes that a fix can give its pinned key.
     pub key_lifetimes: Vec<SimDuration>,
-    /// Whether the search for the best possible fix skips policies that look up an effect by its arguments.
+    /// A player's fix is compared with a *reference fix*: the best policy that the program can find. If this is set,
+    /// the reference fix may not look up an effect by its arguments.
     /// Only one challenge of version 0.1.1 has this rule.
-    pub(super) best_fix_excludes_lookup_by_arguments: bool,
+    pub(super) reference_fix_avoids_lookup_by_arguments: bool,
 }
 
 /// The harm that the player has to cause.
@@ -62,7 +63,7 @@ impl ChallengeRules {
 
     /// Whether the player may inject any fault.
     pub fn allows_faults(&self) -> bool {
-        !self.forbidden_faults.contains(&Exclusion::Faults)
+        !self.forbidden_faults.contains(&Exclusion::AllFaults)
     }
 
     pub(super) const fn offers_circumstances_or_lifetimes(&self) -> bool {
@@ -79,8 +80,8 @@ impl ChallengeRules {
         run.base_scenario().fault.plan.len() + self.chosen_in(run).count()
     }
 
-    /// The same run without the circumstances that the player has chosen.
-    pub(super) fn without_chosen_circumstances(&self, run: &RunSpec) -> RunSpec {
+    /// The same run without the circumstances that the player can choose to add.
+    pub(super) fn without_optional_circumstances(&self, run: &RunSpec) -> RunSpec {
         run.with(|parts| parts.circumstances.retain(|circumstance| !self.offers(circumstance)))
     }
 

@@ -97,8 +97,8 @@ impl ChallengeSpec {
 
     /// The fewest moves that solve a `break` challenge with the top grade, if any do.
     pub(super) fn shortest_solution(&self) -> Option<Moves> {
-        // A run that uses a discouraged fault can win, but not with the top grade. So this search treats the
-        // discouraged faults as forbidden.
+        // The rules can discourage a fault, such as a late request. A run with that fault can win, but not with the
+        // top grade. So this search treats the discouraged faults as forbidden.
         let mut strict = self.clone();
         strict.rules.forbidden_faults.extend(&self.rules.discouraged_faults);
         strict.search_all_moves(&self.initial_run()).shortest_failure.map(|(moves, _)| moves)

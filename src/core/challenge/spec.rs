@@ -1,4 +1,5 @@
-//! [`Challenge`] is released, so it cannot gain fields. [`ChallengeSpec`] adds the rules, and the spec of the run.
+//! A challenge, together with its rules and the spec of its run. [`Challenge`] is released and cannot gain fields, so
+//! [`ChallengeSpec`] wraps it.
 //!
 //! The *spec* is the simulator's whole input: the `Scenario`, the circumstances, and any pinned or hashed key.
 
@@ -52,6 +53,10 @@ impl ChallengeSpec {
         &self.rules
     }
 
+    pub(super) const fn kind(&self) -> Kind {
+        self.challenge.kind
+    }
+
     /// The most faults in one run.
     pub(super) const fn fault_limit(&self) -> u32 {
         self.challenge.faults.get()
@@ -59,7 +64,7 @@ impl ChallengeSpec {
 
     /// The run that the player starts with. It has none of the circumstances that the player can choose to add.
     pub fn initial_run(&self) -> RunSpec {
-        self.rules.without_chosen_circumstances(&self.spec).with(|parts| {
+        self.rules.without_optional_circumstances(&self.spec).with(|parts| {
             let scenario = &mut parts.base_scenario;
             // A player who fixes a strategy first sees it under the file's fault. Other players inject their own.
             if self.challenge.kind != Kind::Mend {
@@ -73,7 +78,7 @@ impl ChallengeSpec {
 
     /// Every circumstance that a run can have: first those that always hold, then those that the player can add.
     pub fn circumstances(&self) -> Vec<Circumstance> {
-        let given = self.rules.without_chosen_circumstances(&self.spec);
+        let given = self.rules.without_optional_circumstances(&self.spec);
         [given.circumstances(), &self.rules.circumstances].concat()
     }
 

@@ -59,7 +59,7 @@ impl Trick {
         Some(usual)
     }
 
-    /// Whether a player can cause this fault with it. The search that grades a level tries only such faults.
+    /// Whether a player can cause this fault with this trick. The search that grades a level tries only such faults.
     /// `Hold` can also delay a response, but that search never tries late responses.
     pub(super) const fn causes(self, fault: FaultKind) -> bool {
         matches!(
@@ -78,7 +78,7 @@ impl ChallengeRules {
             return self.tricks.contains(&trick);
         }
         match trick {
-            // `Hold` stays even if late requests are excluded, because the player may still hold a response.
+            // `Hold` is offered even if `forbidden_faults` has late requests, because responses can still be held.
             Trick::Lose | Trick::Hold => self.allows_faults(),
             Trick::Copy => self.allows_faults() && !self.forbidden_faults.contains(&Exclusion::Copies),
             // Without a list of tricks, the player chooses circumstances before the run starts.

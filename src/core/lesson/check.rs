@@ -29,8 +29,8 @@ const CHAPTERS_MAX: usize = 100;
 const BEATS_MAX: usize = 500;
 const SENTENCES_MAX: usize = 2;
 
-/// Parses and validates a lesson. Use [`Talk::from_json`] to get what a [`Lesson`] cannot hold: `whatIf`, the keys
-/// `pinned` and `hashed`, and the presentation of each page.
+/// Parses and validates a lesson. Use [`Talk::from_json`] to get what a [`Lesson`] cannot hold: `whatIf`, pinned
+/// and hashed idempotency keys, and the presentation of each page.
 ///
 /// # Errors
 ///
@@ -47,7 +47,7 @@ pub(super) fn parse_talk(text: &str) -> Result<Talk, json::Errors> {
     if !errors.is_empty() {
         return Err(document.placed(errors.into()));
     }
-    // Old lessons imitated a pinned key with the key `per-intent` and captions. Give those runs a real record.
+    // Old lessons imitated a pinned key with the key `per-intent` and captions. Give those runs a real pinned key.
     earlier::upgrade_imitated_pins(&mut staging);
 
     let Outline { title, about, chapters, .. } = outline;
@@ -251,7 +251,8 @@ impl Resolver {
         }
     }
 
-    /// Reports the errors of a run, unless an earlier beat had the same invalid run.
+    /// Reports the errors of a run, unless an earlier beat had the same invalid run. Errors in how this beat writes
+    /// its run are always reported.
     fn report_run_errors(&mut self, path: &str, spec: &RunSpec, errors: json::Errors) {
         let is_new_run = self.runs.iter().all(|run| run.spec != *spec);
         // If the spec itself is valid, the errors are in this beat's JSON, such as `keyLifetime` without a pinned key.

@@ -80,8 +80,8 @@ pub(super) struct Beat {
     #[serde(default)]
     pub(super) hide: Vec<Pane>,
     /// The model's words for each attempt.
-    #[serde(default)]
-    pub(super) model: Vec<Text>,
+    #[serde(default, rename = "model")]
+    pub(super) attempt_captions: Vec<Text>,
     /// A second run to show, under another fault.
     #[serde(default, deserialize_with = "present")]
     pub(super) versus: Option<Versus>,
@@ -104,14 +104,14 @@ pub(super) struct Beat {
     #[serde(default)]
     pub(super) bars: Vec<Bar>,
     /// Whether the picture compares the keys or the arguments of the calls within one run.
-    #[serde(default, deserialize_with = "present")]
-    pub(super) compare: Option<Comparison>,
+    #[serde(default, deserialize_with = "present", rename = "compare")]
+    pub(super) call_comparison: Option<Comparison>,
     /// The name of the fix that the run tries, for the title row.
-    #[serde(default, deserialize_with = "present")]
-    pub(super) fix: Option<Text>,
+    #[serde(default, deserialize_with = "present", rename = "fix")]
+    pub(super) fix_name: Option<Text>,
     /// The sentence that takes the headline's place while the page plays.
-    #[serde(default, deserialize_with = "present")]
-    pub(super) setup: Option<Text>,
+    #[serde(default, deserialize_with = "present", rename = "setup")]
+    pub(super) headline_while_playing: Option<Text>,
     #[serde(default, deserialize_with = "present")]
     pub(super) stop: Option<StopForm>,
     // Files call the progress bar `lanes`.

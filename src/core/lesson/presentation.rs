@@ -38,17 +38,17 @@ pub fn bars(page: &Staging) -> &[Bar] {
 
 /// What the page's picture compares, if anything.
 pub const fn comparison(page: &Staging) -> Option<Comparison> {
-    page.compare
+    page.call_comparison
 }
 
 /// The name of the fix that the page's run tries, for the title row.
 pub const fn tried_fix(page: &Staging) -> Option<&Text> {
-    page.fix.as_ref()
+    page.fix_name.as_ref()
 }
 
 /// The sentence that takes the headline's place while the page plays.
 pub const fn setup(page: &Staging) -> Option<&Text> {
-    page.setup.as_ref()
+    page.headline_while_playing.as_ref()
 }
 
 /// The point at which the page waits for the speaker.

@@ -2,6 +2,8 @@
 //! a run.
 //!
 //! A *beat* is one step of a lesson. It has one page, or two if it asks a question.
+//!
+//! A field that is read with `present` may be omitted, but must not be `null`.
 
 use serde::{Deserialize, Deserializer};
 
@@ -55,11 +57,11 @@ pub struct Staging {
     pub slide: Option<Slide>,
     /// The bar chart of a text slide.
     pub(crate) bars: Vec<Bar>,
-    pub(crate) compare: Option<Comparison>,
+    pub(crate) call_comparison: Option<Comparison>,
     /// The name of the fix that the run tries, for the title row.
-    pub(crate) fix: Option<Text>,
+    pub(crate) fix_name: Option<Text>,
     /// The sentence that takes the headline's place while the page plays.
-    pub(crate) setup: Option<Text>,
+    pub(crate) headline_while_playing: Option<Text>,
     pub(crate) stop: Option<PageStop>,
     /// Whether the page has the progress bar, if there is room.
     pub(crate) has_progress_bar: bool,
@@ -89,7 +91,7 @@ pub enum StopPoint {
     AllReported,
 }
 
-/// What a page's picture compares, between the calls of its run.
+/// What a page shows for each call of its run, so that the audience can compare the calls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Comparison {
@@ -158,7 +160,7 @@ pub enum Slide {
     },
     /// The page's [`Staging::code`], on the whole screen.
     Code,
-    /// What the model, the harness, the service, the ledger and a person each provide.
+    /// The jobs of the model, the harness, the service, the ledger and a person.
     Diagram(Roles),
 }
 
@@ -194,7 +196,8 @@ pub struct Listing {
     /// Explanations of single lines, which are numbered in this order.
     #[serde(default)]
     pub(crate) steps: Vec<Step>,
-    /// What follows each kind of response. A slide shows these in place of the code, until the speaker presses `C`.
+    /// What the harness does after each kind of response. A slide shows these decisions in place of the code, until
+    /// the speaker presses `C`.
     #[serde(default)]
     pub(crate) decisions: Vec<RecipeDecision>,
 }
@@ -271,7 +274,7 @@ pub struct Chat {
     pub records: Text,
 }
 
-/// What each party provides.
+/// The job of each party. For example, the model "proposes the call".
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Roles {

@@ -240,15 +240,15 @@ pub struct Source {
 }
 
 impl Default for Contract {
-    /// `keyed`: a known key is replayed if the arguments match, and refused otherwise. Any other request is a new
-    /// charge.
+    /// The preset `keyed`: a known key is replayed if the arguments match, and refused otherwise. Any other request is
+    /// a new charge.
     fn default() -> Self {
         Self::preset("keyed").expect("a preset")
     }
 }
 
 impl Preset for Contract {
-    /// Follows the names of the presets in an error: "allowed: a, b or …".
+    /// What a file can give instead of a preset's name. An error lists it last: "allowed: keyed, … or an object".
     const OTHERWISE: &'static str = "an object";
 
     fn known() -> &'static [Self] {

@@ -54,7 +54,7 @@ pub mod cast {
     pub use crate::model::participants::{AgentId, AgentSpec as Role, ArgsId, Participants as Cast, TaskId};
     use crate::model::task::Args;
 
-    /// The equivalence classes of a set of arguments.
+    /// The two groups to which a set of arguments belongs. Each number identifies a group.
     #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
     pub struct Kind {
         /// Equal for arguments that a lookup cannot tell apart, such as those with the same customer and amount.
@@ -66,12 +66,12 @@ pub mod cast {
     /// Each set of arguments with its task and intent key, indexed by [`ArgsId`].
     pub fn arguments(scenario: &Scenario) -> Vec<(TaskId, Args, String)> {
         let pairs = IdTable::of(scenario).args.into_iter().zip(participants::arguments(scenario));
-        pairs.map(|((task, args), named)| (task, args, named.key().to_owned())).collect()
+        pairs.map(|((task, args), with_key)| (task, args, with_key.key().to_owned())).collect()
     }
 }
 
 impl<'a> Participants<'a> {
-    /// The scenario that was prepared.
+    /// The scenario of these participants.
     #[deprecated(note = "use the `scenario` field")]
     pub const fn scenario(&self) -> &'a Scenario {
         self.scenario

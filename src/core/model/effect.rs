@@ -225,6 +225,7 @@ impl Effect {
 
         let compared_names: Vec<&str> = self.alike.iter().map(Text::as_str).collect();
         let compared = if compared_names.is_empty() { "arguments".to_owned() } else { compared_names.join(" and ") };
+        // Only whole words match, so the entry "charge" leaves "charges" alone. The prefix `ch_` is the exception.
         let replacements = [
             ("of the same customer and amount", format!("with the same {compared}")),
             ("customer and amount", compared),

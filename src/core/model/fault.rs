@@ -159,7 +159,7 @@ impl FaultPlan {
     #[inline]
     pub(crate) fn index_of_call(&self, call: u32) -> u32 {
         let index = self.calls.iter().position(|fault| fault.call.get() == call);
-        u32::try_from(index.unwrap_or(usize::MAX)).unwrap_or(u32::MAX)
+        index.and_then(|index| u32::try_from(index).ok()).unwrap_or(u32::MAX)
     }
 
     #[inline]
@@ -210,7 +210,7 @@ impl FaultPlan {
 }
 
 impl Preset for Fault {
-    /// Follows the names of the presets in an error: "allowed: a, b or …".
+    /// What a file can give instead of a preset's name. An error lists it after those names.
     const OTHERWISE: &'static str = r#"an array of faults such as {"call": 1, "response": "lose"}"#;
 
     fn known() -> &'static [Self] {
@@ -229,7 +229,7 @@ impl Fault {
     /// The maximum number of entries in a plan.
     pub const LONGEST_PLAN: usize = 100;
 
-    /// The summary's four faults: none, lost-ack, late-commit and redelivery. They apply to call 1.
+    /// Only the summary's four presets: none, lost-ack, late-commit and redelivery. They apply to call 1.
     pub fn presets() -> [Self; 4] {
         Self::known().first_chunk().expect("at least four presets").clone()
     }

@@ -6,6 +6,8 @@
 //!
 //! Saved files omit many fields that have their default value. `schemars(!skip_serializing_if)` makes the JSON Schema
 //! state that default all the same.
+//!
+//! A field that is read with `present` may be omitted, but must not be `null`.
 
 use std::collections::BTreeMap;
 

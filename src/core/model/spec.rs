@@ -44,7 +44,7 @@ use super::{AgentId, Fault, Scenario, SimDuration, Strategy, Text};
 /// A scenario, the source of each agent's key, and the circumstances. Cloning is cheap.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunSpec {
-    /// Derived from `parts`, if there are any.
+    /// The scenario with the circumstances applied.
     settings: Settings,
     /// The user's choices: the base scenario, the circumstances, and the pinned or hashed keys. `None` if there is
     /// only a scenario, which `settings` then holds unchanged.
@@ -122,10 +122,10 @@ impl RunSpec {
 
         // A circumstance must stay in the list if the settings do not express it. Either no field can hold it, as with
         // `no-responses`, or it would add an agent to a run that already has `AGENTS_MAX` agents.
-        let left_out = self.unsimulated_circumstances();
+        let unsimulated = self.unsimulated_circumstances();
         let is_missing_from_settings = |circumstance: &&Circumstance| {
             let fits_no_field = circumstance.needs_simulator_rule(&self.settings);
-            fits_no_field || left_out.contains(circumstance)
+            fits_no_field || unsimulated.contains(circumstance)
         };
         flat.circumstances = parts.circumstances.iter().filter(is_missing_from_settings).cloned().collect();
         Self::of_parts(flat)
@@ -225,7 +225,8 @@ impl Scenario {
 }
 
 /// Renames presets whose fields have changed, so that a saved file does not pass them off as the originals.
-/// `naive-retry` becomes `naive retry`, which looks the same on screen, and `keyed` becomes `keyed-changed`.
+/// The strategy `naive-retry` becomes `naive retry`, which looks the same on screen. The contract `keyed` becomes
+/// `keyed-changed`.
 pub(crate) fn rename_changed_presets(scenario: &mut Scenario) {
     fn is_changed_preset<T: Preset>(value: &T) -> bool {
         T::named(value.name()).is_some_and(|preset| preset != *value)

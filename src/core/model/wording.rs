@@ -114,9 +114,14 @@ impl Wordings {
         Some(Self { name: name.to_owned(), first, retry: retry.to_owned() })
     }
 
-    /// A map with only the reworded argument, set to `text`.
-    pub(crate) fn as_arguments(&self, text: &str) -> Map<String, Value> {
-        Map::from_iter([(self.name.clone(), Value::from(text))])
+    /// A map with only the reworded argument, as the first call has it.
+    pub(crate) fn first_arguments(&self) -> Map<String, Value> {
+        Map::from_iter([(self.name.clone(), Value::from(self.first.as_str()))])
+    }
+
+    /// A map with only the reworded argument, as the retry has it.
+    pub(crate) fn retry_arguments(&self) -> Map<String, Value> {
+        Map::from_iter([(self.name.clone(), Value::from(self.retry.as_str()))])
     }
 }
 

@@ -3,18 +3,15 @@
 //! The kinds of challenge are `break` (cause harm), `mend` (fix the strategy) and `read` (reproduce a given run).
 //! There are two harms that a player can cause: a duplicate, and a false report of "completed".
 //!
-//! A *move* is a fault or a circumstance that the player adds to the run. The challenge's own `faults` field, outside
-//! `rules`, limits how many moves can be faults. A file offers moves in one of two ways:
+//! A *move* is a fault or a circumstance that the player adds to the run. A file offers moves in one of two ways:
 //!
-//! | The file has | The player can add | Who chooses when the restart happens |
-//! |---|---|---|
-//! | `"tricks": ["lose", "crash"]` | Only lost messages and a restart | The player |
-//! | `"circumstances": ["agent-restarts"]` | A restart, and any fault that is not in `without` | The file |
+//! - It lists `tricks`, and the player can make only those. With `"tricks": ["lose", "crash"]`, the player can lose
+//!   messages, and can choose a moment at which to crash the agent.
+//! - It has no `tricks`. The player can then inject faults, and switch on any of the file's `circumstances` before the
+//!   run. With `"circumstances": ["agent-restarts"]`, the player decides whether the agent restarts, but not when.
 //!
-//! The player makes a trick at a *stop*, which is a pause in the run. For example, each message stops halfway.
-//!
-//! A run with a fault from the list `without` *does not count*: it is not accepted as a solution. A run with a fault
-//! from `bestWithout` is accepted, but does not get the top grade (the *best mark*).
+//! A file without `tricks` can restrict the faults. With `"without": ["copies"]`, a run with a copied request is not
+//! accepted as a solution. With `"bestWithout": ["copies"]`, that run is accepted, but does not get the best mark.
 
 use serde::Deserialize;
 
@@ -53,9 +50,11 @@ pub(super) struct RulesFile {
     /// The circumstances that the player can choose, or with which a fix is tested.
     circumstances: Vec<WhatIfEntry>,
     /// The faults that do not count, and with which a fix is not tested.
-    without: Vec<Exclusion>,
+    #[serde(rename = "without")]
+    forbidden_faults: Vec<Exclusion>,
     /// The faults that solve a `break` challenge, but not for the best mark.
-    best_without: Vec<Exclusion>,
+    #[serde(rename = "bestWithout")]
+    discouraged_faults: Vec<Exclusion>,
     /// The lifetimes that a `mend` challenge offers for a pinned key.
     key_lifetimes: Vec<SimDuration>,
 }
@@ -66,10 +65,10 @@ impl RulesFile {
         self.check_tricks(challenge.kind, spec)?;
         let circumstances = self.offered_circumstances(challenge.kind, spec)?;
 
-        let Self { goal, moves, tricks, par, mut without, best_without, mut key_lifetimes, .. } = self;
+        let Self { goal, moves, tricks, par, mut forbidden_faults, discouraged_faults, mut key_lifetimes, .. } = self;
         let lists_tricks_but_no_fault = !tricks.is_empty() && !tricks.iter().any(|trick| trick.is_fault());
         if lists_tricks_but_no_fault {
-            without.push(Exclusion::Faults);
+            forbidden_faults.push(Exclusion::AllFaults);
         }
         let par = par.map(|par| par.get() as usize);
         key_lifetimes.sort_unstable();
@@ -79,13 +78,14 @@ impl RulesFile {
             tricks,
             par,
             circumstances,
-            forbidden_faults: without,
-            discouraged_faults: best_without,
+            forbidden_faults,
+            discouraged_faults,
             key_lifetimes,
             ..ChallengeRules::default()
         };
 
-        // Each circumstance can be used once, so `"faults": 1` and two circumstances make three moves available.
+        // `challenge.faults` is the most faults in one run, and each circumstance can be used once. For example,
+        // `"faults": 1` and two circumstances make three moves available.
         let faults = if rules.allows_faults() { challenge.faults.get() } else { 0 };
         let available_moves = faults + u32::try_from(rules.circumstances.len()).unwrap_or(0);
         if available_moves == 0 {
@@ -123,8 +123,8 @@ impl RulesFile {
         let lengths = [
             ("circumstances", self.circumstances.len()),
             ("keyLifetimes", self.key_lifetimes.len()),
-            ("without", self.without.len()),
-            ("bestWithout", self.best_without.len()),
+            ("without", self.forbidden_faults.len()),
+            ("bestWithout", self.discouraged_faults.len()),
         ];
         if let Some((path, length)) = lengths.into_iter().find(|(_, length)| *length > CHOICES_MAX) {
             return Err(Error::at_path(path, format!("found {length} entries, allowed: at most {CHOICES_MAX}")));
@@ -134,7 +134,7 @@ impl RulesFile {
         if kind != Kind::Break && self.goal.is_some() {
             return Err(misplaced("goal", "break"));
         }
-        if kind != Kind::Break && !self.best_without.is_empty() {
+        if kind != Kind::Break && !self.discouraged_faults.is_empty() {
             return Err(misplaced("bestWithout", "break"));
         }
         if kind != Kind::Mend && !self.key_lifetimes.is_empty() {
@@ -161,8 +161,8 @@ impl RulesFile {
         }
         let replaced_by_tricks = [
             ("circumstances", self.circumstances.len()),
-            ("without", self.without.len()),
-            ("bestWithout", self.best_without.len()),
+            ("without", self.forbidden_faults.len()),
+            ("bestWithout", self.discouraged_faults.len()),
         ];
         if let Some((path, _)) = replaced_by_tricks.into_iter().find(|(_, length)| *length > 0) {
             return refuse(
@@ -176,7 +176,8 @@ impl RulesFile {
                 return refuse(&format!("tricks[{index}]"), "found this trick again, allowed: each trick once");
             }
         }
-        // The screen shows the tricks in a single row of buttons. `reword` is not counted, because it has its own stop.
+        // When the game pauses, the screen offers the tricks in a single row of buttons. The trick `reword` is offered
+        // at a separate pause, just before the retry, so it needs no place in that row.
         let buttons = count_buttons(&self.tricks);
         if buttons > BUTTONS_MAX {
             return refuse(
@@ -185,7 +186,8 @@ impl RulesFile {
             );
         }
 
-        // Time passes in whole milliseconds, so a very fast message has no halfway point at which to stop.
+        // The game stops each message halfway, so that the player can make a trick. Time passes in whole milliseconds,
+        // so a message that takes 1 ms has no halfway point.
         let latency = spec.settings().network.latency;
         if latency < LATENCY_MIN {
             let message =

@@ -93,7 +93,7 @@ impl Game {
 pub fn deadlines_at(trace: &Trace, now: Time) -> Vec<Deadline> {
     let past = trace.during(Time::ZERO, now);
     let mut deadlines: Vec<Deadline> = agent_timers(trace, past).into_values().collect();
-    // These two waits are recorded among the steps of the harness, not among the events.
+    // An agent can also wait for another attempt, or for a person. Only the steps of its harness record those waits.
     for agent in trace.agents() {
         let last_step = steps::all(trace).iter().rfind(|step| step.agent == agent && step.at <= now);
         match last_step.map(|step| step.what) {

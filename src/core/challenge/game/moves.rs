@@ -26,6 +26,7 @@ impl Game {
     pub fn moves(&self) -> Vec<Move> {
         let mut moves = match self.stop {
             Stop::End => return Vec::new(),
+            // Before the run, the player can switch circumstances on or off.
             Stop::Opening => return [Move::Proceed].into_iter().chain(self.switches()).collect(),
             // The model is about to write its retry.
             Stop::Call(_) => return vec![Move::Proceed, Move::Trick(Trick::Reword)],
@@ -67,7 +68,7 @@ impl Game {
             game = game.after(Move::Proceed)?;
             // The player has not seen the stops in between.
             game.previous_stop_at = self.now;
-            if game.timer_instants().any(|at| self.now < at && at <= game.now) {
+            if game.state_change_times().any(|at| self.now < at && at <= game.now) {
                 break;
             }
         }
@@ -126,7 +127,7 @@ impl Game {
         }
     }
 
-    /// A level can forbid late requests, by listing them in its rules under `without`.
+    /// Holding a request makes it late, which a level can forbid.
     fn may_hold(&self, slot: Slot) -> bool {
         match slot {
             Slot::Request(_) => !self.challenge.rules().forbidden_faults.contains(&Exclusion::LateRequests),

@@ -7,11 +7,9 @@
 //! | Time | Stop | Reason |
 //! |---|---|---|
 //! | 00:01 | `Message` | Request 1 is halfway. The player holds it. |
-//! | 00:30 | `Timer` | The agent has timed out, so the player may want to release the request. |
+//! | 00:30 | `BetweenMessages` | The agent has timed out, so the player may want to release the request. |
 //! | Before the retry | `Call` | The player can let the model reword its call, if the challenge has that trick. |
 //! | After the last event | `Idle` | Nothing else happens until the player releases the request. |
-//!
-//! Despite its name, `Timer` also serves for any other stop in mid-run that is not about a message or a call.
 //!
 //! A held message waits halfway, so it arrives `time_from_halfway()` after its release. If request 1 is released at
 //! 00:30, it arrives at 00:31.
@@ -62,7 +60,7 @@ impl Game {
             if has_choice {
                 return Ok(());
             }
-            // The only move is `Proceed`, so make it for the player.
+            // The player could only let the run proceed, so do that without asking.
             self.record_proceed();
         }
     }
@@ -114,16 +112,16 @@ impl Game {
     fn winning_duplicate_at(&self) -> Option<Time> {
         // In a `break` challenge, the player must cause a duplicate, unless its goal is a false report of success.
         let duplicate_wins =
-            self.challenge.challenge().kind == Kind::Break && self.challenge.rules().goal != Some(Goal::FalseSuccess);
+            self.challenge.kind() == Kind::Break && self.challenge.rules().goal != Some(Goal::FalseSuccess);
         if !duplicate_wins {
             return None;
         }
         self.trace.ledger().iter().find(|charge| charge.nth > 1).map(|duplicate| duplicate.at)
     }
 
-    /// The earliest stop to come. If several are at the same instant, the order is message, timer, call.
+    /// The earliest stop to come. If several are at the same instant, the first in this list wins.
     fn next_stop(&self) -> Option<TimedStop> {
-        let stops = [self.next_message_stop(), self.next_timer_stop(), self.rewording_stop()];
+        let stops = [self.next_message_stop(), self.next_stop_between_messages(), self.rewording_stop()];
         stops.into_iter().flatten().min_by_key(|stop| stop.at)
     }
 
@@ -136,9 +134,9 @@ impl Game {
         Some(TimedStop { at: message.sent_at + self.time_to_halfway(), stop: Stop::Message(message.id) })
     }
 
-    fn next_timer_stop(&self) -> Option<TimedStop> {
+    fn next_stop_between_messages(&self) -> Option<TimedStop> {
         let release_times = self.held().filter_map(|held| self.release_time_matching_target(held));
-        let at = self.timer_instants().chain(release_times).filter(|at| *at > self.now).min()?;
+        let at = self.state_change_times().chain(release_times).filter(|at| *at > self.now).min()?;
         Some(TimedStop { at, stop: Stop::BetweenMessages })
     }
 
@@ -152,8 +150,9 @@ impl Game {
             return None;
         }
         // The screen shows every event up to the stop, so a stop at `call.at` would already show the call's words.
-        // Stop half a latency before the call instead.
-        let at = call.at.back(self.time_from_halfway()).max(self.now);
+        // Stop a little earlier instead.
+        let half_latency = self.time_from_halfway();
+        let at = call.at.back(half_latency).max(self.now);
         Some(TimedStop { at, stop: Stop::Call(call.agent) })
     }
 
@@ -172,7 +171,7 @@ impl Game {
 
     /// The instants at which an agent or the service changes state, so that a move may have a new result. For example,
     /// a held request charges again if it is released after its key has expired.
-    pub(super) fn timer_instants(&self) -> impl Iterator<Item = Time> {
+    pub(super) fn state_change_times(&self) -> impl Iterator<Item = Time> {
         let is_service_slow = !self.trace.scenario().contract.processing.is_zero();
         let events = self.trace.events().iter().filter(move |event| deserves_stop(event, is_service_slow));
 
@@ -182,10 +181,10 @@ impl Game {
         events.map(|event| event.at).chain(key_and_lock_expiries)
     }
 
-    /// In a `read` challenge, the player reproduces a target run. If request 1 arrives there at 01:30, the player must
-    /// release it at 01:29. The game might otherwise run past that time, so it gets an extra stop.
+    /// In a `read` challenge, the player reproduces a target run. If request 1 arrives at 01:30 in the target run,
+    /// the player must release that request at 01:29. So the game must stop at 01:29, even if nothing else happens.
     fn release_time_matching_target(&self, held: &Message) -> Option<Time> {
-        if self.challenge.challenge().kind != Kind::Read {
+        if self.challenge.kind() != Kind::Read {
             return None;
         }
         let target_plan = &self.challenge.spec().base_scenario().fault.plan;

@@ -29,7 +29,8 @@ impl ChallengeSpec {
             return Grade::unsolved(format!("Keep trying: {} can do it.", counted(tricks, "trick")));
         }
         // No game was won, but the search by plans may have broken the strategy, or failed to finish.
-        if !by_plans.is_solved() {
+        let claim_holds_by_plans = by_plans.is_solved();
+        if !claim_holds_by_plans {
             return by_plans;
         }
         let GameSearchResult::Lost { games } = by_games else {

@@ -5,8 +5,8 @@
 //!
 //! - Stop resending a safe *margin* before its key expires. If keys are kept for 24 h, it may resend for 23 h.
 //! - Survive the *ordinary events*: everyday faults such as a reset connection, a 503 or a 429.
-//! - Ask a person as rarely as the best *standard policy*, and make as few calls. The standard policies are the usual
-//!   combinations of a key, a lookup and a number of attempts.
+//! - Ask a person as rarely as the *reference fix*, and make as few calls. The reference fix is the best of the
+//!   *standard policies*, which are the usual combinations of a key, a lookup and a number of attempts.
 //!
 //! The result is a [`GradedSubmission`]. It holds the [`Grade`], and can hold one failing run to show to the player:
 //!
@@ -64,18 +64,22 @@ impl ChallengeSpec {
             return Grade::unsolved(problem.to_owned()).into();
         }
 
+        // Beyond the challenge's moves, try a crash of the agent, and *exhaustion*, in which every attempt fails.
         let extra_runs = self.crash_and_exhaustion_runs(spec);
-        let exhaustion_failure = match extra_runs.failure(&all_outcomes()) {
+        let exhaustion_failure = match find_failure(&extra_runs) {
             // A crash is a single fault, so the fix has to survive it.
             Some(crash) if is_crash(&crash) => {
                 let outcome = harm(crash.counterexample.kind);
                 let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", crash.describe()));
                 return GradedSubmission { grade, failing_moves: None, failure_outside_moves: Some(crash) };
             }
-            // *Exhaustion* means that every attempt fails. That can take more faults than the challenge allows, so a
-            // wrong outcome here is mentioned in the feedback, but does not lower the grade.
-            exhaustion => exhaustion,
+            // Making every attempt fail can take more faults than the challenge allows. So a wrong outcome in such a
+            // run only adds a sentence to the feedback.
+            Some(exhaustion) => Some(exhaustion),
+            None => None,
         };
+
+        // Whatever the runs have shown, the policy must be configured to ask a person after its last attempt.
         if !ends_by_asking_person(&spec.settings().strategy) {
             return Grade::unsolved(why_ask_a_person(spec).to_owned()).into();
         }
@@ -100,12 +104,12 @@ impl ChallengeSpec {
         exhaustion_failure: Option<Failure>,
     ) -> GradedSubmission {
         let score = self.score(spec);
-        let best = self.best_standard_fix();
+        let reference = self.reference_fix();
         // A lower score is better. Scores compare by how often a person is asked, and then by the number of calls.
-        let better_score = best.map(|best| best.score).filter(|best_score| *best_score < score);
+        let better_score = reference.map(|fix| fix.score).filter(|reference_score| *reference_score < score);
         let lacks_margin = self.lacks_margin_by_choice(spec);
-        // The best mark requires surviving the ordinary events only if a standard policy survives them.
-        let ordinary_events_matter = best.is_some_and(|best| best.survives_ordinary_events);
+        // The best mark requires surviving the ordinary events only if the reference fix survives them.
+        let ordinary_events_matter = reference.is_some_and(|fix| fix.survives_ordinary_events);
         let ordinary_failure = if ordinary_events_matter && !lacks_margin { self.ordinary_failure(spec) } else { None };
 
         let reason_to_deny_best_mark = if lacks_margin {
@@ -125,15 +129,15 @@ impl ChallengeSpec {
             feedback.push(format!("But if every attempt fails, it ends in {}.", harm(failure.counterexample.kind)));
         }
 
-        let grade =
-            Grade { score: Some(score), at_par: earns_best_mark, told: feedback.join(" "), counterexample: None };
+        let feedback = feedback.join(" ");
+        let grade = if earns_best_mark { Grade::best(score, feedback) } else { Grade::short_of_best(score, feedback) };
         GradedSubmission { grade, failing_moves: None, failure_outside_moves: ordinary_failure }
     }
 
     /// Whether a pinned key is resent too close to its expiry, although the player could have chosen a safe lifetime.
     ///
-    /// Such a resend causes a duplicate only if it is slow. If the challenge excludes late requests, no run shows that,
-    /// and without this check the longest lifetime would get the best score.
+    /// Such a resend causes a duplicate only if it is slow. If the challenge forbids late requests, no simulated run
+    /// has that duplicate. Without this check, the longest lifetime would then get the best score.
     fn lacks_margin_by_choice(&self, policy: &RunSpec) -> bool {
         let Some(longest_safe) = lifetime::longest_safe_resend_period(policy) else { return false };
         let offers_safe_lifetime = self.rules.key_lifetimes.iter().any(|offered| *offered <= longest_safe);
@@ -147,7 +151,7 @@ impl ChallengeSpec {
 
     /// The first wrong run among the ordinary events that the rules do not exclude.
     fn ordinary_failure(&self, spec: &RunSpec) -> Option<Failure> {
-        self.ordinary_runs(spec).failure(&all_outcomes())
+        find_failure(&self.ordinary_runs(spec))
     }
 
     fn ordinary_runs(&self, spec: &RunSpec) -> ExtraRuns {
@@ -161,11 +165,11 @@ impl ChallengeSpec {
 
     /// The best score among the standard policy variants. `None` if none of them is correct.
     pub fn best_fix_score(&self) -> Option<Score> {
-        self.best_standard_fix().map(|best| best.score)
+        self.reference_fix().map(|best| best.score)
     }
 
     /// The best correct policy that survives the ordinary events, or else the best correct one.
-    fn best_standard_fix(&self) -> Option<RatedFix> {
+    fn reference_fix(&self) -> Option<RatedFix> {
         let policies = self.standard_policies().into_par_iter();
         let mut rated: Vec<(RatedFix, RunSpec)> =
             policies.filter_map(|policy| Some((self.rate(&policy)?, policy))).collect();
@@ -177,7 +181,7 @@ impl ChallengeSpec {
             if extra_runs.is_partial() {
                 continue;
             }
-            let fails_after_crash = extra_runs.failure(&all_outcomes()).as_ref().is_some_and(is_crash);
+            let fails_after_crash = find_failure(&extra_runs).as_ref().is_some_and(is_crash);
             if !fails_after_crash && self.is_correct(&policy) {
                 return Some(fix);
             }
@@ -185,11 +189,11 @@ impl ChallengeSpec {
         None
     }
 
-    /// Rates a standard policy. `None` if a quick check shows that it cannot be the best fix.
+    /// Rates a standard policy. `None` if a quick check shows that it cannot be the reference fix.
     fn rate(&self, policy: &RunSpec) -> Option<RatedFix> {
         let strategy = &policy.base_scenario().strategy;
         let looks_up_by_arguments = strategy.verify.looks_alike();
-        let has_excluded_lookup = self.rules.best_fix_excludes_lookup_by_arguments && looks_up_by_arguments;
+        let has_excluded_lookup = self.rules.reference_fix_avoids_lookup_by_arguments && looks_up_by_arguments;
         if has_excluded_lookup || !ends_by_asking_person(strategy) {
             return None;
         }
@@ -203,17 +207,18 @@ impl ChallengeSpec {
     fn describe_score(&self, score: Score) -> String {
         // Both words mean one simulated run. Challenges with circumstances or key lifetimes call it a "case".
         let unit = if self.rules.offers_circumstances_or_lifetimes() { "case" } else { "run" };
-        let asks = match score.escalations {
+        let Score { escalations, cost: most_calls } = score;
+        let asks = match escalations {
             0 => "never asks a person".to_owned(),
             count => format!("asks a person in {}", counted(count, unit)),
         };
-        format!("{asks}, and makes at most {}", counted(score.cost, "call"))
+        format!("{asks}, and makes at most {}", counted(most_calls, "call"))
     }
 
     /// The hazards that the grading of a fix leaves out, as a list in a sentence.
     pub fn untested(&self, fix: &RunSpec) -> String {
         let mut hazards: Vec<String> =
-            self.rules.forbidden_faults.iter().map(|excluded| excluded.hazard().to_owned()).collect();
+            self.rules.forbidden_faults.iter().map(|excluded| excluded.name_in_untested_list().to_owned()).collect();
         let bounds = self.search_bounds();
         let under_every_move = self.in_circumstances(fix, &self.rules.circumstances);
         hazards.push(coverage::untested_in_brief(&under_every_move, &bounds, &ExtraRuns::for_challenge(fix, &bounds)));
@@ -221,10 +226,10 @@ impl ChallengeSpec {
     }
 }
 
-/// [`ExtraRuns::failure`] looks for a duplicate or a false report, and takes a list of outcomes to narrow its search.
-/// With this full list, it finds any duplicate or false report.
-fn all_outcomes() -> [Forbid; OutcomeKind::ALL.len()] {
-    OutcomeKind::ALL.map(Forbid::Kind)
+/// Finds a run that ends in a duplicate or a false report.
+fn find_failure(runs: &ExtraRuns) -> Option<Failure> {
+    let every_kind_of_failure = OutcomeKind::ALL.map(Forbid::Kind);
+    runs.failure(&every_kind_of_failure)
 }
 
 /// Whether the policy asks a person after its last attempt. Any other report would be a guess.

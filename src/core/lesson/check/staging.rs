@@ -1,10 +1,19 @@
 //! Validates the fields of a beat that say how it is presented.
 //!
-//! A *beat* is one step of a lesson. It has one page, or two if it asks a question: the file calls the answer page its
-//! `reveal`. A page's *staging* is its headline, code, hidden columns and the like. Every `path` here is the position
-//! in the file that an error names, such as `chapters[0].beats[2]`.
+//! A *beat* is one step of a lesson. It has one page, or two if it asks a question. Lesson files call the answer page
+//! the question's `reveal`. A page that shows text, code or a diagram instead of a run is a *slide*.
 //!
-//! A *slide* is a page that shows text, code or a diagram instead of a run.
+//! A page's *staging* comes from fields such as these:
+//!
+//! ```text
+//! "focus": ["ledger"]     Highlights the Ledger column.
+//! "hide": ["in-flight"]   Replaces the In flight column with a question mark.
+//! "compare": "keys"       Compares the keys of the calls within the page's run.
+//! "versus": {…}           Shows a second run below the page's own, under another fault.
+//! "stop": {…}             Pauses the run on the way, and waits for the speaker.
+//! ```
+//!
+//! Every `path` here is the position in the file that an error names, such as `chapters[0].beats[2]`.
 
 use super::Resolver;
 use crate::lesson::form::{Beat, ChapterOutline, ScreenName};
@@ -12,6 +21,7 @@ use crate::lesson::{BeatStaging, Finding, Pane, Slide, Staging, Versus, limits};
 use crate::model::Text;
 
 const TEXT_PARAGRAPHS_MAX: usize = 20;
+/// The most bars in the bar chart of a text slide.
 const BARS_MAX: usize = 4;
 
 impl Resolver {
@@ -36,7 +46,8 @@ impl Resolver {
         if let Some(chat) = &beat.chat {
             self.check_text(format!("{path}.chat.user"), &chat.user, limits::CHAT);
             self.check_text(format!("{path}.chat.agent"), &chat.agent, limits::CHAT);
-            self.check_text(format!("{path}.chat.records"), &chat.records, limits::PANE_TITLE);
+            let ledger_title = &chat.records;
+            self.check_text(format!("{path}.chat.records"), ledger_title, limits::PANE_TITLE);
             if beat.code.is_some() {
                 self.error(format!("{path}.code"), "found both code and chat, allowed: one of them on a page");
             }
@@ -48,18 +59,18 @@ impl Resolver {
                 "found a headline on a question, allowed: in its reveal, because the question is the headline";
             self.error(format!("{path}.headline"), message);
         }
-        // Files call `Pane::Ladder` "timeline". It is not one of the three columns.
+        // Only the three columns can be hidden, and not the timeline (`Pane::Ladder`).
         if let Some(index) = beat.hide.iter().position(|pane| *pane == Pane::Ladder) {
             self.error(format!("{path}.hide[{index}]"), "found \"timeline\", allowed: agent, in-flight or ledger");
         }
 
-        for (n, attempt_caption) in beat.model.iter().enumerate() {
+        for (n, attempt_caption) in beat.attempt_captions.iter().enumerate() {
             self.reject_blank_or_huge(format!("{path}.model[{n}]"), attempt_caption);
         }
-        if let Some(fix_name) = &beat.fix {
+        if let Some(fix_name) = &beat.fix_name {
             self.check_text(format!("{path}.fix"), fix_name, limits::NAME);
         }
-        if let Some(headline_while_playing) = &beat.setup {
+        if let Some(headline_while_playing) = &beat.headline_while_playing {
             self.check_text(format!("{path}.setup"), headline_while_playing, limits::HEADLINE);
         }
     }
@@ -75,16 +86,16 @@ impl Resolver {
             headline: beat.headline.clone(),
             focus: beat.focus.clone(),
             hide: beat.hide.clone(),
-            model: beat.model.clone(),
+            model: beat.attempt_captions.clone(),
             versus: beat.versus.clone(),
             source,
             code: beat.code.clone(),
             chat: beat.chat.clone(),
             slide: self.resolve_slide(path, beat),
             bars: beat.bars.clone(),
-            compare: beat.compare,
-            fix: beat.fix.clone(),
-            setup: beat.setup.clone(),
+            call_comparison: beat.call_comparison,
+            fix_name: beat.fix_name.clone(),
+            headline_while_playing: beat.headline_while_playing.clone(),
             stop: None,
             has_progress_bar: beat.has_progress_bar,
         }
@@ -111,8 +122,13 @@ impl Resolver {
         if reveal.run.is_some() {
             return answer;
         }
-        // The answer continues the question's run, so it keeps the fields that describe that run.
-        Staging { model: beat.model.clone(), compare: beat.compare, fix: beat.fix.clone(), ..answer }
+        // The answer has no run of its own, so it continues the question's run. That run keeps its labels.
+        Staging {
+            model: beat.attempt_captions.clone(),
+            call_comparison: beat.call_comparison,
+            fix_name: beat.fix_name.clone(),
+            ..answer
+        }
     }
 
     fn check_headline_and_run_titles(&mut self, path: &str, headline: Option<&Text>, versus: Option<&Versus>) {
@@ -134,12 +150,12 @@ impl Resolver {
         for (field, is_set, is_allowed, allowed_screens) in [
             ("focus", !beat.focus.is_empty(), is_run, "run"),
             ("hide", !beat.hide.is_empty(), is_run, "run"),
-            ("model", !beat.model.is_empty(), is_run, "run"),
-            ("compare", beat.compare.is_some(), is_run, "run"),
-            ("fix", beat.fix.is_some(), is_run, "run"),
-            ("setup", beat.setup.is_some(), is_run || is_summary, "run or summary"),
+            ("model", !beat.attempt_captions.is_empty(), is_run, "run"),
+            ("compare", beat.call_comparison.is_some(), is_run, "run"),
+            ("fix", beat.fix_name.is_some(), is_run, "run"),
+            ("setup", beat.headline_while_playing.is_some(), is_run || is_summary, "run or summary"),
             ("stop", beat.stop.is_some(), is_run || is_summary, "run or summary"),
-            // Files call the progress bar `lanes`.
+            // Lesson files call the progress bar `lanes`.
             ("lanes", beat.has_progress_bar, is_run, "run"),
             ("question.reveal.stop", reveal.is_some_and(|reveal| reveal.stop.is_some()), is_run, "run"),
             ("question.reveal.lanes", reveal.is_some_and(|reveal| reveal.has_progress_bar), is_run, "run"),

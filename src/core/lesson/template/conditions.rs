@@ -1,4 +1,4 @@
-//! Removes the pages of the built-in lesson's template that are untrue of a speaker's task.
+//! Removes the pages of the built-in lesson's template that do not apply to the speaker's own task.
 //!
 //! A conditional page or chapter starts with the field `onlyIf`, which exists only in the template:
 //!
@@ -40,7 +40,7 @@ impl Condition {
     }
 }
 
-/// The template with only the pages that are true of `subject`.
+/// The template with only the pages that apply to `subject`.
 pub(super) fn pages_about(template: &str, subject: &Subject<'_>) -> String {
     let mut kept: Vec<&str> = Vec::new();
     let mut lines = template.lines();
@@ -55,8 +55,8 @@ pub(super) fn pages_about(template: &str, subject: &Subject<'_>) -> String {
         }
 
         // Take back the opening brace, and skip to the next closing brace with the same indentation.
-        let closing_brace = kept.pop().expect("a brace opens the object").replace('{', "}");
-        let end = lines.find(|line| line.starts_with(&closing_brace)).expect("a brace closes the object");
+        let indented_closing_brace = kept.pop().expect("a brace opens the object").replace('{', "}");
+        let end = lines.find(|line| line.starts_with(&indented_closing_brace)).expect("a brace closes the object");
 
         // JSON allows no comma after the last item of a list.
         let was_last_in_list = !end.ends_with(',');

@@ -4,10 +4,7 @@
 //! lesson file has placeholders. For example, the entry `("noun", words("charge"))` turns every `{{noun}}` into
 //! `charge`. A speaker's words can have any length, so `fit` cuts them to size.
 //!
-//! The values come from the lesson's [`Subject`], which holds two versions of the task:
-//!
-//! - `subject.task` is the speaker's task, or else the default payment.
-//! - `subject.operation` is a copy that is sure to have some free text, such as a description, for the model to reword.
+//! The values come from the lesson's [`Subject`]: the speaker's task or the default payment, and variations on it.
 
 use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};
@@ -189,10 +186,9 @@ fn service(subject: &Subject<'_>) -> Placeholders {
 
 /// The task in two wordings, for the pages on which the model retries.
 fn rewording(subject: &Subject<'_>) -> Placeholders {
-    let Subject { task, rewording, operation, .. } = subject;
+    let Subject { task, rewording, task_with_free_text, .. } = subject;
     // `Args::new` checks the customer and the amount, and the model rewords neither.
-    let reworded_args =
-        Args::new(rewording.as_arguments(&rewording.retry)).expect("free text is neither customer nor amount");
+    let reworded_args = Args::new(rewording.retry_arguments()).expect("free text is neither customer nor amount");
     let name = fit(&rewording.name, NAME_COLUMNS, "…");
     // If the wordings are long, each excerpt starts at the first word that differs from the other.
     let first = format!("\"{}\"", excerpt(&rewording.first, &rewording.retry, WORDING_COLUMNS));
@@ -206,8 +202,8 @@ fn rewording(subject: &Subject<'_>) -> Placeholders {
         format!("It may reword any free text, such as the \"{name}\".")
     };
     vec![
-        // The lesson file has two names for this value. The other is `{{operation}}`.
-        ("task with free text", Filling::Task(operation.clone())),
+        // The model needs some text to reword. If `task` has none, this copy has an added description.
+        ("task with free text", Filling::Task(task_with_free_text.clone())),
         ("call", words(&tool_call(task, &rewording.name, format!("{name}: {first}")))),
         ("reworded args", Filling::Args(reworded_args)),
         ("what it rewords", words(&what_it_rewords)),
@@ -221,7 +217,7 @@ fn rewording(subject: &Subject<'_>) -> Placeholders {
 /// rewords comes last, and is written as `last_argument`.
 fn tool_call(task: &Task, reworded_name: &str, last_argument: String) -> String {
     let effect = task.effect();
-    let shown = effect.shown_names(&task.args).into_iter().zip(Argument::texts(effect, &task.args));
+    let shown = Argument::names_and_texts(effect, &task.args);
     let others = shown.filter(|(name, _)| *name != reworded_name).map(|(_, text)| text);
     format!("{}({})", task.tool, others.chain([last_argument]).collect::<Vec<_>>().join(", "))
 }
@@ -246,7 +242,8 @@ fn pinned_key(subject: &Subject<'_>) -> Placeholders {
         ("pinned key", Filling::Json(strategy)),
         ("material", Filling::Json(json!(material))),
         ("function", words(&function_name(subject.task))),
-        // The comment beside `terms(args)` in the code that the talk shows, such as `customer and amount`.
+        // Completes this line of the talk's Python code, which compares a call's material arguments with the record:
+        // `if terms(args) != terms(op.args):  # {{terms}}`
         ("terms", words(&material_comment(&material))),
     ]
 }
@@ -279,9 +276,15 @@ fn short_id(id: &Name) -> String {
     fit(id, ID_COLUMNS, "…")
 }
 
-/// The operation and the one after it.
+/// The words for two separate operations, such as charging `invoice-7` and then `invoice-8`.
+///
+/// Both charges have the same arguments. But if a speaker's task has its ID in an argument, as in
+/// `"order": "order-7"`, the arguments of its two operations differ. Two sentences depend on which case applies.
 fn operations(subject: &Subject<'_>) -> Placeholders {
     let job = if *subject.task == Task::default() { "invoice" } else { "operation" };
+
+    // The talk shows that a reworded retry changes a hashed key. `why_not_hash_less` is the presenter's answer to the
+    // obvious objection: why not leave the reworded argument out of the hash?
     let (two_operations, why_not_hash_less) = if subject.operations_have_same_arguments() {
         (
             format!("The same two {job}s, now with pinned keys."),
@@ -297,10 +300,10 @@ fn operations(subject: &Subject<'_>) -> Placeholders {
         ("job", words(job)),
         ("two operations", words(&two_operations)),
         ("why not hash less", words(why_not_hash_less)),
-        ("operation ID", words(&short_id(&subject.operation.id))),
-        ("second ID", words(&short_id(&subject.second_operation.id))),
-        ("operation", Filling::Task(subject.operation.clone())),
-        ("second operation", Filling::Task(subject.second_operation.clone())),
+        ("operation ID", words(&short_id(&subject.task_with_free_text.id))),
+        ("second ID", words(&short_id(&subject.second_task.id))),
+        ("operation", Filling::Task(subject.task_with_free_text.clone())),
+        ("second operation", Filling::Task(subject.second_task.clone())),
     ]
 }
 

@@ -22,9 +22,9 @@ pub(super) struct Subject<'a> {
     pub(super) rewording: Wordings,
     /// The task with its [`operation_id`] and the first wording. If `task` has no free text, an argument is added to
     /// hold the wording.
-    pub(super) operation: Task,
-    /// The next operation, whose arguments differ only where they contain the ID.
-    pub(super) second_operation: Task,
+    pub(super) task_with_free_text: Task,
+    /// The second operation, whose arguments differ only where they contain the ID.
+    pub(super) second_task: Task,
 }
 
 impl<'a> Subject<'a> {
@@ -34,17 +34,17 @@ impl<'a> Subject<'a> {
             let is_payment = payer(task).is_some();
             Wordings::of(task, is_payment)
         });
-        let free_text = rewording.as_arguments(&rewording.first);
+        let free_text = rewording.first_arguments();
         let args = task.args.patched(&free_text).expect("free text is neither customer nor amount");
 
-        let operation = Task { id: operation_id(task), args, ..task.clone() };
-        let second_operation = operation.next_operation_with_mentions();
-        Self { task, rewording, operation, second_operation }
+        let task_with_free_text = Task { id: operation_id(task), args, ..task.clone() };
+        let second_task = task_with_free_text.next_operation_updating_id_mentions();
+        Self { task, rewording, task_with_free_text, second_task }
     }
 
     /// Whether two operations can have the same arguments. They cannot if an argument contains the ID.
     pub(super) fn operations_have_same_arguments(&self) -> bool {
-        self.operation.args == self.second_operation.args
+        self.task_with_free_text.args == self.second_task.args
     }
 
     /// Whether a transaction can undo the effect. The talk's charge is a row in the service's database, so it can. Any
@@ -70,7 +70,7 @@ impl<'a> Subject<'a> {
         let args = self.task.args.map();
         let name = self.material_names().into_iter().min_by_key(|name| {
             // An argument differs in the second operation only if it contains the ID.
-            let contains_id = self.second_operation.args.map().get(*name) != args.get(*name);
+            let contains_id = self.second_task.args.map().get(*name) != args.get(*name);
             // `false` sorts first.
             (contains_id, !args[*name].is_number())
         })?;

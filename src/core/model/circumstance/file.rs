@@ -1,8 +1,8 @@
-//! An entry of a scenario file's `whatIf` list: the word for a circumstance, or an object that also gives its times.
+//! An entry of a scenario file's `whatIf` list: the name of a circumstance, or an object that also gives its times.
 //!
-//! A bare word takes its times from the *base* scenario, which is the file without any circumstance. If the timeout
-//! there is 30 s, `"key-expires"` means `{"key-expires": {"retention": "20s"}}`, so that the key expires before the
-//! retry.
+//! A bare name takes its times from the *base* scenario, which is the file without any circumstance. For example,
+//! `"key-expires"` keeps a key for two thirds of the timeout, so that the key expires before the retry. With a timeout
+//! of 30 s, that means `{"key-expires": {"retention": "20s"}}`.
 //!
 //! If the base scenario is already more extreme, its value stays. For example, `slow-service` with 45 s does not speed
 //! up a service that takes 60 s.
@@ -25,7 +25,7 @@ const OBJECT_HINT: &str = r#"an object such as {"key-expires": {"retention": "20
 
 #[derive(Clone, Debug)]
 pub(crate) enum WhatIfEntry {
-    Word(CircumstanceKind),
+    Name(CircumstanceKind),
     Detailed(Detailed),
 }
 
@@ -102,10 +102,10 @@ const fn lost() -> Survival {
 impl WhatIfEntry {
     /// The shortest entry that [`Self::resolve`] turns into this circumstance.
     pub(in crate::model) fn shortest_for(circumstance: &Circumstance, base: &Scenario) -> Self {
-        let word = Self::Word(circumstance.kind());
+        let name = Self::Name(circumstance.kind());
         let has_default_options = circumstance.kind().with_default_options(base) == *circumstance;
         if has_default_options {
-            return word;
+            return name;
         }
         Self::Detailed(match circumstance.clone() {
             Circumstance::Restart { crash: Crash { at, resume_after, key, progress }, all_agents } => {
@@ -123,14 +123,14 @@ impl WhatIfEntry {
             | Circumstance::IgnoredKeys
             | Circumstance::ErrorAfterEffect
             | Circumstance::Rejected
-            | Circumstance::NoResponses => return word,
+            | Circumstance::NoResponses => return name,
         })
     }
 
     /// The circumstance that this entry stands for. It depends only on `base`, and not on the other entries.
     pub(crate) fn resolve(&self, base: &Scenario) -> Circumstance {
         let detailed = match self {
-            Self::Word(kind) => return kind.with_default_options(base),
+            Self::Name(kind) => return kind.with_default_options(base),
             Self::Detailed(detailed) => detailed.clone(),
         };
         match detailed {
@@ -157,7 +157,7 @@ impl WhatIfEntry {
 impl Serialize for WhatIfEntry {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self {
-            Self::Word(kind) => serializer.serialize_str(kind.name()),
+            Self::Name(kind) => serializer.serialize_str(kind.name()),
             Self::Detailed(detailed) => detailed.serialize(serializer),
         }
     }
@@ -178,9 +178,9 @@ impl<'de> Visitor<'de> for EntryVisitor {
         f.write_str(&one_of(&[CircumstanceKind::VARIANTS, &[OBJECT_HINT]].concat()))
     }
 
-    fn visit_str<E: serde::de::Error>(self, word: &str) -> Result<WhatIfEntry, E> {
-        let unknown = |_| E::custom(Error::unknown_name(word, CircumstanceKind::VARIANTS, Some(OBJECT_HINT)).message);
-        word.parse().map(WhatIfEntry::Word).map_err(unknown)
+    fn visit_str<E: serde::de::Error>(self, name: &str) -> Result<WhatIfEntry, E> {
+        let unknown = |_| E::custom(Error::unknown_name(name, CircumstanceKind::VARIANTS, Some(OBJECT_HINT)).message);
+        name.parse().map(WhatIfEntry::Name).map_err(unknown)
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<WhatIfEntry, A::Error> {
@@ -189,9 +189,9 @@ impl<'de> Visitor<'de> for EntryVisitor {
         if let Some(kind) = name.as_deref().and_then(|name| name.parse::<CircumstanceKind>().ok())
             && !kind.has_options()
         {
-            let word = kind.name();
+            let name = kind.name();
             return Err(A::Error::custom(format!(
-                "found options for {word}, which has none; allowed: the word \"{word}\""
+                "found options for {name}, which has none; allowed: the word \"{name}\""
             )));
         }
 

@@ -35,7 +35,7 @@ pub enum CircumstanceKind {
 }
 
 impl CircumstanceKind {
-    /// Its word in `whatIf`.
+    /// Its name in a scenario file's `whatIf` list.
     pub fn name(self) -> &'static str {
         self.into()
     }
@@ -75,7 +75,7 @@ impl CircumstanceKind {
     /// latency of 2 s.
     pub fn with_default_options(self, scenario: &Scenario) -> Circumstance {
         let timeout = scenario.strategy.timeout;
-        // Some times below are multiples of the latency. If that is zero, use the ratio of 2 s to 30 s instead.
+        // Some times below are multiples of the latency. If that is zero, use 1/15 of the timeout instead.
         let latency = if scenario.network.latency.is_zero() { timeout.scaled(1, 15) } else { scenario.network.latency };
 
         match self {

@@ -15,21 +15,27 @@ use super::Circumstance;
 use crate::model::strategy::{Crash, KeyPolicy, Survival};
 use crate::model::{Scenario, SimDuration, Strategy};
 
-/// Crashes the first agent. With `all_agents`, also crashes every agent that has started by then, unless the file gives
-/// it a strategy of its own. `original` is the scenario as that file states it.
+/// Crashes the first agent. The option `all_agents` extends the crash to all agents that run the first agent's
+/// strategy, if they have started by then. It does not cover an agent to which the file gives a separate strategy.
+///
+/// `original` is the scenario as its file states it. In `scenario`, other circumstances may have added agents.
 pub(super) fn apply_restart(scenario: &mut Scenario, original: &Scenario, crash: &Crash, all_agents: bool) {
     for (index, other) in scenario.others.iter_mut().enumerate() {
-        // An agent that `second-worker` added may hold a copy of the first strategy. So only `original` shows whether
-        // a strategy came from the file.
         let has_strategy_in_file = original.others.get(index).is_some_and(|agent| agent.strategy.is_some());
-        let must_crash = all_agents && !has_strategy_in_file && other.starts_at <= crash.at;
+        if has_strategy_in_file {
+            continue;
+        }
 
-        match (&mut other.strategy, must_crash) {
-            (Some(strategy), true) => add_crash(strategy, crash),
-            // The agent would inherit the crash that is added below, so give it a copy of the strategy as it is now.
-            (None, false) => other.strategy = Some(scenario.strategy.clone()),
-            // The agent rightly inherits the crash, or rightly keeps its own strategy.
-            (None, true) | (Some(_), false) => {}
+        let must_crash = all_agents && other.starts_at <= crash.at;
+        if let Some(copied_strategy) = &mut other.strategy {
+            // A circumstance such as `second-worker` added this agent, with a start after the file's crash. It gave
+            // the agent a copy of the first agent's strategy without that crash. So the copy has room for the restart.
+            if must_crash {
+                add_crash(copied_strategy, crash);
+            }
+        } else if !must_crash {
+            // This agent would inherit the crash that is added below. Give it the strategy as it is now instead.
+            other.strategy = Some(scenario.strategy.clone());
         }
     }
     add_crash(&mut scenario.strategy, crash);
@@ -54,11 +60,14 @@ impl Circumstance {
     /// Agent 0 is the first agent, and agent 1 is `others[0]`. `settings` is the scenario after [`apply_restart`].
     pub(crate) fn second_crash_of(&self, agent: usize, settings: &Scenario) -> Option<&Crash> {
         let Self::Restart { crash, all_agents } = self else { return None };
-        // Only the first agent's strategy can have both a crash from the file and the restart.
+        // An agent in `others` that holds a strategy needs no second crash. Either that agent does not restart, or
+        // its strategy had room for the restart.
         let restarts_with_first_strategy = agent == 0 || (*all_agents && settings.others[agent - 1].strategy.is_none());
         if !restarts_with_first_strategy {
             return None;
         }
+
+        // In the first two rows of the table, the strategy's crash now includes the restart, so the two overlap.
         let strategy_holds_restart = settings.strategy.crash.as_ref()?.overlaps(crash);
         if strategy_holds_restart { None } else { Some(crash) }
     }

@@ -22,13 +22,13 @@ impl Rewording {
     pub fn default_for(task: &Task) -> Self {
         let is_payment = task.effect().is_charge() && task.args.customer().is_some();
         let words = Wordings::of(task, is_payment);
-        let mut rewording = Self::with_retry_args(task, words.as_arguments(&words.retry));
+        let mut rewording = Self::with_retry_args(task, words.retry_arguments());
 
-        // A task without a free-text argument needs generated words for its first call too. Any other keeps its exact
-        // text.
+        // A task without a free-text argument needs generated words for its first call too. Any other task keeps its
+        // exact text.
         let task_lacks_argument = rewording.first.is_empty();
         if task_lacks_argument {
-            rewording.first = words.as_arguments(&words.first);
+            rewording.first = words.first_arguments();
         }
         rewording
     }
@@ -68,6 +68,7 @@ impl Rewording {
     /// Writes `first` into the scenario's main task, and into every other agent's task that has the same arguments.
     pub(super) fn set_first_call_arguments(&self, scenario: &mut Scenario) {
         let original = scenario.task.args.clone();
+        // `Self::check` reports invalid arguments when the run is validated.
         let Ok(args) = original.patched(&self.first) else { return };
         let others = scenario.others.iter_mut().filter_map(|other| other.task.as_mut());
         for task in std::iter::once(&mut scenario.task).chain(others).filter(|task| task.args == original) {

@@ -2,6 +2,7 @@
 //! and `second-worker` adds an agent, unless the file has an identical agent already.
 //!
 //! Some circumstances fit no field, such as "lose every response". Those are *rules*, which the simulator applies.
+//! A few need both a field and a rule. A rewording writes its first words into the task, and a rule rewords the retry.
 //!
 //! A scenario's `strategy` and `task` are those of its first agent. An agent in `others` inherits them if its own are
 //! `None`.
@@ -62,8 +63,8 @@ impl Circumstance {
             // A restart is normally written into the strategy's `crash` field, which has room for one crash. If the
             // file already uses that field for a crash at another time, the simulator must add the restart.
             Self::Restart { .. } => {
-                // A restart skips the agents in `others` that have their own strategy in the file. So only the first
-                // agent's strategy can have this conflict.
+                // Even with `all_agents`, a restart skips the agents to which the file gives a separate strategy. So
+                // only the first agent's strategy can have this conflict.
                 let first_agent = 0;
                 self.second_crash_of(first_agent, settings).is_some()
             }

@@ -49,6 +49,11 @@ impl Argument {
         Self::all(effect, args).iter().map(Self::to_string).collect()
     }
 
+    /// Like [`Self::texts`], with the name of each argument: `("amountCents", "$49.00")`.
+    pub(crate) fn names_and_texts<'a>(effect: &'a Effect, args: &'a Args) -> impl Iterator<Item = (&'a str, String)> {
+        effect.shown_names(args).into_iter().zip(Self::texts(effect, args))
+    }
+
     /// Whether the value is worth showing if there is no room for its name: `5521` is, but `1` and `true` are not.
     pub fn is_recognisable(&self) -> bool {
         if self.name.is_none() {

@@ -18,8 +18,8 @@ use crate::model::text::Text;
 
 /// One entry of a plan. The entry has a member (a JSON field) that names its variant: `{"call": 1, …}` is a `Call`.
 ///
-/// Only our own [`json`] reader can choose a variant in that way. It does so for any enum that is renamed to "by
-/// member".
+/// Only our own [`json`] reader can choose a variant in that way. It does so for any enum that is renamed to
+/// "by member".
 #[derive(Deserialize)]
 #[serde(rename = "by member", rename_all = "camelCase", deny_unknown_fields)]
 enum Entry {
@@ -159,7 +159,7 @@ schema!(FaultPlan, |generator| {
     schemars::json_schema!({ "type": "array", "maxItems": Fault::LONGEST_PLAN, "items": entry })
 });
 
-// The schema of `Named<Fault>` adds the names of the presets.
+// This schema covers only plans. The wrapper type `by_name::Named<Fault>` adds the names of the presets.
 schema!(Fault, |generator| {
     let plan = generator.subschema_for::<FaultPlan>();
     let named = schemars::json_schema!({

@@ -20,13 +20,14 @@ use super::order::Order;
 ///
 /// An enum opts in with `#[serde(rename = "by member")]`. That works because serde passes the enum's name to the
 /// deserializer.
-const BY_MEMBER: &str = "by member";
+const VARIANT_BY_FIELD: &str = "by member";
 
 /// The deserializer of one value.
 #[derive(Clone, Copy)]
 pub(super) struct Strict<'de> {
     pub(super) value: &'de Value,
-    /// The order in which the fields of objects are visited.
+    /// The order of the fields in the file, which a `Value` forgets. Fields are visited in this order, so that a task's
+    /// arguments can be shown as their author listed them.
     pub(super) order: &'de Order,
 }
 
@@ -94,8 +95,8 @@ impl<'de> Deserializer<'de> for Strict<'de> {
         variants: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, Error> {
-        let variant = if name == BY_MEMBER {
-            Variant::by_member(self.value, variants)?
+        let variant = if name == VARIANT_BY_FIELD {
+            Variant::by_field(self.value, variants)?
         } else {
             Variant::by_name(self.value, variants)?
         };
@@ -206,7 +207,7 @@ impl<'de> Variant<'de> {
     }
 
     /// Accepts an object in which exactly one field names a variant, as `call` does in `{"call": 1, "request": …}`.
-    fn by_member(value: &'de Value, variants: &'static [&'static str]) -> Result<Self, Error> {
+    fn by_field(value: &'de Value, variants: &'static [&'static str]) -> Result<Self, Error> {
         let Value::Object(map) = value else { return Err(not_an_object(value)) };
         let mut named_variants = variants.iter().filter(|variant| map.contains_key(**variant));
         let how_many = match (named_variants.next(), named_variants.next()) {

@@ -29,7 +29,8 @@ struct Wordings {
 }
 
 impl AttemptArgs {
-    /// `agent` already has the arguments of a first call. This adds those of a later call to `table`.
+    /// The column "First call" above is already numbered, as `agent.args` and `agent.drifted`. This adds the column
+    /// "Later call" to `table`.
     pub(super) fn new(agent: &AgentSpec<'_>, rewording: Option<&Rewording>, table: &mut IdTable<'_>) -> Self {
         let drift = agent.strategy.drift.as_ref();
         let reworded = match rewording {

@@ -20,8 +20,9 @@ pub(crate) struct RunRules<'a> {
     /// Whether any agent sends the *intent key* without pinning it. The intent key is computed from the operation ID,
     /// the tool and the arguments.
     ///
-    /// If so, the simulator gives each pinned key a different value, so that the two agents' keys do not match by
-    /// accident.
+    /// The simulator normally uses the intent key as the value of a pinned key too. But suppose that agent 1 pins its
+    /// key, while agent 2 computes the intent key. Their keys would match by accident. So if this field is set, agent 1
+    /// pins a key that nobody else sends.
     pub(crate) has_unpinned_intent_key: bool,
     /// Every response is lost.
     pub(crate) loses_responses: bool,
@@ -93,7 +94,8 @@ impl<'a> RunRules<'a> {
         }
     }
 
-    /// Whether a person can decide in this run. A person resolves a record, which only a pinned key has.
+    /// Whether a person can decide in this run. The person's decision is saved in the operation's record, and only an
+    /// agent with a pinned key keeps a record.
     pub(super) fn can_person_decide(&self) -> bool {
         self.person_waits.is_some() && self.agents.iter().any(|agent| agent.key.pin().is_some())
     }
@@ -120,8 +122,8 @@ impl<'a> AgentRules<'a> {
         let second_crash =
             parts.circumstances.iter().find_map(|circumstance| circumstance.second_crash_of(index, settings));
 
-        // With the key `per-intent`, a strategy may not say whether a reworded retry keeps its key or gets a new one.
-        // Such a retry cannot be simulated, so the agent ignores the rewording.
+        // A bare `"key": "per-intent"` leaves open whether the key is pinned or hashed. A reworded retry would keep a
+        // pinned key, but change a hashed key. The simulator does not guess, so such an agent never rewords.
         let rewording = if key.defines_reworded_retry(agent.strategy) { parts.rewording() } else { None };
         Self { key, second_crash, args: AttemptArgs::new(agent, rewording, table) }
     }

@@ -1,5 +1,7 @@
-//! The errors and warnings of a `RunSpec`: a scenario plus its circumstances and its pinned or hashed keys.
-//! `settings()` is the base scenario with the circumstances applied. A spec without `parts()` is only a scenario.
+//! The errors and warnings of a `RunSpec`.
+//!
+//! A spec's [`Parts`] hold what the user wrote: the *base scenario*, the circumstances, and any pinned or hashed keys.
+//! If the user wrote only a scenario, `parts()` is `None`. `settings()` is the scenario with the circumstances applied.
 
 use super::file::short_strategy_json;
 use super::{KeySource, Parts, Pin, RunSpec};
@@ -19,7 +21,8 @@ impl RunSpec {
     /// Rejects contradictory settings and exceeded limits. Errors name fields as a scenario file does.
     pub fn check(&self) -> Result<(), Errors> {
         let Some(parts) = self.parts() else { return self.settings().check() };
-        // `expect` may list agents that a circumstance adds, so it is checked only below, with the settings.
+        // `expect` holds the outcomes that the file expects. It may list an agent that a circumstance adds, and that
+        // the base scenario lacks. So `expect` is checked only at the end, as part of the settings.
         Scenario { expect: None, ..parts.base_scenario.clone() }.check()?;
 
         let mut errors = parts.circumstance_errors();
@@ -61,16 +64,19 @@ fn allow_unlisted_added_agents(settings: &mut Scenario, base_scenario: &Scenario
 }
 
 impl Parts {
-    /// A pinned key with a lifetime of zero (`sends_once`) is never sent to a service that does not store keys. This
-    /// removes such keys, to avoid the false warning "The strategy sends an idempotency key, but the service ignores
-    /// it."
+    /// The scenario from which to take the warnings.
+    ///
+    /// A harness with a pinned key can be configured to send each call only once. If the service stores no keys, such
+    /// a harness also leaves the key out of its request. The returned scenario leaves the key out too. Otherwise, it
+    /// would get the false warning "The strategy sends an idempotency key, but the service ignores it."
     fn scenario_without_unsent_keys(&self) -> Scenario {
         let mut parts = self.clone();
         if !parts.base_scenario.contract.stores_keys() {
             parts.change_policies(|strategy, key| {
                 if key.pin().is_some_and(Pin::sends_once) {
                     *key = KeySource::None;
-                    // With its name, the changed strategy could get a warning for differing from its preset.
+                    // A strategy that is named after a preset gets a warning if it differs from that preset. Removing
+                    // the key must not cause that warning, so clear the name.
                     strategy.name = Text::default();
                 }
             });
@@ -108,16 +114,18 @@ impl Parts {
         }
 
         // The key `per-intent` is ambiguous: the harness could resend its first key, or compute one from the new words.
-        // If no agent has an ambiguous key, the rewording is valid.
-        let ambiguous_agent = (0..=self.base_scenario.others.len())
-            .find(|&agent| !self.key_of(agent).defines_reworded_retry(self.strategy_of(agent)))?;
-        let strategy = self.strategy_of(ambiguous_agent);
-        Some(format!(
-            "with the key per-intent of the strategy {}, which does not say what becomes of new words; allowed: a \
-             strategy with the key \"pinned\" or \"hashed\". To pin its key, write \"strategy\": {}",
-            quote(&strategy.name),
-            short_strategy_json(strategy, Pin::for_run(self)),
-        ))
+        for agent in 0..=self.base_scenario.others.len() {
+            let strategy = self.strategy_of(agent);
+            if !self.key_of(agent).defines_reworded_retry(strategy) {
+                return Some(format!(
+                    "with the key per-intent of the strategy {}, which does not say what becomes of new words; \
+                     allowed: a strategy with the key \"pinned\" or \"hashed\". To pin its key, write \"strategy\": {}",
+                    quote(&strategy.name),
+                    short_strategy_json(strategy, Pin::for_run(self)),
+                ));
+            }
+        }
+        None
     }
 
     /// Refuses a name in `material`, the list of arguments that must not change, if no task has that argument.

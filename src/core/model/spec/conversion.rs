@@ -8,7 +8,7 @@
 //! | The agent restarts | The strategy has a `crash`. |
 //! | The model rewords its retry | The strategy has a `drift`, which changes arguments on a later attempt. |
 //! | A hashed key | The drift has `key_follows`, so the key is computed from the changed arguments. |
-//! | A pinned key that is sent only once | The strategy makes one attempt, and then reports unknown. |
+//! | A harness that pins its key, but never resends | The strategy makes one attempt, and then reports unknown. |
 //! | No response ever comes | The fault plan loses the response to each attempt. |
 //! | The agent reruns a finished operation, or a person decides | Not imitated |
 //! | The service rejects every request, or fails after the effect | Not imitated |
@@ -51,14 +51,10 @@ pub fn changes_only_prose(drift: &Drift) -> bool {
         if is_free_text(name, text) {
             return true;
         }
-        // A customer such as "Acme Ltd" has several words, but is not prose.
-        if name == "customer" {
-            return false;
-        }
         // A file with a hashed key was probably written to show a rewording. In such a file, any text of several words
-        // counts as prose, such as `"item": "two chairs"`.
+        // counts as prose, such as `"item": "two chairs"`. The exception is a customer's name, such as "Acme Ltd".
         let has_hashed_key = drift.key_follows;
-        has_hashed_key && text.contains(' ')
+        has_hashed_key && text.contains(' ') && name != "customer"
     };
     !drift.args.is_empty() && drift.args.iter().all(is_prose)
 }
@@ -113,7 +109,8 @@ fn imitate_hash_and_rewording(strategy: &mut Strategy, key: &KeySource, rewordin
     if matches!(key, KeySource::Pinned(_)) {
         return;
     }
-    // The simulator ignores a rewording if the strategy does not say which key the reworded retry carries.
+    // A bare `"key": "per-intent"` could be pinned or hashed, so the key of a reworded retry is unknown. The simulator
+    // then ignores the rewording, which leaves nothing to imitate.
     if !key.defines_reworded_retry(strategy) {
         return;
     }

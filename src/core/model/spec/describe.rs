@@ -21,7 +21,8 @@ pub struct Setup {
     pub service: String,
     /// One clause for each simulated circumstance, with the value that was used.
     pub circumstances: Vec<String>,
-    /// One clause for each circumstance that is not simulated, because it would add an agent to a full run.
+    /// One clause for each circumstance that is not simulated, because it would add an agent to a run that already
+    /// has the most agents allowed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub left_out: Vec<String>,
 }

@@ -15,6 +15,8 @@
 //!
 //! The structs here repeat the fields of [`Scenario`] and [`Agent`]. With `#[serde(flatten)]`, errors would lose their
 //! positions and their suggestions.
+//!
+//! A field that is read with `present` may be omitted, but must not be `null`.
 
 mod policy;
 mod write;
@@ -33,7 +35,7 @@ use crate::model::scenario::{About, Agent, Expect, Network, agent_path, default_
 use crate::model::{Contract, Fault, Scenario, SimDuration, Task, Text};
 
 /// How many entries of `whatIf` are resolved: one more than there are kinds of circumstance. A list that long must
-/// repeat a kind, so the check refuses it without the rest.
+/// repeat a kind, so validation fails even if the remaining entries are ignored.
 const ENTRIES_MAX: usize = <crate::model::circumstance::CircumstanceKind as strum::VariantArray>::VARIANTS.len() + 1;
 
 impl RunSpec {
@@ -99,7 +101,7 @@ impl SpecFile {
         }
 
         // The keys come last, because a preset's pinned key depends on the circumstances. If `model-rewords` gives a
-        // retry another `subject`, that argument is left out of `material`, the arguments that must not change.
+        // retry another `description`, that argument is left out of `material`, the arguments that must not change.
         parts.set_key_of(0, self.strategy.key_in(&parts));
         for (agent, other) in (1..Scenario::AGENTS_MAX).zip(&self.others) {
             if let Some(strategy) = &other.strategy {

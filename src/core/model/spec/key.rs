@@ -19,7 +19,8 @@ pub enum KeySource {
     None,
     /// A new key for each attempt.
     PerAttempt,
-    /// The same intent key on every attempt. Unlike a pinned key, it is not saved in a record.
+    /// The same intent key on every attempt, as long as the arguments do not change. Unlike a pinned key, it is not
+    /// saved in a record.
     PerIntent,
     /// A new key when the agent first starts, and after each restart that loses the key.
     PerRun,

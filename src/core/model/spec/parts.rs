@@ -113,6 +113,7 @@ impl Parts {
 
     /// Replaces an agent's key. An agent that shared a policy owns a copy afterwards.
     pub(super) fn set_key_of(&mut self, agent: usize, key: KeySource) {
+        // For a pinned or hashed key, this writes `per-intent` into the strategy.
         key.set_closest_key_in(self.unshare_strategy(agent));
         self.store_key_if_hashed_or_pinned(agent, key);
     }

@@ -1,6 +1,9 @@
 //! The options of a pinned key: how long the harness may resend it, and which arguments are material.
 //!
 //! `Parts` are the editable fields of a `RunSpec`: its scenario, its keys and its circumstances.
+//!
+//! A run can have several agents. The scenario's `task` and `strategy` belong to the first agent, and `others` lists
+//! the remaining agents.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +13,7 @@ use crate::model::strategy::KeyPolicy;
 use crate::model::task::Args;
 use crate::model::wording::{self, Wordings};
 
-/// The options of a pinned key. They and their defaults are those of `once`.
+/// The options of a pinned key. The library `once` has the same options and defaults.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pin {
     /// How long the harness assumes that the service keeps a key. Zero means that the service takes no keys.
@@ -29,8 +32,8 @@ impl Pin {
     /// The default [`Pin::key_lifetime`]. If a service keeps keys for 24 h, the last resend has an hour to arrive.
     pub const KEY_LIFETIME: SimDuration = SimDuration::hours(23);
 
-    /// The options that the recipe gives this run: every argument is material, except for the model's own words.
-    /// An amount stays material even if a rewording changes it.
+    /// The options that the recipe gives this run. Every argument is material, except for the task's free text and any
+    /// other text that a retry only rewords.
     ///
     /// For example, of `customer`, `amountCents` and `description: "March invoice"`, the first two are material.
     pub fn for_run(parts: &Parts) -> Self {
@@ -53,7 +56,7 @@ impl Pin {
         self.key_lifetime.is_zero()
     }
 
-    /// Whether a call with another value for this argument is another write.
+    /// Whether a change to this argument means that a call is no longer a retry.
     pub fn is_material(&self, name: &str) -> bool {
         self.material.as_ref().is_none_or(|names| names.contains(name))
     }
@@ -82,19 +85,22 @@ impl Parts {
         self.set_key(KeySource::Pinned(Pin::for_run(self)));
     }
 
-    /// Whether a retry gives this argument of the first task other words with the same meaning.
+    /// Whether a retry gives this argument of the first agent's task other words with the same meaning.
     fn is_reworded_on_retry(&self, name: &str) -> bool {
         let task = &self.base_scenario.task;
 
-        // A strategy's `drift` can change any argument in a retry. Some arguments identify the operation, such as the
-        // customer, the currency and any value that is not text. A change to any other argument is a rewording.
+        // A retry can get a new value in two ways. The first is the strategy's `drift`, which lists arguments to
+        // replace. That counts as a rewording unless the argument identifies the operation, as the customer does.
         let is_drifted = self.base_scenario.strategy.drift.as_ref().is_some_and(|drift| drift.args.contains_key(name));
         if is_drifted && !task.identifies_operation(name) {
             return true;
         }
 
-        // The circumstance `model-rewords` can also set any value, so compare the old value with the new one.
-        let Some(rewording) = self.rewording() else { return false };
-        rewording.retry().get(name).is_some_and(|new| wording::is_rewording(name, &task.args.map()[name], new))
+        // The second way is the circumstance `model-rewords`. A file can also use that circumstance for a real change,
+        // such as another amount, which does not count here.
+        let Some(circumstance) = self.rewording() else { return false };
+        let Some(retry_value) = circumstance.retry().get(name) else { return false };
+        let first_value = &task.args.map()[name];
+        wording::is_rewording(name, first_value, retry_value)
     }
 }

@@ -3,7 +3,7 @@
 //! The next operation has the next ID. Arguments often repeat the ID, so they may have to change with it. After
 //! `ship:order-5521` comes `ship:order-5522`, and its arguments change like this:
 //!
-//! | Argument | Relation to the ID | `next_operation` | `next_operation_with_mentions` |
+//! | Argument | Relation to the ID | `next_operation` | `next_operation_updating_id_mentions` |
 //! |---|---|---|---|
 //! | `5521` | It *is* a tail of the ID. | `5522` | `5522` |
 //! | `"/orders/5521/ship"` | It *mentions* that tail. | Unchanged | `"/orders/5522/ship"` |
@@ -34,7 +34,7 @@ impl Task {
     ///
     /// Finding a mention is a guess, which is good enough for a lesson. The safety check uses `next_operation` instead.
     /// Leaving the arguments equal is the harder test, because a hashed key then merges the two operations.
-    pub(crate) fn next_operation_with_mentions(&self) -> Self {
+    pub(crate) fn next_operation_updating_id_mentions(&self) -> Self {
         let next = self.next_operation();
         Self { args: with_each_value(&next.args, |value| self.advance_mention(value)), ..next }
     }
@@ -43,7 +43,7 @@ impl Task {
     pub(crate) fn is_second_operation_of(&self, first: &Self) -> bool {
         let has_same_arguments = self.args == first.args
             || self.args == first.next_operation().args
-            || self.args == first.next_operation_with_mentions().args;
+            || self.args == first.next_operation_updating_id_mentions().args;
         self.id != first.id && self.tool == first.tool && has_same_arguments
     }
 
