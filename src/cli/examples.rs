@@ -45,6 +45,7 @@ pub(super) fn key() -> String {
     format!("{KEY}\n{}\n\n{}", steps.join("\n"), recipe::STARTER_HINT)
 }
 
+/// `key()` appends the steps of the recipe after the final colon.
 const KEY: &str = r#"Examples:
   retryscope key --task order-7 --tool pay --args "@arguments.json"
 

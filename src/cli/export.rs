@@ -186,7 +186,7 @@ impl ExportArgs {
         {
             return RunSpec::from_scenario(case).simulate().map_err(|error| error.to_string());
         }
-        // These differ only for `--strategy pinned-intent-key`, which the screens replace with `pinned-key`.
+        // `run_for_screen` is like `run`, but replaces `--strategy pinned-intent-key` with `pinned-key`.
         if self.format.shows_screen() { self.which.run_for_screen() } else { self.which.run() }
     }
 

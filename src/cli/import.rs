@@ -174,8 +174,10 @@ fn present(
         return Ok(EXIT_OK);
     }
 
-    let run_to_describe = if args.describes_run(analysis) { explanation } else { None };
-    let policy = run_to_describe.map(|run| run.describe_policy(args.scenario_out.as_deref())).unwrap_or_default();
+    let explanation_to_print = if args.describes_run(analysis) { explanation } else { None };
+    let policy = explanation_to_print
+        .map(|explanation| explanation.describe_policy(args.scenario_out.as_deref()))
+        .unwrap_or_default();
 
     let is_interactive = args.format.is_none() && on_a_terminal() && !args.check;
     let has_run_to_open = explanation.is_some() && (args.show_run || !analysis.findings.is_empty());
@@ -187,7 +189,8 @@ fn present(
         return Ok(status);
     }
 
-    let events_and_policy = run_to_describe.map(|run| format!("\n{}\n{policy}", run.describe_events()));
+    let events_and_policy =
+        explanation_to_print.map(|explanation| format!("\n{}\n{policy}", explanation.describe_events()));
     print(&text_report(analysis, &events_and_policy.unwrap_or_default()))?;
     Ok(EXIT_OK)
 }
@@ -197,18 +200,18 @@ fn no_writes_error(args: &ImportArgs, summary: &Summary) -> Option<String> {
     if summary.tasks > 0 {
         return None;
     }
-    let has_match = !args.selection.calls.is_empty();
-    let has_trace = args.selection.trace.is_some();
+    let has_match_option = !args.selection.calls.is_empty();
+    let has_trace_option = args.selection.trace.is_some();
     // An agent may well only read, so an unfiltered transcript without writes is accepted.
-    if summary.transcripts > 0 && !has_match && !has_trace {
+    if summary.transcripts > 0 && !has_match_option && !has_trace_option {
         return None;
     }
 
-    let problem = if has_match && has_trace {
+    let problem = if has_match_option && has_trace_option {
         "found no call that --match and --trace select".to_owned()
-    } else if has_match {
+    } else if has_match_option {
         "found no call that --match selects".to_owned()
-    } else if has_trace {
+    } else if has_trace_option {
         "found no call that --trace selects".to_owned()
     } else if summary.spans > 0 {
         format!("found no call that may write in {}; --match selects other spans", counted(summary.spans, "span"))

@@ -70,7 +70,7 @@ pub fn scenario(file: &Path) -> Result<Scenario, String> {
         return Ok(spec.base_scenario().clone());
     }
 
-    // The file has `whatIf` circumstances, or else the problem must be its key.
+    // Name the part of the file that is refused. Without `whatIf`, the key must be the problem.
     let (field, remedy) = match spec.circumstances() {
         [] => ("a pinned or hashed key", "use the key \"per-intent\""),
         _ => ("`whatIf`", "remove it, and use no pinned or hashed key"),

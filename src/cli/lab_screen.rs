@@ -40,7 +40,8 @@ pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<
     app.go_live(Box::new(feed));
     let screen_status = terminal::run_tui(runtime_with_saving(app), display)?;
 
-    // The user has quit. Bring the session up to date, to learn whether the run had already finished by itself.
+    // The user has quit. Find out whether the run had already finished by itself. The poll only brings the session
+    // up to date. Its result is not used, because a run that has merely begun to end also counts as finished here.
     let mut session = session.borrow_mut();
     session.poll_ended();
     let had_finished = session.is_ending();

@@ -3,10 +3,6 @@
 //! Every cell is a copy of one *base* run, with another strategy and fault. For example, `summary mine.json` takes that
 //! file as the base, so all cells have its task, its contract and its circumstances. If the file's own strategy or
 //! fault is not among the selected ones, it gets an extra column or row.
-//!
-//! One column needs care. `pinned-intent-key` repeats its key, but saves no record of the first arguments. The table
-//! runs that strategy unchanged only if the base is *bare*: it has no circumstance, and its key is neither hashed nor
-//! pinned in a record. With any other base, the table gives `pinned-intent-key` a record.
 
 use std::fmt::Display;
 
@@ -90,15 +86,16 @@ fn columns(selected: &SetOptions, base: &RunSpec) -> Vec<RunSpec> {
 }
 
 /// `base` with another strategy, and with the kind of key that belongs to that strategy, such as a hashed key.
+///
+/// The strategy `pinned-intent-key` is a special case. By itself, it repeats its key, but saves no record of the first
+/// arguments. The summary normally adds that record, so that the harness can resend those arguments after a rewording.
 fn column(base: &RunSpec, strategy: &Strategy) -> RunSpec {
+    // A *bare* run is a `Scenario` and nothing more. It has no circumstance, hashed key or pinned key.
+    // The table for a bare base must stay the same as in earlier releases, which added no record.
     if base.is_bare_scenario() {
-        // Use the strategy unchanged, so that the table is the same as in earlier releases.
-        base.with_strategy_and_its_key(strategy)
-    } else {
-        // Use the strategy as the summary on screen does, which gives `pinned-intent-key` a record. The harness needs
-        // that record to resend the first arguments if the model rewords its retry.
-        base.with_strategy_adding_record(strategy)
+        return base.with_strategy_and_its_key(strategy);
     }
+    base.with_strategy_adding_record(strategy)
 }
 
 /// The base if the user gave no file. It is a cell of the first row, so it adds no extra column or row.

@@ -38,9 +38,9 @@ fn save(app: &App, request: SaveRequest) -> Result<String, String> {
             Some(advice) => quick_save::advice(&advice),
             None => Ok(String::new()),
         },
+        // Only a game or the editor has a scenario to save. If neither is open, the run is saved instead.
         SaveRequest::Scenario => match screen::scenario_to_save(app) {
             Some(spec) => quick_save::scenario(&spec),
-            // Neither a game nor the editor is open.
             None => save_run_as_html(),
         },
     }

@@ -40,6 +40,7 @@ pub(super) struct Film {
 
 impl Film {
     pub(super) fn new(rows: Rows) -> Self {
+        // The HTML page can switch between its themes.
         let fixed_theme = None;
         Self { formats: rows.formats(), palette: Palette::new(fixed_theme), shapes: HashMap::new(), clips: Vec::new() }
     }
@@ -52,7 +53,9 @@ impl Film {
         // the progress bar, is cut off.
         let pictures = self.formats.map(|format| {
             let drawn_rows = if app.screen == Screen::Run { format.rows + 1 } else { format.rows };
-            let shapes = self.palette.draw(app, (format.columns, drawn_rows), format);
+            let terminal_size = (format.columns, drawn_rows);
+            // Draw the whole terminal, and crop the picture to `format`.
+            let shapes = self.palette.draw(app, terminal_size, format);
             shapes.into_iter().map(|shape| self.intern(shape)).collect()
         });
 

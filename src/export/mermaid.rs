@@ -56,9 +56,9 @@ fn conclusions(run: &Trace) -> Vec<String> {
     let caveat = caveat::of_run(run);
     let agents = run.agent_results();
     let tasks = run.scenario().tasks();
-    for (task, count) in tasks.iter().zip(run.tally().charged_each(run.scenario())) {
+    for (task, effect_count) in tasks.iter().zip(run.tally().charged_each(run.scenario())) {
         let prefix = if tasks.len() == 1 { String::new() } else { format!("{}: ", task.id) };
-        let effects = prefix + &task.effect().counted(count);
+        let effects = prefix + &task.effect().counted(effect_count);
         for agent in agents.iter().filter(|agent| *agent.task == task.id) {
             let who = if agents.len() == 1 { "the agent".to_owned() } else { format!("agent {}", agent.number) };
             let outcome = match caveat.map(Caveat::long_and_short_label) {

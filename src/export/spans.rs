@@ -76,7 +76,7 @@ pub fn spans(trace: &Trace) -> Vec<Span> {
 fn task_spans(trace: &Trace) -> Vec<Span> {
     let mut spans = Vec::new();
     for (id, agent) in trace.agents().zip(trace.agent_results()) {
-        // In a run that was observed instead of simulated, the client may have reported somewhere else.
+        // A recording of a real client may lack the report, even though the client made one.
         let is_report_unknown = agent.report.is_none() && trace.misses_report();
         let report = if is_report_unknown { "not known".to_owned() } else { agent.report_text() };
         let outcome = match agent.kind {

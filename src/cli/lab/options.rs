@@ -3,8 +3,11 @@
 //! The lab is either a *mock* of a service, or a *proxy* for a real service, the *upstream*. A mock knows its own
 //! effects. A proxy learns them from a *count*, such as `--count "GET /orders"`, or infers them from the responses.
 //!
-//! The *client command* follows `--`, as in `retryscope lab -- node pay.js`. Normally the lab's verdict sets the exit
-//! status only if the lab runs such a client. With `--expect`, `--strict` or `--at-most-once`, it always does.
+//! The *client command* follows `--`, as in `retryscope lab -- node pay.js`. If the lab runs a client command, its
+//! verdict sets the exit status.
+//!
+//! The lab runs no client if there is no command, or under `--mcp-stdio`. The verdict then sets the exit status only if
+//! the user passes `--expect`, `--strict` or `--at-most-once`.
 
 mod fault_list;
 
@@ -329,6 +332,8 @@ impl LabOptions {
         if self.is_proxy() {
             scenario.contract = Contract { name: Text::new("upstream"), ..Contract::default() };
         }
+        // The lab does not know what another API's requests do. So reports use a fixed noun for their effects, and
+        // describe each effect by the request's body or arguments.
         if self.is_proxy() || self.any_path.is_some() {
             let effect_noun = if self.mcp_stdio { "execution" } else { "charge" };
             scenario.task.effect = Some(upstream::effect(effect_noun));

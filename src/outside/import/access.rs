@@ -25,13 +25,13 @@ pub(super) enum Access {
 impl Access {
     /// Classifies a tool, RPC method or script by its name. `None` if the name does not say.
     pub(super) fn of_name(name: &str) -> Option<Self> {
-        let words = words::split(name);
-        let parts = words.split(|word| words::list_contains("or and then", word)).map(phrase::classify);
+        let name_words = words::split(name);
+        let access_of_parts = name_words.split(|word| words::list_contains("or and then", word)).map(phrase::classify);
 
         // The most harmful part decides, so `get_or_create` creates. To count as a read, a name must consist entirely
         // of known reads, so `find_and_ban` is unknown.
-        let most_harmful = parts.clone().flatten().max()?;
-        if most_harmful == Self::Read && parts.clone().any(|part| part.is_none()) {
+        let most_harmful = access_of_parts.clone().flatten().max()?;
+        if most_harmful == Self::Read && access_of_parts.clone().any(|access| access.is_none()) {
             return None;
         }
         Some(most_harmful)

@@ -47,7 +47,7 @@ pub struct Summary {
     pub repeated_writes: usize,
     /// Commands that are not recognised as writes, and were run again after a timeout.
     pub(super) rerun_commands: usize,
-    /// Tool calls in a shape that is not read, and calls of which the logs have only the result or the server's span.
+    /// Tool calls in an unsupported format, and calls of which the logs have only the result or the server's span.
     pub unread_tool_calls: usize,
     /// Lines that are not JSON.
     pub damaged_lines: usize,
@@ -65,6 +65,7 @@ impl Summary {
 
     fn add_calls(&mut self, calls: &[Call]) {
         // A call counts once, even if another file has a copy of it, or its command line has several writes.
+        // `is_counted_elsewhere` marks the extra entries.
         for (index, call) in calls.iter().enumerate().filter(|(_, call)| !call.is_counted_elsewhere) {
             self.writes += 1;
             if call.is_ambiguous() {

@@ -29,9 +29,14 @@ use crate::evidence::Source;
 pub(super) struct Coverage {
     /// Whether every effect is in the log, as in a run that retryscope exported.
     pub is_complete: bool,
-    /// Whether all calls are in one trace. Sampling keeps or drops a trace as a whole, so a call without a server span
-    /// then did not arrive.
+    /// Whether all calls are in one OpenTelemetry trace. Sampling keeps or drops such a trace as a whole, so a call
+    /// without a server span then did not arrive.
     pub has_one_trace: bool,
+}
+
+impl Coverage {
+    /// An event log may omit effects. It is not sampled, so it counts as one trace.
+    pub(super) const EVENT_LOG: Self = Self { is_complete: false, has_one_trace: true };
 }
 
 impl Default for Coverage {
@@ -42,6 +47,7 @@ impl Default for Coverage {
 
 /// Counts a task's effects, and returns true. If the task only reads, leaves it alone and returns false.
 pub(super) fn count_effects_unless_read_only(task: &mut Task, coverage: Coverage) -> bool {
+    // A delivery's `source` says how its effect is known, and is `None` if nothing in the log shows an effect.
     let log_shows_writes =
         coverage.is_complete || task.deliveries().any(|delivery| delivery.source == Some(Source::Observed));
     let source = if log_shows_writes { Source::Observed } else { Source::Inferred };
@@ -59,7 +65,7 @@ pub(super) fn count_effects_unless_read_only(task: &mut Task, coverage: Coverage
         writes::discount_writes_of_replays(task);
         service::count_from_service(task, source, coverage);
     }
-    doubt_effects_of_other_parts(task);
+    doubt_effects_of_reworded_retries(task);
     task.effect_visibility = effect_visibility(task);
     true
 }
@@ -91,7 +97,7 @@ fn only_reads(task: &Task, source: Source) -> bool {
 }
 
 /// GraphQL sends both queries and mutations with `POST`. The request is taken for a query if each delivery read from
-/// the database, and has no `source`, which means that nothing in the log shows an effect of it.
+/// the database, and shows no effect.
 fn is_graphql_query(task: &Task) -> bool {
     task.operation.ends_with("graphql")
         && task.deliveries().next().is_some()
@@ -104,7 +110,7 @@ const fn has_certain_or_uncertain_effects(delivery: &Delivery) -> bool {
 
 /// A reworded retry starts a new *part* of its task, because it may really be another task. One effect in each part
 /// then proves no duplicate. So only the part with the most effects counts, and the other effects become uncertain.
-fn doubt_effects_of_other_parts(task: &mut Task) {
+fn doubt_effects_of_reworded_retries(task: &mut Task) {
     if task.calls.iter().all(|call| call.part == task.calls[0].part) {
         return;
     }

@@ -32,7 +32,7 @@ pub mod conventions {
     }
 }
 
-const NO_CALL: &str = "found no call that may write; --match and --trace select others";
+const NO_CALL_ERROR: &str = "found no call that may write; --match and --trace select others";
 
 fn importer(selection: &Asked) -> Importer {
     Importer::new(Options { selection: selection.clone(), show_secrets: true, ..Options::default() })
@@ -41,7 +41,7 @@ fn importer(selection: &Asked) -> Importer {
 /// The task of the worst finding, or else the one with the most calls.
 fn first_task(analysis: &Analysis) -> Result<Task, String> {
     // `analysis.tasks` already has that task first.
-    let mut task = Task::from(analysis.tasks.first().ok_or(NO_CALL)?);
+    let mut task = Task::from(analysis.tasks.first().ok_or(NO_CALL_ERROR)?);
     task.notes.extend(analysis.warnings.iter().map(ToString::to_string));
     if analysis.summary.tasks > 1 {
         task.notes.push(format!("The file holds {} tasks; this is the most notable.", analysis.summary.tasks));
@@ -79,7 +79,7 @@ impl<R: Read> Read for Progress<'_, R> {
 /// The most notable task in a file.
 #[deprecated(note = "use `Importer::finish`")]
 pub fn gather(kept: &Kept) -> Result<Task, String> {
-    first_task(kept.analysis.as_ref().ok_or(NO_CALL)?)
+    first_task(kept.analysis.as_ref().ok_or(NO_CALL_ERROR)?)
 }
 
 /// The most notable task in a saved run.

@@ -61,6 +61,7 @@ fn may_have_unlogged_effect(call: &Call) -> bool {
 impl Contribution {
     /// Adds the result of the charge to the delivery of the order.
     pub(super) fn credit(self, outer_delivery: &mut Delivery) {
+        // `write_kind` is set if the log shows that the shop wrote to its own database.
         let log_shows_own_effects = outer_delivery.write_kind.is_some() || outer_delivery.has_explicit_effects;
         if log_shows_own_effects {
             return;
@@ -75,6 +76,7 @@ impl Contribution {
             Self::Effect { .. } if has_failed => credit_uncertain_effect(outer_delivery),
             Self::Effect { at, source } => {
                 // All downstream effects of one order count as one effect, with the latest time and the best evidence.
+                // `effect_times` therefore has at most one entry here.
                 let latest_at = outer_delivery.effect_times.first().map_or(at, |earlier| at.max(*earlier));
                 outer_delivery.effect_times = vec![latest_at];
                 outer_delivery.uncertain_effects = 0;

@@ -51,12 +51,12 @@ impl fmt::Display for ImportError {
             // memory of several spans, so fewer of them fit.
             Self::TooManyRecords => write!(
                 f,
-                "the logs exceed the limit of {} spans or events, {} tool calls or HAR entries, {} runs, or {} MiB of \
-                 arguments and other text (a mixture reaches the limit sooner); {REMEDY}",
-                thousands(RECORDS_MAX as u64),
-                thousands((RECORDS_MAX / CALL_WEIGHT) as u64),
-                thousands((RECORDS_MAX / TRACED_STEP_WEIGHT) as u64),
-                TEXT_BYTES_MAX >> 20
+                "the logs exceed the limit of {spans} spans or events, {calls} tool calls or HAR entries, {runs} runs, \
+                 or {mib} MiB of arguments and other text (a mixture reaches the limit sooner); {REMEDY}",
+                spans = thousands(RECORDS_MAX as u64),
+                calls = thousands((RECORDS_MAX / CALL_WEIGHT) as u64),
+                runs = thousands((RECORDS_MAX / TRACED_STEP_WEIGHT) as u64),
+                mib = TEXT_BYTES_MAX >> 20
             ),
         }
     }

@@ -4,9 +4,11 @@
 //! This module turns that into the importer's [`Outcome`]. For example, "timed out" has the kind `AmbiguousError` and
 //! the rule `Timeout`, and becomes `Outcome::TimedOut`.
 //!
-//! Agents meet ordinary errors all the time, and correct their calls. So the first three outcomes below count as no
-//! effect at first. Two of them may later be revised to `AmbiguousError`, by `count::repeated_errors` or
-//! `transcript::conversation::repeats`:
+//! `Outcome::SUCCESS` and `Outcome::REJECTED` are constants for `Status(200)` and `Status(400)`. The importer invents
+//! these statuses: the log need not contain them.
+//!
+//! Agents meet ordinary errors all the time, and correct their calls. So `REJECTED`, `Declined` and `Failed` count as
+//! no effect. A later pass sees what happened next, and may revise `Declined` or `Failed` to `AmbiguousError`:
 //!
 //! | Outcome | Example message | May the call have had an effect? |
 //! |---|---|---|
@@ -14,9 +16,6 @@
 //! | `Declined` | "template not found" | Only if the same call later succeeds, so its arguments were not at fault. |
 //! | `Failed` | "something went wrong" | Only if the agent repeats the call instead of correcting it. |
 //! | `AmbiguousError` | A message that the outcome is unknown | Yes. |
-//!
-//! `Outcome::SUCCESS` and `Outcome::REJECTED` are constants for `Status(200)` and `Status(400)`. The importer invents
-//! these statuses: the log need not contain them.
 
 pub(super) mod command;
 mod error_lines;

@@ -210,8 +210,10 @@ impl FileSink<'_> {
         Ok(())
     }
 
-    /// Fills in the service of the spans from `first_span` on. A file may name the service after its spans, so they
-    /// start with a placeholder: "" in OTLP, or a process id such as `p1` in Jaeger. `name_of` maps that to the name.
+    /// Fills in the service of the spans from `first_span` on.
+    ///
+    /// The service's name may come later in the file than its spans. Until then, each span has a placeholder: "" in
+    /// OTLP, or a process id such as `p1` in Jaeger. `name_of` maps the placeholder to the name.
     fn name_services<'n>(&mut self, first_span: usize, name_of: impl Fn(&str) -> Option<&'n str>) {
         for span in &mut self.contents.spans[first_span..] {
             if let Some(name) = name_of(&span.service) {
@@ -243,6 +245,7 @@ impl Sink for FileSink<'_> {
             }
             RecordKind::Event => {
                 let text_bytes = self.contents.events.add(record, line, self.options)?;
+                // Memory is measured by weight, and an ordinary span or event weighs 1.
                 self.memory.add(MemoryUsage { weight: 1, text_bytes })
             }
             RecordKind::Message => {

@@ -17,7 +17,7 @@ use serde_json::Value;
 
 use super::task::{Call, Found, Key, Outcome, Task};
 use crate::evidence::history::Link;
-use crate::evidence::{Outcome as ClientView, Source};
+use crate::evidence::{Outcome as ClientOutcome, Source};
 
 /// How many calls, changed arguments and lookups a finding lists.
 pub(super) const ITEMS_PER_FINDING_MAX: usize = 20;
@@ -64,7 +64,7 @@ pub struct Finding {
     pub file: Text,
     /// The line of the first call.
     pub line: Option<usize>,
-    /// The trace, conversation, task or agent, as `--trace` takes it.
+    /// The ID to pass to `--trace` to select this trace, conversation, task or agent.
     pub trace: Option<Text>,
     pub format: String,
     /// The tool, or the method and route.
@@ -143,12 +143,12 @@ impl FindingKind {
 /// Whether a call gives a reason to report its task. Clients repeat successful requests on purpose, for example to
 /// poll, so two equal successes in a client's log are not enough.
 fn suggests_unintended_repeat(call: &Call) -> bool {
-    // Here there is more evidence than a success: the call is known to have reached the service.
+    // A delivery is evidence of what the call did at the service, which says more than a success at the client.
     if !call.deliveries.is_empty() {
         return true;
     }
     // A failure such as a timeout invites a retry.
-    if call.client_view().outcome == ClientView::Ambiguous {
+    if call.client_view().outcome == ClientOutcome::Ambiguous {
         return true;
     }
     match call.link {
@@ -245,9 +245,9 @@ impl FindingCall {
             Some(Outcome::NotSent) => "never sent".to_owned(),
             Some(Outcome::Status(status)) => {
                 let word = match call.client_view().outcome {
-                    ClientView::Rejected => "rejected",
-                    ClientView::Ambiguous if has_status && status >= 500 => "server error",
-                    ClientView::Ambiguous => "failed",
+                    ClientOutcome::Rejected => "rejected",
+                    ClientOutcome::Ambiguous if has_status && status >= 500 => "server error",
+                    ClientOutcome::Ambiguous => "failed",
                     _ => "succeeded",
                 };
                 if has_status { format!("{word} ({status})") } else { word.to_owned() }

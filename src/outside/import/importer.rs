@@ -1,6 +1,14 @@
 //! Reads any number of files, and finds the tasks in all of them.
 //!
-//! All files are read before any task is judged, because a call may be in one file and its retry in another.
+//! All files are read before any task is judged, because a call may be in one file and its retry in another. There
+//! are four kinds of input:
+//!
+//! | Input | Holds | Can a task continue in another file? |
+//! |---|---|---|
+//! | Saved run | A run of the lab or the simulator | No |
+//! | Event log | Lines such as `{"event":"sent","at":0,"call":"a"}` | No |
+//! | Transcript | An agent's conversations, with their tool calls | Yes |
+//! | Spans | The timed steps of distributed traces, or the HTTP requests in a HAR file | Yes, except in HAR |
 //!
 //! An *orphan* is a tool's result or a server's span whose call is in none of the files. The summary counts that call
 //! as *unread*, just like a call in a shape that no reader knows. Either makes the check incomplete.
@@ -98,10 +106,13 @@ impl Importer {
     /// Judges every task.
     pub fn finish(self) -> Analysis {
         let Self { options, files, contents, .. } = self;
-        // A resumed session copies earlier calls, and only one conversation, the *owner*, counts each. `--trace` may
-        // exclude that owner, so with it every conversation counts its own copy.
+
+        // If an agent resumes the conversation in `monday.jsonl`, then `tuesday.jsonl` starts with a copy of Monday's
+        // calls. Each call must count only once. So one of the conversations becomes the call's *owner*, and counts it.
         let owners = if options.given.selection.trace.is_some() {
-            Owners::new(std::iter::empty())
+            // `--trace ID` limits the import to the conversation with that ID, which may not be the owner. So no owners
+            // are assigned, and the selected conversation counts all its calls.
+            Owners::default()
         } else {
             Owners::new(contents.iter().map(|contents| &contents.transcripts))
         };
@@ -137,8 +148,9 @@ struct TaskSearch<'a> {
     /// The calls that reached a limit, and were not examined in full.
     limits: Vec<LimitHit>,
     orphan_spans: Vec<spans::Orphan>,
+    /// How many files have a format in which the user's filters can never match.
     excluded: ExcludedFiles,
-    /// A retry of one of these may be in another transcript.
+    /// These tasks wait for the other files, because a retry may be in another transcript.
     transcript_tasks: Vec<Task>,
     batches: Vec<SpanBatch>,
 }
@@ -179,8 +191,9 @@ impl<'a> TaskSearch<'a> {
         let event_log_warning = events.analyze(self.options, &mut add_task);
 
         let mut warnings = Vec::from_iter(event_log_warning);
-        let is_only_file_and_has_no_spans = self.file_count == 1 && span_count == 0;
-        warnings.extend(self.add_transcripts(index, transcripts, is_only_file_and_has_no_spans));
+        // A transcript without tool calls deserves a warning only if there are no other files or spans to check.
+        let warn_if_no_tool_calls = self.file_count == 1 && span_count == 0;
+        warnings.extend(self.add_transcripts(index, transcripts, warn_if_no_tool_calls));
 
         self.builder.summary.unread_tool_calls += orphan_result_lines.len();
         self.builder.summary.damaged_lines += damaged_lines.iter().map(Range::len).sum::<usize>();
@@ -197,7 +210,8 @@ impl<'a> TaskSearch<'a> {
         }
     }
 
-    /// The user is warned if `--trace` or `--match` looks for something that a file's format never has.
+    /// Counts a file in which the user's filter can never match, for a later warning. For example, a HAR file has no
+    /// IDs for `--trace ID`, and a transcript has no HTTP requests for `--match "POST /orders"`.
     fn count_if_excluded(&mut self, contents: &FileContents) {
         if contents.span_formats.contains(&Format::Har) && self.options.given.selection.trace.is_some() {
             self.excluded.without_traces += 1;
@@ -220,12 +234,7 @@ impl<'a> TaskSearch<'a> {
     }
 
     /// Collects the tasks of a file's transcripts, and returns the warnings about them.
-    fn add_transcripts(
-        &mut self,
-        index: usize,
-        transcripts: Transcripts,
-        is_only_file_and_has_no_spans: bool,
-    ) -> Vec<String> {
+    fn add_transcripts(&mut self, index: usize, transcripts: Transcripts, warn_if_no_tool_calls: bool) -> Vec<String> {
         let is_transcript = transcripts.understood_any_record;
         let unread_calls = transcripts.calls_in_unknown_shape();
         let rerun_commands = transcripts.rerun_commands(self.options);
@@ -239,7 +248,7 @@ impl<'a> TaskSearch<'a> {
         summary.rerun_commands += rerun_commands;
 
         let mut warnings = Vec::new();
-        if is_transcript && tool_calls == 0 && is_only_file_and_has_no_spans {
+        if is_transcript && tool_calls == 0 && warn_if_no_tool_calls {
             warnings.push("The transcript has no tool calls.".to_owned());
         }
         if unread_calls > 0 {
@@ -280,6 +289,8 @@ impl<'a> TaskSearch<'a> {
         }
         self.warn_of_orphan_spans(files);
         self.builder.warnings.extend(self.excluded.warnings());
+
+        // Warn about each option value that the user gave, but that matched nothing, such as a mistyped `--match`.
         let TrackedOptions { given, matched } = self.options;
         self.builder.warnings.extend(unmatched::warnings(given, matched, self.builder.summary.spans > 0));
         self.builder.limits.append(&mut self.limits);

@@ -15,7 +15,7 @@ use crate::evidence::json_size::{OBJECTS_MAX, VALUES_MAX};
 
 /// The most different writes that are examined in one command line.
 pub(super) const WRITES_MAX: usize = 16;
-/// How deeply commands may be nested in other commands, as with `sudo ...`, `bash -c '...'` or `$(...)`.
+/// How deeply commands may be nested in other commands, by a wrapper such as `sudo` or a substitution `$(...)`.
 pub(super) const SHELL_DEPTH_MAX: usize = 8;
 /// How many words and operators one command line may have.
 pub(super) const WORDS_MAX: usize = 500_000;
@@ -25,11 +25,11 @@ pub(super) const CLIENTS_MAX: usize = 12;
 /// The import expands the variables in a command line, and parses each nested script again. The text that it processes
 /// in this way may be this many times as long as the line.
 pub(super) const GROWTH_MAX: usize = 16;
-/// The most wrappers, such as `{"content": ...}`, that are removed from a tool's result.
+/// The most JSON wrappers, such as `{"content": ...}`, that are removed from a tool's result.
 pub(super) const RESULT_DEPTH_MAX: usize = 8;
 /// A request's span may be nested in other spans, such as an SDK's and a tool's. This is the most levels that are read.
 pub(super) const SPAN_DEPTH_MAX: usize = 16;
-/// The most application attributes, such as `order.id`, that are kept for one span.
+/// The most identifying attributes, such as `order.id`, that are kept for one span.
 pub(super) const ATTRIBUTES_MAX: usize = 40;
 /// If a server's span has no parent in the log, the import looks for the call that caused the span. This is the most
 /// candidates that it compares.

@@ -9,7 +9,7 @@ use super::error::ImportError;
 use super::finding::ITEMS_PER_FINDING_MAX;
 use super::task::{Call, Task};
 
-/// The most spans and events that one import keeps. A tool call counts as several.
+/// The greatest total weight that one import keeps. An ordinary span or event weighs 1, and a tool call weighs more.
 pub const RECORDS_MAX: usize = 1_200_000;
 /// The most bytes of arguments and other text that one import keeps.
 pub(super) const TEXT_BYTES_MAX: usize = 512 << 20;

@@ -80,7 +80,8 @@ impl TrackedOptions {
         let matches = |pattern: &String| names.iter().any(|name| matches_pattern(pattern, name));
         // A mistyped `--write-tool` could hide a duplicate, so its matches are tracked. A mistyped `--read-tool` hides
         // nothing.
-        if self.matched.note_matches(OptionValue::WriteTool, &self.given.write_tools, matches) {
+        let is_write_tool = self.matched.note_matches(OptionValue::WriteTool, &self.given.write_tools, matches);
+        if is_write_tool {
             Some(Access::Create)
         } else if self.given.read_tools.iter().any(matches) {
             Some(Access::Read)

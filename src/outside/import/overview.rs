@@ -64,6 +64,7 @@ impl Finding {
         for (index, call) in self.calls.iter().enumerate().take(CALLS_MAX) {
             add(&format!("Call {}", index + 1), call.to_string());
         }
+        // A finding keeps only its first calls, but `call_count` counts them all.
         if self.call_count > CALLS_MAX {
             add("", format!("and {} more", self.call_count - CALLS_MAX));
         }
@@ -181,6 +182,8 @@ impl Summary {
 
     /// How much was read, such as `40 tool calls and 90 spans`.
     fn describe_input(&self) -> String {
+        // Traces are measured in spans, and transcripts in tool calls. An event log has neither, so its calls are
+        // counted only in `writes`. There can therefore be more writes than tool calls.
         let tool_calls_cover_writes = self.tool_calls >= self.writes;
         if self.spans > 0 && self.tool_calls > 0 {
             format!("{} and {}", counted(self.tool_calls, "tool call"), counted(self.spans, "span"))
@@ -189,8 +192,7 @@ impl Summary {
         } else if self.transcripts > 0 && tool_calls_cover_writes {
             counted(self.tool_calls, "tool call")
         } else {
-            // An event log has neither spans nor tool calls, so its calls are counted only in `writes`. The larger
-            // number avoids "Read 0 calls: 6 may write".
+            // The larger number avoids "Read 0 calls: 6 may write".
             counted(self.tool_calls.max(self.writes), "call")
         }
     }

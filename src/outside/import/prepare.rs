@@ -187,7 +187,7 @@ fn split_by_delivery(mut call: Call) -> Vec<Call> {
 }
 
 fn note_effects(task: &mut Task) {
-    // If the effects were counted from the ids in the client's responses, `count_from_client` has added its own note.
+    // If the effects were counted from the ids in the client's responses, the task already has a note saying so.
     let is_already_noted = task.deliveries().any(|delivery| delivery.is_inferred_from_response);
     match task.effect_source {
         None => task.note("The log has only the client's side, so the effects are unknown."),

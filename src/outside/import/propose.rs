@@ -128,22 +128,22 @@ impl Proposal {
         self.parts.push(Text::new(&format!("{field} = {value} ({certainty}: {reason})")));
     }
 
-    fn name_task(&mut self, task: &Task, recorded: Option<&Scenario>) {
-        let placeholder = Name::new("seen").expect("a valid name");
-        let name = Name::new(&Text::new(&task.operation)).unwrap_or_else(|_| placeholder.clone());
+    fn name_task(&mut self, logged: &Task, recorded: Option<&Scenario>) {
+        let fallback_name = Name::new("seen").expect("a valid name");
+        let name = Name::new(&Text::new(&logged.operation)).unwrap_or_else(|_| fallback_name.clone());
         let scenario = &mut self.scenario;
-        let caveat = if task.has_timestamps { "" } else { " (order only, no timestamps)" };
-        scenario.name = Text::new(&format!("as seen: {}{caveat}", task.operation));
+        let caveat = if logged.has_timestamps { "" } else { " (order only, no timestamps)" };
+        scenario.name = Text::new(&format!("as seen: {}{caveat}", logged.operation));
 
         // An event log names the task. All other formats name the tool.
-        if task.format == Format::EventLog {
+        if logged.format == Format::EventLog {
             scenario.task.id = name;
-            scenario.task.tool = placeholder;
+            scenario.task.tool = fallback_name;
         } else {
-            scenario.task.id = placeholder;
+            scenario.task.id = fallback_name;
             scenario.task.tool = name;
         }
-        scenario.task.args = scenario_args(task.calls[0].argument_map());
+        scenario.task.args = scenario_args(logged.calls[0].argument_map());
         if let Some(recorded) = recorded {
             scenario.task.id = recorded.task.id.clone();
             scenario.task.effect.clone_from(&recorded.task.effect);

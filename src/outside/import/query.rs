@@ -44,25 +44,28 @@ fn sql_access(body: &Value) -> Option<Access> {
 
     // `sql::classify` assumes that its input is a database statement, so it takes the sentence "Select a plan" for a
     // read. A body may hold any text, so the result counts only if the text also looks like SQL.
+    //
+    // Mistaking a write for a read could hide a duplicate. So weak evidence of SQL is enough for `MayWrite`, while
+    // `Read` needs strong evidence.
     match sql::classify(text)? {
         // `classify` skips statements that it does not know, so it takes `SELECT 1; COPY orders FROM 'file'` for a
         // read. But the skipped statement may write.
-        Statement::Read if may_be_sql_query(text) && !sql::is_understood(text) => Some(Access::MayWrite),
-        Statement::Read if looks_like_sql_query(text) => Some(Access::Read),
-        Statement::Write(_) if looks_like_sql_change(text) => Some(Access::MayWrite),
+        Statement::Read if might_be_query(text) && !sql::is_understood(text) => Some(Access::MayWrite),
+        Statement::Read if is_clearly_query(text) => Some(Access::Read),
+        Statement::Write(_) if has_insert_update_or_delete(text) => Some(Access::MayWrite),
         // A query can write by calling a function, as `SELECT create_order(1)` does.
-        Statement::Write(_) if may_be_sql_query(text) => Some(Access::MayWrite),
+        Statement::Write(_) if might_be_query(text) => Some(Access::MayWrite),
         _ => None,
     }
 }
 
-/// A weak sign of SQL. It is enough to suspect a write, but not to rule one out.
-fn may_be_sql_query(text: &str) -> bool {
-    text.to_lowercase().contains("select ") || looks_like_sql_query(text)
+/// True for every clear query, and also for other text with the word "select", such as "Select a plan".
+fn might_be_query(text: &str) -> bool {
+    text.to_lowercase().contains("select ") || is_clearly_query(text)
 }
 
 /// True for `SELECT 1`, `SHOW TABLES` and `select id from orders`, but not for "Select a plan from the list".
-fn looks_like_sql_query(text: &str) -> bool {
+fn is_clearly_query(text: &str) -> bool {
     let text = text.trim_start();
     if text.starts_with("SELECT ") || text.starts_with("SHOW ") {
         return true;
@@ -74,7 +77,7 @@ fn looks_like_sql_query(text: &str) -> bool {
     let selects_star = after_select.split_whitespace().next() == Some("*") || after_select.contains("(*)");
     selects_star
         || is_table_with_comparison(after_from)
-        || (starts_with_sql_term(after_select) && starts_with_sql_term(after_from))
+        || (starts_like_sql(after_select) && starts_like_sql(after_from))
 }
 
 /// True for `orders where id = 1`, but not for "the list where seats = 2" or "Ann if total = 5".
@@ -91,17 +94,19 @@ fn is_table_with_comparison(text: &str) -> bool {
     condition.any(|term| term.contains(['=', '<', '>']))
 }
 
-/// Whether a word starts Markdown emphasis, as `*plan*` does.
+/// Whether a word starts Markdown emphasis, as `*plan*` does. The star in `select *from orders` is SQL instead.
 fn is_emphasised(word: &str) -> bool {
     word.starts_with('*') && word != "*from" && word.trim_start_matches('*').starts_with(char::is_alphabetic)
 }
 
-/// False if a text starts with two ordinary words, such as "a plan". SQL nearly always shows one of three signs:
+/// Whether the text after "select" or "from" starts like SQL, rather than like prose such as "a plan".
+///
+/// The first two words of SQL nearly always show one of three signs:
 ///
 /// - Either word is a keyword: `id from`.
 /// - The first word has a symbol: `count(*) total`.
 /// - The second word is a one-letter alias: `orders o`.
-fn starts_with_sql_term(text: &str) -> bool {
+fn starts_like_sql(text: &str) -> bool {
     let mut terms = text.split_whitespace();
     let (Some(first), Some(second)) = (terms.next(), terms.next()) else { return true };
     let has_keyword = words::list_contains(SQL_KEYWORDS, first) || words::list_contains(SQL_KEYWORDS, second);
@@ -110,7 +115,7 @@ fn starts_with_sql_term(text: &str) -> bool {
 }
 
 /// True for `DELETE FROM orders` and `UPDATE orders SET paid = 1`, but not for "Delete my order".
-fn looks_like_sql_change(text: &str) -> bool {
+fn has_insert_update_or_delete(text: &str) -> bool {
     let lowercase = text.trim_start().to_lowercase();
     ["insert into", "delete from", " set "].iter().any(|clause| lowercase.contains(clause))
 }

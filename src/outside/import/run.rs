@@ -1,6 +1,6 @@
-//! Converts a task to a trace, which every view and export can show.
+//! Rules for reading a logged call as part of a run: its arguments, and the response that reached the client.
 //!
-//! `builder` does the conversion. This file has the rules that it shares with the code that infers a scenario.
+//! [`builder`] uses these rules to convert a task to a trace. The code that infers a scenario uses them too.
 
 mod builder;
 
@@ -18,7 +18,7 @@ const ROUND_TRIP_MIN_NS: u64 = 2 * ONE_WAY_MIN_NS;
 /// A saved run nests the arguments in further objects, and must still be within the depth limit when it is read back.
 const ARGUMENT_DEPTH_MAX: usize = DEPTH_MAX / 2;
 
-/// A call's arguments for a scenario. A scenario checks `customer` and `amountCents`, so if either is invalid there,
+/// A call's arguments for a scenario. A scenario checks `customer` and `amountCents`. If either fails that check,
 /// both are dropped.
 pub(super) fn scenario_args(mut map: Map<String, Value>) -> Args {
     map.values_mut().for_each(|value| make_storable(value, ARGUMENT_DEPTH_MAX));
@@ -57,6 +57,7 @@ pub(super) const fn refusal(status: u16) -> Option<Refusal> {
 /// The response or connection error that reached the client, in time or late.
 #[derive(Clone, Copy)]
 pub(super) struct ReceivedResponse {
+    /// In nanoseconds.
     pub at: u64,
     pub outcome: Outcome,
     /// The delivery (an arrival of the call at the service) that this responds to, as an index into the call's
@@ -75,6 +76,7 @@ pub(super) fn received_response(call: &Call) -> Option<ReceivedResponse> {
 }
 
 /// Finds the first delivery that may have sent `status`. A delivery that responded by `received_at` is preferred.
+/// A delivery that seems to respond later is still possible, because the two sides' clocks may disagree.
 fn responding_delivery(deliveries: &[Delivery], status: u16, received_at: u64) -> Option<usize> {
     let in_time = deliveries.iter().position(|delivery| {
         may_have_sent(delivery, status) && delivery.responded_at.is_none_or(|at| at <= received_at)

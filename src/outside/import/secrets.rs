@@ -52,9 +52,10 @@ fn visit_json_line(pass: &mut Pass<'_>, line: &mut String) {
 }
 
 fn visit_task(pass: &mut Pass<'_>, task: &mut Task) {
+    // Visit the keys of all calls first, because one call's result may quote another call's key.
+    //
     // People need an idempotency key to find a request, so a key is masked only where it contains a credential such as
     // `sk_live_…`. The pass remembers the keys without a credential, and leaves them readable in later texts.
-    // Any call's result may quote another call's key, so the keys of all calls must be visited first.
     for call in &mut task.calls {
         if let Key::Known(key) = &mut call.key {
             let mut masked = key.to_string();
@@ -82,8 +83,8 @@ fn visit_task(pass: &mut Pass<'_>, task: &mut Task) {
         pass.mask_text(note);
     }
     visit_text(pass, &mut task.operation);
-    if let Some(trace) = &mut task.trace_id {
-        visit_text(pass, trace);
+    if let Some(trace_id) = &mut task.trace_id {
+        visit_text(pass, trace_id);
     }
     if let Some(message) = &mut task.last_message {
         visit_text(pass, message);

@@ -55,7 +55,8 @@ pub(super) struct Write {
     pub key: Option<String>,
     /// The header or option that held the key.
     pub key_name: Option<String>,
-    /// The headers that are named like credentials, in lower case. They are not compared, but one may hold the key.
+    /// The headers that are named like credentials, in lower case. They are not part of `identity`, but are kept
+    /// because one of them may hold the idempotency key.
     pub credential_headers: BTreeMap<String, String>,
     /// The place of the write in its command line, which decides whether an error of the line belongs to this write.
     pub place_in_command: PlaceInCommand,
@@ -104,7 +105,7 @@ impl Source {
         let Identity { fields, key, key_name, credential_headers } = Identity::of_arguments(&words);
 
         // The line is parsed to find the program, because its first word may be a secret: `TOKEN="a b" deploy`.
-        let mut parser = Parser::new(self.text());
+        let mut parser = Parser::with_budget_for(self.text());
         let commands = parser.parse(self.text());
         // Commands inside `$(...)` are skipped.
         let first_command = commands.iter().find(|command| !command.is_substituted);

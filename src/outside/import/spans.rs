@@ -28,14 +28,16 @@ use super::limit::{Limit, LimitHit};
 use super::options::TrackedOptions;
 use super::task::Task;
 
-/// Passes each task in a set of spans to `emit`, with its effects counted, and adds to `limits` and `orphans`.
-/// An orphan is a write at a server whose client span is missing.
+/// Passes each task in a set of spans to `emit`, with its effects counted. Returns warnings about the whole set.
 ///
-/// Returns warnings about the whole set.
+/// It also collects two kinds of gap in the check:
+///
+/// - `limit_hits` gets the calls that exceeded a size limit, and so were examined only in part.
+/// - `orphans` gets the writes at a server whose client span is missing.
 pub(super) fn analyze(
     spans: Vec<Span>,
     options: &TrackedOptions,
-    limits: &mut Vec<LimitHit>,
+    limit_hits: &mut Vec<LimitHit>,
     orphans: &mut Vec<Orphan>,
     emit: &mut dyn FnMut(Task),
 ) -> Vec<String> {
@@ -44,12 +46,13 @@ pub(super) fn analyze(
     let mut calls = calls::collect(&tree, &roles);
     let mut warnings = effects::attach(&tree, &roles, &mut calls, options);
 
-    // An *unsent* task is named in the log, but has no call. With `--match`, the user may have left its calls out.
+    // Warn if the log names a task, but has no call for it. `--match` imports only the calls that fit a pattern, so
+    // missing calls are expected with that option.
     if !options.has_match_option() {
         warnings.extend(surroundings::warning_about_unsent_tasks(&tree, &calls.nodes));
     }
-    limits.append(&mut calls.limits);
-    limits.extend(limits_of_requests(&tree, &calls.nodes));
+    limit_hits.append(&mut calls.limits);
+    limit_hits.extend(limit_hits_that_matter(&tree, &calls.nodes));
     orphans.extend(orphans::find(&tree, &calls.nodes));
 
     tasks::build(&tree, calls.nodes, options, emit);
@@ -57,8 +60,9 @@ pub(super) fn analyze(
 }
 
 /// A span that exceeds a size limit is read only in part. Lists the cases in which that may have hidden a duplicate.
-fn limits_of_requests(tree: &SpanTree, nodes: &[CallNode]) -> Vec<LimitHit> {
+fn limit_hits_that_matter(tree: &SpanTree, nodes: &[CallNode]) -> Vec<LimitHit> {
     let requests = nodes.iter().filter_map(|node| Some((node, tree.spans[node.span].request()?)));
+    // A request need not be HTTP. A span can also record a shell command that an agent ran through a tool.
     let has_failed_command = requests
         .clone()
         .any(|(node, request)| request.is_command && node.access.may_duplicate() && !node.call.succeeded());
@@ -67,9 +71,11 @@ fn limits_of_requests(tree: &SpanTree, nodes: &[CallNode]) -> Vec<LimitHit> {
     for (node, request) in requests {
         for &limit in &request.limits {
             let may_hide_duplicate = match limit {
-                // Only the first write of a shell line is judged. Lines with two are common, so the second matters
-                // only if some command failed, and may have been retried.
+                // The limit is one write for each span. In `curl -X POST a && curl -X POST b`, the write to `b` is not
+                // examined. Such commands are common, so they are listed only if some command failed, and may therefore
+                // have been retried.
                 Limit::WritesInSpan => has_failed_command,
+                // Some of the span's attributes were dropped. That is harmless if the call is safe to repeat.
                 Limit::Attributes => node.access.may_duplicate(),
                 _ => true,
             };

@@ -125,7 +125,7 @@ impl ToolUse {
             tool_name: format!("{tool}: {}", command.program),
             kind: command.tool_kind,
             access: command.access,
-            payload: Payload { key, arguments: Some(Arc::new(arguments)), task_name: None },
+            payload: Payload { key, arguments: Some(Arc::new(arguments)), task_field_value: None },
             place_in_command: Some(command.place_in_command),
             is_declared_read_or_write: false,
         }

@@ -73,6 +73,7 @@ fn judge_deliveries_without_effects(task: &mut Task, source: Source, known_effec
     let mut presumed_replays = 0;
     for call in &mut task.calls {
         let delivery_count = call.deliveries.len();
+        // A response that reached the client after its timeout still shows the status.
         let client_status = call.late_response.or(call.end).and_then(|end| end.outcome.status());
         for delivery in call.deliveries.iter_mut().filter(|delivery| !has_certain_or_uncertain_effects(delivery)) {
             // If the downstream call was replayed, this delivery is a replay too.
@@ -117,6 +118,7 @@ fn judge_success(
     // Without another effect, there is nothing to replay.
     if !known_effects.has_any {
         return match source {
+            // The log would show a write, and no delivery is known to have taken effect.
             Source::Observed => Judgement::NoEffect,
             Source::Inferred => Judgement::Effect,
         };

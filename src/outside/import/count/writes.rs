@@ -8,6 +8,7 @@
 //! |---|---|---|
 //! | Inserts a row | Inserts a row | An effect |
 //! | Inserts a row | Overwrites a row | No effect |
+//! | Inserts a row | Inserts a row, but marks its response as a replay | No effect |
 //! | Inserts three rows | Inserts one row | An uncertain effect |
 //! | Overwrites a row | Overwrites a row | An uncertain effect, or none if the request is idempotent |
 
@@ -62,7 +63,7 @@ fn remove_effects_with_fewer_writes(task: &mut Task, removal: Removal) {
     let Some(writes_per_effect) = with_one_effect.map(|delivery| delivery.write_count).max() else { return };
     for delivery in deliveries_with_effects(task) {
         // With a count of 0, the effect does not come from database writes, so there is nothing to compare.
-        if (1..writes_per_effect).contains(&delivery.write_count) {
+        if delivery.write_count > 0 && delivery.write_count < writes_per_effect {
             truncate_effects(delivery, 0, removal);
         }
     }

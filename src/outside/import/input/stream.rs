@@ -3,11 +3,11 @@
 //! For example, a caller reads `[{"a": 1}, {"a": 2}]` without holding the whole array:
 //!
 //! ```text
-//! enter(b']')      true       consumes the `[`
-//! value()          {"a": 1}
-//! has_next(b']')   true       consumes the `,`
-//! value()          {"a": 2}
-//! has_next(b']')   false      consumes the `]`
+//! enter_array()        true       consumes the `[`
+//! value()              {"a": 1}
+//! has_next_element()   true       consumes the `,`
+//! value()              {"a": 2}
+//! has_next_element()   false      consumes the `]`
 //! ```
 
 mod lines;
@@ -95,6 +95,7 @@ impl<R: Read> JsonStream<R> {
     fn advance(&mut self, bytes: usize) {
         let passed = &self.buffer[self.cursor..self.cursor + bytes];
         self.position.column += bytes;
+        // If any newlines were passed, the column counts from the last newline instead.
         for newline in memchr::memchr_iter(b'\n', passed) {
             self.position = Position { line: self.position.line + 1, column: bytes - newline };
         }
@@ -124,9 +125,25 @@ impl<R: Read> JsonStream<R> {
         self.peek()?.ok_or(StreamError::Truncated)
     }
 
+    pub(super) fn enter_array(&mut self) -> Result<bool, StreamError> {
+        self.enter(b']')
+    }
+
+    pub(super) fn enter_object(&mut self) -> Result<bool, StreamError> {
+        self.enter(b'}')
+    }
+
+    pub(super) fn has_next_element(&mut self) -> Result<bool, StreamError> {
+        self.has_next(b']')
+    }
+
+    pub(super) fn has_next_member(&mut self) -> Result<bool, StreamError> {
+        self.has_next(b'}')
+    }
+
     /// Consumes the opening bracket that the caller has peeked, and returns whether an element or member follows. If
     /// none does, it also consumes the `closing` bracket.
-    pub(super) fn enter(&mut self, closing: u8) -> Result<bool, StreamError> {
+    fn enter(&mut self, closing: u8) -> Result<bool, StreamError> {
         self.advance(1);
         let is_empty = self.peek_required()? == closing;
         if is_empty {
@@ -136,7 +153,7 @@ impl<R: Read> JsonStream<R> {
     }
 
     /// Consumes the comma or the `closing` bracket after an element or member, and returns whether another follows.
-    pub(super) fn has_next(&mut self, closing: u8) -> Result<bool, StreamError> {
+    fn has_next(&mut self, closing: u8) -> Result<bool, StreamError> {
         match self.peek_required()? {
             byte if byte == closing => {
                 self.advance(1);
@@ -192,7 +209,7 @@ impl<R: Read> JsonStream<R> {
     }
 
     /// Like [`Self::value`], but faster for an OTLP span, whose attributes [`FlatSpan`] reads without building their
-    /// wrapper objects. It knows only the usual JSON layout, so any other layout falls back to `value`.
+    /// wrapper objects, such as `{"stringValue": "x"}`. A span with an unusual JSON layout falls back to `value`.
     pub(super) fn span(&mut self) -> Result<Value, StreamError> {
         match self.peek_value() {
             Ok((FlatSpan(members), length)) => {
@@ -246,10 +263,10 @@ impl<R: Read> JsonStream<R> {
         // Fast path: a value that ends within `SAFE_BYTES` is too short to exceed the limits of `json_size` on the
         // number of objects and values, so one pass is enough. It must end before the slice does, or it may be a number
         // that was cut off.
-        let start = &self.unread()[..self.unread().len().min(SAFE_BYTES)];
-        let mut values = serde_json::Deserializer::from_slice(start).into_iter();
+        let prefix = &self.unread()[..self.unread().len().min(SAFE_BYTES)];
+        let mut values = serde_json::Deserializer::from_slice(prefix).into_iter();
         match values.next() {
-            Some(Ok(value)) if values.byte_offset() < start.len() => return Ok((value, values.byte_offset())),
+            Some(Ok(value)) if values.byte_offset() < prefix.len() => return Ok((value, values.byte_offset())),
             Some(Err(error)) if !error.is_eof() => return Err(self.locate_serde_error(&error)),
             _ => {}
         }

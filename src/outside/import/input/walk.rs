@@ -16,8 +16,14 @@
 //! |---|---|---|
 //! | Under `spans` | `Records` | A record |
 //! | Under OTLP's `resourceSpans` | `SpanGroups` | A container |
-//! | Under `data` | `Anything` | Either, depending on its keys |
-//! | At the top level, or in an array there | `Document` | Either, depending on its keys |
+//! | Under `data` | `Anything` | A record if it has a record's keys, and otherwise a container |
+//! | At the top level, or in an array there | `Document` | The same as for `Anything` |
+//!
+//! A `Document` differs from `Anything` in three ways:
+//!
+//! - It must be an object or an array. Where `Anything` is expected, a string or a number is just skipped.
+//! - All its arrays are searched for records, even under an unknown key such as `my_chat`.
+//! - If it is in no known format, the walk notes an error for the user.
 //!
 //! The outer loop, `read_documents`, is in [`documents`]. It passes each document to `read_value`.
 
@@ -62,8 +68,10 @@ pub(in crate::import) trait Sink {
     /// Takes a skipped member of a container, as `{key: value}`, if its text suggests that it has a tool call.
     fn skipped_member(&mut self, member: &Value);
 
-    /// How many of the records so far are spans that the sink has kept. A container may name the service after its
-    /// spans, so the walker uses this count to tell the sink which spans were inside.
+    /// How many of the records so far are spans that the sink has kept.
+    ///
+    /// Each span needs the name of its service, but that name may come later in the container than the spans do. So the
+    /// walker notes this count when a container starts, and passes it to `end_container` as `first_span`.
     fn kept_span_count(&self) -> usize;
 
     /// Takes the metadata of a container that has ended, such as the service name for the spans from `first_span` on.
@@ -115,8 +123,8 @@ struct Container {
 /// What holds a value.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Parent {
-    /// Nothing: it is a top-level value.
-    None,
+    /// The file itself, for a top-level value.
+    File,
     Array,
     /// The member `log`, in which a HAR file keeps its `entries`.
     LogMember,
@@ -173,26 +181,27 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         let outer = self.container;
         // In `{"input": [...], "output": [...]}`, both arrays are one conversation, so the object stays their
         // container. An array that is not a member of an object is a container itself.
-        if matches!(parent, Parent::None | Parent::Array) {
+        if matches!(parent, Parent::File | Parent::Array) {
             self.enter_container();
         }
         let path_length = self.path.len();
         let mut index = 0_u64;
-        let mut has_element = self.stream.enter(b']')?;
+        let mut has_element = self.stream.enter_array()?;
         while has_element {
             _ = write!(self.path, "[{index}]");
             self.read_value(expected, Parent::Array)?;
             self.path.truncate(path_length);
             index += 1;
-            has_element = self.stream.has_next(b']')?;
+            has_element = self.stream.has_next_element()?;
         }
         self.container = outer;
         Ok(())
     }
 
     fn read_record_or_container(&mut self, expected: Expected, parent: Parent) -> Result<(), StreamError> {
-        // Peek at the object's keys to see whether it is a record. Peeking stops early at a member that holds records,
-        // if that member is too long to look past.
+        // Peek at the object's keys to see whether it is a record. A member that holds records, such as `spans`, may
+        // fill most of the file. `peek_keys` does not look past such a long member, so the object is then judged by
+        // the keys up to that point.
         let holds_records = |key: &str| Expected::under(key).is_some();
         let keys = self.stream.peek_keys(holds_records)?;
         if let Some(kind) = record_kind(&keys, expected) {
@@ -245,10 +254,10 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         self.enter_container();
         let first_span = self.sink.kept_span_count();
         let path_length = self.path.len();
-        let separator = if parent == Parent::None { "" } else { "." };
+        let separator = if parent == Parent::File { "" } else { "." };
 
         let mut metadata = Map::new();
-        let mut has_member = self.stream.enter(b'}')?;
+        let mut has_member = self.stream.enter_object()?;
         while has_member {
             let key = self.stream.key()?;
             _ = write!(self.path, "{separator}{}", fit(&Text::new(&key), 60, "..."));
@@ -260,7 +269,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
                 None => self.skip_member(key)?,
             }
             self.path.truncate(path_length);
-            has_member = self.stream.has_next(b'}')?;
+            has_member = self.stream.has_next_member()?;
         }
 
         self.sink.end_container(self.container.id, first_span, metadata)?;

@@ -29,8 +29,8 @@ struct KeyReuse {
     repeated_after: SimDuration,
     /// How long before the first effect the second request arrived. Zero if it arrived afterwards.
     overlap: SimDuration,
-    /// How long after the first effect the key was last recognised. Zero if it never was.
-    recognised_for: SimDuration,
+    /// How long after the first effect the key was last recognised. `None` if it never was.
+    recognised_for: Option<SimDuration>,
     /// Whether the first request got an error. Some services store no key then.
     follows_error: bool,
 }
@@ -105,10 +105,8 @@ impl Proposal {
             return self.explain("contract.inProgress", "both-run", Certainty::Inferred, reason);
         }
 
-        let fits_typical_retention = recognised_for < TYPICAL_RETENTION && TYPICAL_RETENTION <= repeated_after;
-        let was_never_recognised = recognised_for == SimDuration::ZERO;
         // The service never recognised the key, and the repeat came too soon for a typical expiry to explain it.
-        if was_never_recognised && !fits_typical_retention && may_ignore_keys {
+        if recognised_for.is_none() && repeated_after < TYPICAL_RETENTION && may_ignore_keys {
             contract.keys = Keys::Ignored;
             let is_only_explanation = repeated_after < SHORTEST_RETENTION && !follows_error;
             let certainty = if is_only_explanation { Certainty::Observed } else { Certainty::Inferred };
@@ -116,12 +114,14 @@ impl Proposal {
         }
 
         // The key expired between its last recognition and its second effect.
-        let midpoint = SimDuration::ms(recognised_for.as_ms().midpoint(repeated_after.as_ms()));
+        let kept_at_least = recognised_for.unwrap_or(SimDuration::ZERO);
+        let fits_typical_retention = kept_at_least < TYPICAL_RETENTION && TYPICAL_RETENTION <= repeated_after;
+        let midpoint = SimDuration::ms(kept_at_least.as_ms().midpoint(repeated_after.as_ms()));
         let retention = if fits_typical_retention { TYPICAL_RETENTION } else { midpoint };
         contract.retention = Retention::For(retention);
         let recognised = match recognised_for {
-            SimDuration::ZERO => String::new(),
-            duration => format!(", but was still recognised after {}", duration.human()),
+            None => String::new(),
+            Some(duration) => format!(", but was still recognised after {}", duration.human()),
         };
         let reason = format!("a key took effect again after {}{recognised}", repeated_after.human());
         self.explain("contract.retention", retention.human(), Certainty::Inferred, reason);
@@ -193,11 +193,8 @@ impl KeyReuse {
         // A replay or a conflict shows that the service still knew the key.
         let recognised = deliveries.iter().filter(|delivery| delivery.is_replay).chain(conflicts(deliveries));
         let last_recognised = recognised.map(|delivery| delivery.arrived_at).filter(|at| *at < second.arrived_at).max();
-        let recognised_for = match last_recognised {
-            // At least 1 ms, because zero means "never recognised".
-            Some(at) => rounded(at.saturating_sub(first_effect_at)).max(SimDuration::ms(1)),
-            None => SimDuration::ZERO,
-        };
+        let recognised_for =
+            last_recognised.map(|at| rounded(at.saturating_sub(first_effect_at)).max(SimDuration::ms(1)));
 
         Some(Self {
             repeated_after: rounded(second.arrived_at.saturating_sub(first_effect_at)),

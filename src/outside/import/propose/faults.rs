@@ -3,6 +3,13 @@
 //! A call's fault has three parts: what happened to its request, at the service, and to its response. For example, a
 //! call that took effect in time and still timed out has lost its response.
 //!
+//! The fault also depends on how much was logged. Suppose that a call timed out, and no arrival was logged:
+//!
+//! | The import has | Conclusion |
+//! |---|---|
+//! | The logs of both the client and the service | The request was lost, or else the service would have logged it. |
+//! | Only the client's log | The request may have arrived, so the response is assumed to be lost. |
+//!
 //! A call's `deliveries` are its arrivals at the service. The log's times are nanoseconds.
 
 mod lookups;
@@ -52,7 +59,7 @@ struct CallEvidence<'a> {
     task: &'a Task,
     call: &'a Call,
     next_sent_at: Option<u64>,
-    /// The call's first arrival in the service's log. An arrival that was only inferred from a response does not count.
+    /// The call's first arrival in the service's own log.
     logged_arrival: Option<&'a Delivery>,
     effect_at: Option<u64>,
     /// Whether the task is a duplicate or a possible duplicate.
@@ -61,13 +68,19 @@ struct CallEvidence<'a> {
 }
 
 impl CallEvidence<'_> {
+    /// Whether the log shows the task's effects directly, for example as database writes, and has none for this call.
     fn is_known_to_have_no_effect(&self) -> bool {
         self.task.effect_visibility == EffectVisibility::Observed && self.effect_at.is_none()
     }
 
     fn lacks_service_log(&self) -> bool {
-        self.task.effect_visibility == EffectVisibility::Unobserved
-            || self.task.deliveries().any(|delivery| delivery.is_inferred_from_response)
+        // A log from which no effects could be counted is treated as having only the client's side.
+        if self.task.effect_visibility == EffectVisibility::Unobserved {
+            return true;
+        }
+        // A client's log can prove effects too, if its responses name different charges. The importer then infers
+        // deliveries from those responses. It does so only if the service logged no delivery for the whole task.
+        self.task.deliveries().any(|delivery| delivery.is_inferred_from_response)
     }
 
     /// Whether to assume an effect that the log cannot show, so that the simulation reproduces the suspected duplicate.
@@ -101,7 +114,7 @@ impl CallEvidence<'_> {
         let call = self.call;
         let Some(first) = self.logged_arrival else { return self.request_fate_without_arrival() };
         // The service logged this request, but the connection was reset and there was no effect. In the simulation, an
-        // arrival would cause an effect. So the request is treated as if the service had not logged it.
+        // arrival would cause an effect. So the simulated connection is reset before the request arrives.
         if self.is_known_to_have_no_effect() && call.outcome() == Some(Outcome::Reset) {
             return self.request_fate_without_arrival();
         }
@@ -120,6 +133,7 @@ impl CallEvidence<'_> {
         RequestDelivery::Once(delay.map_or(MessageDelivery::Delivered, MessageDelivery::Delayed))
     }
 
+    /// The fate of a request that has no logged arrival to simulate.
     fn request_fate_without_arrival(&self) -> RequestDelivery {
         if self.call.outcome() == Some(Outcome::NotSent) {
             return RequestDelivery::Refused;
@@ -128,8 +142,7 @@ impl CallEvidence<'_> {
         if self.lacks_service_log() {
             return RequestDelivery::Once(MessageDelivery::Delivered);
         }
-        // The service's log is available, and does not show the request. If the client got no response either, the
-        // request failed on its way.
+        // If the client got no response either, the request failed on its way.
         RequestDelivery::Once(match self.call.outcome() {
             Some(Outcome::Reset) => MessageDelivery::Reset,
             Some(Outcome::TimedOut) | None => MessageDelivery::Lost,
@@ -162,6 +175,7 @@ impl CallEvidence<'_> {
 
     fn response_fate(&self) -> MessageDelivery {
         // If both sides logged the exchange, the response can only have been delayed, and not lost.
+        // `received_response` also returns connection errors, which are excluded here because they have no status.
         if let Some(received) = received_response(self.call)
             && received.outcome.status().is_some()
             && let Some(delivery) = self.logged_arrival
@@ -182,15 +196,24 @@ impl CallEvidence<'_> {
         self.effect_at.is_some() || self.logged_arrival.is_some() || self.lacks_service_log()
     }
 
+    /// Whether a fault of the request or of the service already accounts for the call's timeout.
+    fn has_other_cause_of_timeout(&self, timed_out_at: u64) -> bool {
+        let was_request_lost = !self.may_have_arrived();
+        if was_request_lost || self.service_outcome() == ServiceOutcome::Crash {
+            return true;
+        }
+
+        // The remaining cause is a late request. But `request_fate` never delays a request that arrived several times.
+        if self.call.deliveries.len() > 1 {
+            return false;
+        }
+        let service_acted_at = self.effect_at.or(self.logged_arrival.map(|delivery| delivery.arrived_at));
+        service_acted_at.is_some_and(|at| at > timed_out_at)
+    }
+
     fn is_response_lost(&self) -> bool {
-        // A timeout means a lost response, unless a lost request, a late request or a crash already explains it.
         if let Some(timed_out_at) = self.call.timed_out_at() {
-            let acted_at = self.effect_at.or(self.logged_arrival.map(|delivery| delivery.arrived_at));
-            // `request_fate` gives no delay to a request that arrived several times, so lateness cannot explain that
-            // request's timeout.
-            let has_copies = self.call.deliveries.len() > 1;
-            let was_late = !has_copies && acted_at.is_some_and(|at| at > timed_out_at);
-            return self.may_have_arrived() && !was_late && self.service_outcome() != ServiceOutcome::Crash;
+            return !self.has_other_cause_of_timeout(timed_out_at);
         }
         if self.call.end.is_some() {
             return false;

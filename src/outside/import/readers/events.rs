@@ -84,8 +84,9 @@ struct Event {
 
 struct CollectedCall {
     call: Call,
-    /// With `--task-field order_id`, the call's order id. It groups the calls whose events name no `task`.
-    task_argument: Option<Fingerprint>,
+    /// `--task-field order_id` says that calls with the same `order_id` argument are one task. This is a hash of that
+    /// argument's value. It is used only if the log gives the call no task name.
+    task_field_value: Option<Fingerprint>,
 }
 
 /// The events of one file.
@@ -250,20 +251,20 @@ fn task_names(events: &[Event]) -> Vec<Option<TaskName<'_>>> {
     let mut awaiting_report = BTreeSet::new();
     let mut names = Vec::with_capacity(events.len());
     for event in events {
-        let has_call_id = !event.call.is_empty();
+        let is_report_without_call = event.call.is_empty();
         let name = if !event.task.is_empty() {
             Some(TaskName::Named(&event.task))
         } else if let Some(&task_of_call) = by_call.get(event.call.as_str()) {
+            // Another event of the same call names the task.
             Some(TaskName::Named(task_of_call))
         } else if all_names.len() == 1 {
+            // The whole log names only one task, so every event is taken to belong to that task.
             all_names.first().copied().map(TaskName::Named)
-        } else if all_names.is_empty() || has_call_id {
-            Some(TaskName::Unnamed)
-        } else if awaiting_report.len() == 1 {
-            // A report that names neither a task nor a call is about the only task that has not reported yet.
-            awaiting_report.first().copied()
+        } else if all_names.len() > 1 && is_report_without_call {
+            // The report can be assigned only if exactly one task has sent a call and has not reported yet.
+            if awaiting_report.len() == 1 { awaiting_report.first().copied() } else { None }
         } else {
-            None
+            Some(TaskName::Unnamed)
         };
         match (event.kind, name) {
             (EventKind::Sent, Some(name)) => _ = awaiting_report.insert(name),
@@ -290,12 +291,11 @@ fn collect_calls(mut events: Vec<&Event>) -> Vec<CollectedCall> {
         if position == calls.len() {
             calls.push(CollectedCall {
                 call: Call { sent_at: event.at, line: event.line, ..Call::default() },
-                task_argument: None,
+                task_field_value: None,
             });
         }
-        let CollectedCall { call, task_argument } = &mut calls[position];
-        // The payload's `task_name` is the argument of `--task-field`, and not the event's own `task`.
-        *task_argument = task_argument.or(event.payload.task_name);
+        let CollectedCall { call, task_field_value } = &mut calls[position];
+        *task_field_value = task_field_value.or(event.payload.task_field_value);
         apply_to_call(event, call);
     }
     calls.sort_by_key(|collected| collected.call.sent_at);
@@ -303,16 +303,21 @@ fn collect_calls(mut events: Vec<&Event>) -> Vec<CollectedCall> {
 }
 
 /// Calls with a task name stay together. Unnamed calls are split into tasks by their keys, arguments and order.
-fn group_calls(name: TaskName<'_>, calls: Vec<CollectedCall>) -> Vec<Vec<CollectedCall>> {
-    // `history::group` compares calls on the same route, and puts those with the same `name` in one task. An event log
-    // has no routes, so any value will do, if these calls share it.
-    let name_fingerprint = Fingerprint::of(name.as_str());
-    let shared_route = name_fingerprint;
+fn group_calls(task: TaskName<'_>, calls: Vec<CollectedCall>) -> Vec<Vec<CollectedCall>> {
+    // `history::group` compares calls that have the same route, such as `POST /orders`. An event log has no routes, so
+    // all these calls get the same placeholder.
+    let placeholder_route = Fingerprint::of(task.as_str());
+    let logged_task_id = match task {
+        TaskName::Named(name) => Some(Fingerprint::of(name)),
+        TaskName::Unnamed => None,
+    };
+
     let logged: Vec<_> = calls
         .iter()
-        .map(|CollectedCall { call, task_argument }| history::LoggedCall {
-            name: if name == TaskName::Unnamed { *task_argument } else { Some(name_fingerprint) },
-            ..call.grouping_facts(shared_route)
+        .map(|CollectedCall { call, task_field_value }| {
+            // Calls with the same ID end up in one task.
+            let task_id = logged_task_id.or(*task_field_value);
+            history::LoggedCall { name: task_id, ..call.grouping_facts(placeholder_route) }
         })
         .collect();
     let memberships = history::group(&logged);
@@ -339,9 +344,7 @@ fn emit_tasks(name: TaskName<'_>, events: Vec<&Event>, emit: &mut dyn FnMut(Task
         if task.calls.iter().any(|call| call.link == Some(Link::Repeat)) {
             task.note("No event names a task. Equal calls are treated as one task, even after a success.");
         }
-        // An event log may omit effects, so it is not complete. `has_one_trace` says that sampling cannot have dropped
-        // the service's side of just some calls. That holds here, because an event log is not sampled.
-        count::count_effects_unless_read_only(&mut task, Coverage { is_complete: false, has_one_trace: true });
+        count::count_effects_unless_read_only(&mut task, Coverage::EVENT_LOG);
         emit(task);
     }
 }

@@ -251,7 +251,8 @@ impl<'a> TraceBuilder<'a> {
     fn add_response(&mut self, pending: &PendingResponse) {
         let PendingResponse { call, request, is_from_service, outcome, sent_at, arrives_at, .. } = *pending;
         let (answer, service_event) = if outcome.status().is_none() {
-            // The connection broke or was never made. Every real response has a status, even a tool's result.
+            // The connection broke or was never made. Every real response has a status, because the importer gives
+            // even a tool's result the nearest HTTP status.
             (Response::Broken { refused: outcome == Outcome::NotSent }, None)
         } else if let Some(refusal) = outcome.status().and_then(refusal) {
             // The service turned the request down, as with a 409.

@@ -136,6 +136,7 @@ fn writes_rows(code: &str, calls: &[&str], literals: &[String]) -> bool {
 /// Whether an MCP tool that may write is called. Some agents call tools from code: `tools.mcp__shop__pay(...)`.
 fn calls_writing_tool(calls: &[&str]) -> bool {
     let mut tools = calls.iter().filter_map(|call| call.strip_prefix("tools.")).filter(|tool| tool.contains("__"));
+    // A tool whose name cannot be classified counts as a write.
     tools.any(|tool| Access::of_name(access::base_name(tool)).is_none_or(Access::may_duplicate))
 }
 

@@ -21,17 +21,22 @@ use crate::import::limit::{Limit, SHELL_DEPTH_MAX};
 
 /// Commands that are assumed not to fail, so that an error after them is still that of the command before.
 const INFALLIBLE: &str = "echo printf cat head tail tee true sleep date done fi esac";
+/// The program name for a write in code that a tool runs directly, without a command such as `python`.
+const UNKNOWN_INTERPRETER: &str = "code";
 
 pub(super) fn find_writes(source: &Source) -> WriteList {
     let mut finder = Finder {
-        parser: Parser::new(source.text()),
+        parser: Parser::with_budget_for(source.text()),
         budget: Budget::for_source(source.text()),
         list: WriteList::default(),
         written_files: HashMap::new(),
     };
     match source {
         Source::Shell(line) => finder.search_line(line, None, &Scope::default()),
-        Source::Code(code) => finder.search_code(&code::without_patches(code), "code", &Scope::default()),
+        Source::Code(code) => {
+            // A coding agent may edit files by passing a patch to `apply_patch`. The text in a patch does not run.
+            finder.search_code(&code::without_patches(code), UNKNOWN_INTERPRETER, &Scope::default());
+        }
     }
     finder.list.limits_reached.append(&mut finder.parser.limits_reached);
     finder.list
@@ -46,9 +51,11 @@ struct Scope {
     depth: usize,
     /// Whether the command runs in the background, and the shell does not wait for it.
     is_detached: bool,
-    /// Whether its standard output goes to a file, which the line does not print at its end.
+    /// Whether the command's output is missing from the line's output. It is hidden in `curl ... > out`, but visible in
+    /// `curl ... > out; cat out`.
     is_output_hidden: bool,
     /// What must happen before the command can run, such as entering `app` in `cd app && curl ...`.
+    /// If the line's output says `cd: app: No such file or directory`, then curl never ran.
     preconditions: Preconditions,
 }
 
@@ -82,15 +89,16 @@ impl Finder {
         // After `curl ... & wait`, the shell does wait for the background command.
         let waits = commands.iter().any(|command| command.words[0] == "wait");
         let preconditions = preconditions::of_commands(&commands);
-        // In `curl ... > out; cat out`, curl's output is visible although it goes to a file.
+        // The file that the line prints at its end, such as `out` in `curl ... > out; cat out`.
         let file_printed_last = commands
             .iter()
             .rfind(|command| !prints_no_text(command))
             .filter(|last| words::list_contains("cat tail", &last.words[0]))
             .and_then(|last| last.words.last().cloned());
+
         for (mut command, own_preconditions) in commands.into_iter().zip(preconditions) {
-            // Preconditions are checked against the output, which a wrapper may redirect. So an inner command only
-            // inherits those of the outermost line.
+            // Only the line's output can show that a precondition failed, and a wrapper may redirect the output of the
+            // commands inside it. So a command inside a wrapper gets the wrapper's preconditions instead of its own.
             let preconditions = if scope.depth == 0 { own_preconditions } else { scope.preconditions.clone() };
             command.input = command.input.or(input.take());
             let is_detached = scope.is_detached || (command.is_detached && !waits);

@@ -29,8 +29,8 @@ enum Client {
     GitApi,
     Httpie,
     Wget,
-    /// Such as `Invoke-RestMethod`, or an alias such as `Wget` that only PowerShell would accept with a capital.
-    /// Its short options are read like curl's.
+    /// A command such as `Invoke-RestMethod`. PowerShell ignores case, so a capitalised `Curl` or `Wget` command is
+    /// taken for PowerShell's alias. The short options are read like curl's.
     PowerShell,
 }
 
@@ -167,14 +167,14 @@ impl Request {
 
     /// Adds one word of `http METHOD URL Header:value field=text field:=json query==value`. The query is ignored.
     fn add_httpie_item(&mut self, word: &str) {
-        let from_separator = word.find([':', '=']).map(|at| &word[at..]).unwrap_or_default();
+        let separator_and_value = word.find([':', '=']).map(|at| &word[at..]).unwrap_or_default();
         if self.url_candidates.is_empty() {
             self.set(if words::list_contains(METHODS, &word.to_uppercase()) { Part::Method } else { Part::Url }, word);
-        } else if from_separator.starts_with(":=") {
+        } else if separator_and_value.starts_with(":=") {
             self.set(Part::Field, &word.replacen(":=", "=", 1));
-        } else if from_separator.starts_with(':') {
+        } else if separator_and_value.starts_with(':') {
             self.set(Part::Header, word);
-        } else if !from_separator.starts_with("==") {
+        } else if !separator_and_value.starts_with("==") {
             self.set(Part::Field, word);
         }
     }

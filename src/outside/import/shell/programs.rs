@@ -10,10 +10,12 @@
 //! | `grpcurl` | Its method | `grpcurl HOST Shop/CreateOrder` | `grpcurl HOST Shop/GetOrder` |
 //! | Script | Its name or first argument | `./send_mail.py` | `./build.sh` |
 //! | Unknown program | A verb in its arguments | `chat send --to ann` | `chat history` |
-//! | Any runner, script or unknown program with input | A verb, even as the last argument | `mailer send < a.eml` | `grep send < a.txt` |
+//! | Any runner, script or unknown program with standard input | A verb, even as the last argument | `mailer send < a.eml` | `grep send < a.txt` |
 //!
 //! A write's [`Identity`] holds the arguments by which its retry is recognised. For `chat send --to ann --timeout 5`,
 //! that is `{"to": "ann"}`.
+//!
+//! The end of the file answers other questions about a command, such as which script or inline code it runs.
 
 mod service;
 
@@ -40,7 +42,7 @@ const SENDERS: &str =
 /// Subcommands that reach outside the machine, whatever the program.
 const OUTWARD_VERBS: &str = "send post submit notify enqueue pay charge refund transfer invite publish pub trigger";
 /// Programs whose operands may be any word, so that `grep send log.txt` is not taken for a write.
-const TEXT_TOOLS: &str = "grep egrep rg ag ack git find fd ls mkdir touch man pytest jest vitest cargo cd rm cp mv \
+const PROGRAMS_WITH_FREE_TEXT: &str = "grep egrep rg ag ack git find fd ls mkdir touch man pytest jest vitest cargo cd rm cp mv \
     which type sed awk wc diff poetry uv conda docker podman kind";
 /// Further programs that search or change their standard input. In `findstr send < log.txt`, `send` is not a verb.
 const FILTERS: &str = "findstr select-string sls jq yq tr fzf read sort uniq less more";
@@ -158,7 +160,7 @@ fn script_write(path: &str, arguments: &[String]) -> Option<ProgramWrite> {
 /// An unknown program writes if it is called like a service's client: `chat send --to ann`,
 /// `tracker issue create --title a`.
 fn unknown_program_write(program: &str, arguments: &[String]) -> Option<ProgramWrite> {
-    if words::list_contains(TEXT_TOOLS, program) {
+    if words::list_contains(PROGRAMS_WITH_FREE_TEXT, program) {
         return None;
     }
     if arguments.iter().any(|word| word.to_lowercase().starts_with("insert into ")) {
@@ -298,7 +300,7 @@ pub(super) fn script_file(command: &Command) -> Option<&str> {
 /// Whether a program's operands are text, even if they name another program. `grep curl`, `make curl` and `gh search
 /// curl` do not name a curl command to run.
 pub(super) fn has_free_text_operands(program: &str) -> bool {
-    words::list_contains(TEXT_TOOLS, program)
+    words::list_contains(PROGRAMS_WITH_FREE_TEXT, program)
         || words::list_contains(TASK_RUNNERS, program)
         || is_service_client(program)
 }

@@ -25,8 +25,7 @@ pub(super) enum Separator {
     /// `;`, `&`, a line break or nothing.
     Sequence,
     And,
-    /// The `&&` in `make; A=$(cmd) && curl`. The assignment is not a command, so the command before `curl` is `make`.
-    /// Here `curl` does not depend on `make`, but is skipped if the assignment fails.
+    /// An `&&` that has only an assignment on its left, as in `A=$(cmd) && curl`.
     AndAfterAssignment,
     /// `||`. An unknown separator is treated as `||` too, which assumes the least about which commands ran.
     #[default]
@@ -97,7 +96,7 @@ pub(super) struct Parser {
 
 impl Parser {
     /// `source` is the whole text that the tool runs.
-    pub(super) fn new(source: &str) -> Self {
+    pub(super) fn with_budget_for(source: &str) -> Self {
         Self { variables: HashMap::new(), budget: Budget::for_source(source), limits_reached: BTreeSet::new() }
     }
 
@@ -113,7 +112,7 @@ impl Parser {
         }
     }
 
-    /// Splits a line that cannot be tokenised at every separator and space, even inside quotes.
+    /// The fallback if tokenising fails. It splits the line at every separator and space, even inside quotes.
     fn split_roughly(&mut self, line: &str) -> Vec<Command> {
         let mut commands = Vec::new();
         let mut words_left = WORDS_MAX;
@@ -147,8 +146,10 @@ impl Parser {
             match *token {
                 Token::Redirection(operator) => {
                     // In `mail < <(render)`, the first `<` is followed by another `<` instead of a file name. That is
-                    // process substitution: `mail` reads the output of `render`. The parser does not track this output.
+                    // process substitution: `mail` reads the output of `render`.
                     if pending_redirection == Some("<") {
+                        // The parser does not track which command supplies this input. It uses a fixed placeholder,
+                        // so `< <(render)` and `< <(date)` count as the same input.
                         let placeholder = Fingerprint::of(operator);
                         command.input = Some(Input::Output(placeholder));
                     }
@@ -176,19 +177,16 @@ impl Parser {
                 }
                 Token::Word(ref word) => {
                     let word = self.expand(word, &mut commands);
-                    match pending_redirection.take() {
-                        Some(operator) => {
-                            let start = if command.ends_group() { groups.last_closed_start } else { pipeline_start };
-                            set_final_output_file(&mut commands[start..], &mut command, operator, &word);
-                            command.redirect(operator, word);
+                    if let Some(operator) = pending_redirection.take() {
+                        let start = if command.ends_group() { groups.last_closed_start } else { pipeline_start };
+                        set_final_output_file(&mut commands[start..], &mut command, operator, &word);
+                        command.redirect(operator, word);
+                    } else {
+                        // A word such as `done` is reserved only at the start of a command.
+                        if command.words.last().is_none_or(|last| words::list_contains(PREFIXES, last)) {
+                            groups.track(&word, pipeline_start);
                         }
-                        None => {
-                            // A word such as `done` is reserved only at the start of a command.
-                            if command.words.last().is_none_or(|last| words::list_contains(PREFIXES, last)) {
-                                groups.track(&word, pipeline_start);
-                            }
-                            command.words.push(word);
-                        }
+                        command.words.push(word);
                     }
                 }
             }
@@ -272,9 +270,15 @@ impl Command {
             return separator;
         }
 
-        // This command is only an assignment, and will not be listed. The next command takes over its separator: in
-        // `make || A=1 && curl`, curl follows `||`.
-        if self.follows == Separator::Sequence { Separator::AndAfterAssignment } else { self.follows }
+        // This is an assignment followed by `&&`. Assignments are left out of the list of commands. So in the examples
+        // below, the result must say how `curl` relates to `make`.
+        match self.follows {
+            // `make; A=$(cmd) && curl`. `And` would be wrong, because curl does not depend on make. `Sequence` would be
+            // wrong too, because curl is skipped if the assignment fails.
+            Separator::Sequence => Separator::AndAfterAssignment,
+            // `make || A=1 && curl` is treated as `make || curl`.
+            before_assignment => before_assignment,
+        }
     }
 
     /// The name and contents of the file that it writes, if the line spells them out.
@@ -311,7 +315,7 @@ impl Groups {
     fn track(&mut self, token: &str, pipeline_start: usize) {
         match token {
             "(" | "{" | "if" | "for" | "while" | "until" | "case" => self.open_starts.push(pipeline_start),
-            // A `case` pattern has an unmatched `)`. Groups then seem to start earlier, which can only add a doubt.
+            // A `case` pattern has an unmatched `)`. A group then seems to start earlier than it really does.
             ")" | "}" | "fi" | "done" | "esac" => self.last_closed_start = self.open_starts.pop().unwrap_or(0),
             _ => {}
         }
@@ -322,6 +326,7 @@ impl Groups {
 /// pipeline or group. In both `a | b > out` and `{ a; b; } > out`, the output of `a` ends up in `out`.
 fn set_final_output_file(earlier: &mut [Command], command: &mut Command, operator: &str, file: &str) {
     let redirects_output = matches!(operator, ">" | ">>" | ">|" | "&>" | "&>>");
+    // Output that goes to `/dev/stdout` or `/dev/stderr` is still printed.
     if !redirects_output || file.starts_with("/dev/std") {
         return;
     }

@@ -175,8 +175,10 @@ impl<'a> Tokenizer<'a> {
             self.rest = after_descriptor;
         }
 
+        // `eat` consumes the first operator that matches.
+        let operator = OPERATORS.into_iter().find(|operator| self.eat(operator))?;
         // Descriptors 0 and 1 are the standard input and output. Others, as in `2>` and `3<`, give `OTHER_STREAM`.
-        match OPERATORS.into_iter().find(|operator| self.eat(operator))? {
+        match operator {
             "<" if !matches!(descriptor, "" | "0") => Some(OTHER_STREAM),
             ">" | ">>" | ">|" if !matches!(descriptor, "" | "1") => Some(OTHER_STREAM),
             operator => Some(operator),

@@ -46,7 +46,7 @@ const WRAPPERS: [Wrapper; 8] = [
     Wrapper { subcommands: "exec dlx x", ..wrapper("npm pnpm yarn bun", "-p -w --package") },
 ];
 const SSH_VALUE_OPTIONS: &str = "-b -c -D -E -e -F -i -J -L -l -m -O -o -p -R -S -W";
-/// A wrapper's subcommand, such as `ssh` in `gcloud compute ssh`, must be among this many first arguments.
+/// How many arguments are searched for a wrapper's subcommand, such as `ssh` in `gcloud compute ssh`.
 const SUBCOMMAND_WORDS_MAX: usize = 3;
 
 pub(super) struct Wrapped {

@@ -139,7 +139,7 @@ impl Request {
             is_selected: inclusion != Inclusion::Excluded,
             arguments,
             key,
-            task_name: payload.task_name.or(query.task_name),
+            task_name: payload.task_field_value.or(query.task_field_value),
             message_id: record.attribute_as_text(&MESSAGE_IDS).map(Fingerprint::of),
             outcome: ending.outcome,
             response: ending.response,

@@ -23,7 +23,7 @@ pub(in crate::import) struct Payload {
     pub key: Key,
     pub arguments: Option<Arc<Arguments>>,
     /// A hash of the argument that `--task-field` names, such as an order id.
-    pub task_name: Option<Fingerprint>,
+    pub task_field_value: Option<Fingerprint>,
 }
 
 impl Payload {
@@ -40,8 +40,8 @@ impl Payload {
         if key.is_some() && options.has_key_option() {
             options.matched.add(OptionValue::KeyAttribute);
         }
-        let task_name = options.given.task_field.as_ref().and_then(|name| payload::find_field(&value, name));
-        if task_name.is_some() {
+        let task_field_value = options.given.task_field.as_ref().and_then(|name| payload::find_field(&value, name));
+        if task_field_value.is_some() {
             options.matched.add(OptionValue::TaskField);
         }
 
@@ -53,7 +53,7 @@ impl Payload {
         Self {
             key: key.map_or(Key::Absent, |key| Key::new(&key)),
             arguments: (!members.is_empty()).then(|| Arc::new(Arguments::from_payload_of_tool(operation, members))),
-            task_name: task_name.map(|name| Fingerprint::of(spelling::normalized_text(&name))),
+            task_field_value: task_field_value.map(|name| Fingerprint::of(spelling::normalized_text(&name))),
         }
     }
 }

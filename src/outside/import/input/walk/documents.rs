@@ -24,7 +24,7 @@ enum Layout {
 #[derive(Clone, Copy)]
 struct Start {
     line: usize,
-    /// The number of trace spans read so far. Any further spans come from this value.
+    /// The number of trace spans read so far. If this value is damaged, any further spans are dropped with it.
     spans_before: usize,
 }
 
@@ -51,7 +51,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         if previous_layout == Layout::OneLine && (!b"{[".contains(&first_byte) || self.stream.is_cut_before_value()) {
             return Err(self.stream.syntax_error("expected a record"));
         }
-        self.read_value(Expected::Document, Parent::None)
+        self.read_value(Expected::Document, Parent::File)
     }
 
     /// Moves to the line after a damaged value. Returns `error` if the value must not be skipped.

@@ -49,6 +49,7 @@ fn subcommand_access(subcommand: &[String]) -> Option<Access> {
     match by_verb {
         Some(Access::Read) => return None,
         Some(Access::Create) => return Some(Access::Create),
+        // Any other subcommand, such as `issue close`, is judged by the lists below.
         _ => {}
     }
 

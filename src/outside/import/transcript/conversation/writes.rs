@@ -61,7 +61,7 @@ impl Conversation {
             receipt: None,
             parent_script: None,
             is_guess_beside_real_calls: false,
-            task_name: parsed.payload.task_name,
+            task_name: parsed.payload.task_field_value,
             format,
             turn: self.turn,
             earlier_undo_count,
