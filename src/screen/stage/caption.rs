@@ -30,7 +30,7 @@ use crate::widgets::outcome::{WITH_CAVEAT, outcome_style};
 
 pub(crate) struct Caption {
     pub(crate) role: StyleRole,
-    /// The point of this moment, in one sentence.
+    /// The point of this moment, usually in one sentence.
     pub(crate) headline: String,
     /// Further sentences, the most important first.
     pub(crate) details: Vec<String>,
@@ -90,6 +90,7 @@ fn at_end(scene: &Scene<'_>) -> Caption {
     let is_outcome_known = trace.incomplete_outcome().is_none();
     if is_outcome_known {
         let Explanation { headline, detail, .. } = history.explain();
+        // A caveat is a problem that the count does not show, such as a single charge of the wrong amount.
         let style = if scene.caveat().is_some() { WITH_CAVEAT } else { outcome_style(trace.worst()) };
         // The reason for a duplicate is about keys, so a lesson omits the reason until it has introduced keys.
         if snapshot.is_duplicate() && !scene.mentions_keys {
@@ -117,7 +118,7 @@ fn about_mistaken_agent(scene: &Scene<'_>, agent: AgentId) -> Caption {
     Caption::from_texts(StyleRole::Bad, &[describe_wrong_belief(scene, agent), cause, describe_moment(scene)])
 }
 
-/// Extends the `reason` for an outcome with the request that made the last duplicate, if there is a duplicate:
+/// Extends or replaces the `reason` for an outcome, to name the request that made the last duplicate, if any:
 /// `Without an idempotency key, request 2 made a second charge.` If request 1 arrives late, request 1 is named.
 fn with_duplicating_request(scene: &Scene<'_>, reason: String) -> String {
     let Scene { trace, snapshot, .. } = scene;

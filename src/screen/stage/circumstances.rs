@@ -1,7 +1,6 @@
 //! The words that name the circumstances in force, such as a restart or a reworded retry.
 //!
 //! `input.grid` holds a run for each pair of a strategy and a fault. The circumstances apply to all of those runs.
-//! They stand out in the colour of late messages, `StyleRole::Late`.
 
 use ratatui::text::Line;
 use retryscope_core::internal::names;
@@ -58,7 +57,7 @@ pub(crate) fn line(input: &ViewInput<'_>, start: &str, columns: usize) -> Option
     let spaces_and_full_stop = 3;
     let clause = clause(input, columns.saturating_sub(width(start) + spaces_and_full_stop))?;
     let line = LineBuilder::new(input.appearance).text(StyleRole::Text, format!(" {start} "));
-    Some(line.text(StyleRole::Late, clause).text(StyleRole::Text, ".").line())
+    Some(line.text(StyleRole::WARNING, clause).text(StyleRole::Text, ".").line())
 }
 
 /// `The arguments change only in the retry of run 2.`, for runs that are shown side by side.
@@ -73,10 +72,11 @@ pub(crate) fn changed_arguments_line(input: &ViewInput<'_>, columns: usize) -> O
     };
     let run_numbers: Vec<String> =
         (0..grid.strategies.len()).filter(changes_arguments).map(|index| (index + 1).to_string()).collect();
+    // With a rewording, the model changes the arguments in every run, so "only" would be wrong.
     if run_numbers.is_empty() || grid.has_rewording() {
         return None;
     }
     let subject = if run_numbers.len() == 1 { "the retry of run" } else { "the retries of runs" };
     let sentence = format!(" The arguments change only in {subject} {}.", wording::join_with_and(&run_numbers));
-    Some(LineBuilder::new(input.appearance).truncated_text(StyleRole::Late, &sentence, columns).line())
+    Some(LineBuilder::new(input.appearance).truncated_text(StyleRole::WARNING, &sentence, columns).line())
 }

@@ -83,11 +83,12 @@ fn headline_and_sentence(
 /// When the runs diverge and what happens in the selected one, from the longest wording to the shortest.
 pub(crate) fn sentences(input: &ViewInput<'_>, runs: &Runs) -> Vec<String> {
     let identical = identical_until_sentence(input, runs);
-    let selected = &runs.rows[runs.row];
+    let selected_index = runs.row;
+    let selected = &runs.rows[selected_index];
     // A run lacks a trace if it had too many events to simulate. The message of that error is shown instead.
     let Some(trace) = &selected.trace else { return vec![format!("{}: {TooManyEvents}.", capital(&selected.name))] };
     let event = caption::of(&scene(input, trace)).headline;
-    let number = runs.row + 1;
+    let number = selected_index + 1;
     vec![format!("{identical} Run {number}: {event}"), identical]
 }
 
@@ -108,8 +109,7 @@ pub(crate) fn identical_until_sentence(input: &ViewInput<'_>, runs: &Runs) -> St
     let mut faults = runs.traces().map(|trace| &trace.scenario().fault.plan);
     let first = faults.next();
     let share_one_fault = faults.all(|fault| Some(fault) == first);
-    // A bare "identical" would contradict the picture, which shows a different key or a delayed message before that has
-    // any consequence.
+    // Even before the runs diverge, the picture can show different keys or delays. So qualify the word "identical".
     if share_one_fault {
         format!("Apart from their keys, the runs are identical {until}.")
     } else {

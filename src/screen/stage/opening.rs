@@ -1,4 +1,4 @@
-//! The first caption of a simulated run: its job, its fault and its strategy.
+//! The first caption of a simulated run: its operation ("the job"), its fault and its strategy.
 //!
 //! For example: "The job is one charge: acme $49.00. The first response will be lost. After a timeout, the agent sends
 //! the request again."
@@ -62,6 +62,7 @@ fn fault_of_first_call(fault: &CallFault) -> Option<String> {
 pub(super) fn strategy(trace: &Trace) -> String {
     const KEY_DEFINITION: &str = "An idempotency key lets the service spot a repeat.";
 
+    // `key_use` follows `KEY_DEFINITION` in the caption, so its "one" or "it" means the key.
     let key_use = match trace.spec().key() {
         KeySource::None => return after_timeout(trace),
         KeySource::Pinned(pin) if pin.sends_once() => return "The agent sends its request only once.".to_owned(),

@@ -15,6 +15,7 @@ use super::scene::Scene;
 use crate::runs::clock::event_count_until;
 
 /// Only this many of the latest events, and of the harness's latest steps, are read. This bounds the cost of a frame.
+/// Work or a wait that began before them is overlooked, so it does not make the count pending.
 const RECENT: usize = 48;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,6 +70,7 @@ fn is_agent_working(trace: &Trace, snapshot: &Snapshot<'_>, agent: AgentId) -> b
 fn is_service_processing(trace: &Trace, snapshot: &Snapshot<'_>) -> bool {
     let mut recent =
         (0..event_count_until(trace, snapshot.at)).rev().take(RECENT).filter_map(|index| trace.event(index));
+    // `Began` says that the service has started work on a request, and when that work will end.
     recent.any(|event| matches!(event.what, EventKind::Began { until, .. } if until > snapshot.at))
 }
 

@@ -41,8 +41,10 @@ pub(crate) fn draw_text_and_run(
     }
 }
 
-/// The rows that a finished run needs, with its status. `whole` shows every event. `up_to_outcome` is smaller if the
-/// run has a duplicate, because it leaves out the events after the last effect.
+/// The rows that a finished run needs, with its status:
+///
+/// - `whole` shows every event.
+/// - `up_to_outcome` stops at the last effect if the run has a duplicate. Otherwise it equals `whole`.
 ///
 /// A run that is too long to measure gets `ROWS_MAX` for both heights.
 pub(crate) fn heights(scene: &Scene<'_>) -> Heights {
@@ -58,6 +60,8 @@ pub(crate) fn draw_current(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>)
     let stage = Stage::new(Rect { height: stage_height, ..area }, scene);
     let was_drawn = stage.draw(frame);
     if was_drawn {
-        status::draw(frame, skip_rows(area, stage_height.into()), stage.columns(), scene, status::StatusSize::Bar);
+        // This area is empty if the stage has taken every row.
+        let status_area = skip_rows(area, stage_height.into());
+        status::draw(frame, status_area, stage.columns(), scene, status::StatusSize::Bar);
     }
 }

@@ -236,6 +236,7 @@ impl Scale {
     fn marks(&self, trace: &Trace, now: Time) -> Vec<(u16, Mark)> {
         let mut marks = Vec::new();
         let mut index = 0;
+        // Each iteration handles one column, whose events are `index..end_index`. Only the last few are read.
         while let Some(first) = trace.event(index).filter(|event| event.at <= now.min(self.end)) {
             let column = self.column(first.at);
             let end_index = event_count_until(trace, self.last_instant(column).clamp(first.at, now));

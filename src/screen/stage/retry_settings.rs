@@ -45,14 +45,14 @@ impl Setting {
     }
 
     /// The words that follow "Run 5 has".
-    fn contrast(self, exception: &Strategy, usual: &Strategy) -> String {
+    fn contrast(self, exception: &Strategy, first: &Strategy) -> String {
         match self {
-            Self::Timeout => format!("a timeout of {} (not {})", exception.timeout.human(), usual.timeout.human()),
+            Self::Timeout => format!("a timeout of {} (not {})", exception.timeout.human(), first.timeout.human()),
             Self::Attempts => match exception.max_attempts.get() {
-                1 => format!("only 1 attempt (not {})", usual.max_attempts.get()),
-                most => format!("up to {most} attempts (not {})", usual.max_attempts.get()),
+                1 => format!("only 1 attempt (not {})", first.max_attempts.get()),
+                most => format!("up to {most} attempts (not {})", first.max_attempts.get()),
             },
-            Self::Backoff => format!("a backoff of {} (not {})", exception.backoff.human(), usual.backoff.human()),
+            Self::Backoff => format!("a backoff of {} (not {})", exception.backoff.human(), first.backoff.human()),
             Self::SdkRetries if exception.transport.is_some() => "SDK retries with their own timeout".to_owned(),
             Self::SdkRetries => "no SDK retries".to_owned(),
         }
@@ -82,10 +82,10 @@ pub(crate) fn line<'a>(
 
     let difference_wordings = wordings_longest_first(noun, first, &strategies);
     let is_timeout_shared = strategies.iter().all(|(_, other)| other.timeout == first.timeout);
-    // The usual timeout, which the 16 runs have, needs no mention.
-    let usual_timeout = || Policy::recipe().strategy.timeout;
-    let shares_unusual_timeout = is_timeout_shared && first.timeout != usual_timeout();
-    let wordings = if shares_unusual_timeout {
+    // The default timeout, which the 16 runs have, needs no mention.
+    let default_timeout = || Policy::recipe().strategy.timeout;
+    let shares_custom_timeout = is_timeout_shared && first.timeout != default_timeout();
+    let wordings = if shares_custom_timeout {
         // The timeout of a recorded client is not known.
         let subject = if has_recorded_run { "Every simulated timeout" } else { "Every timeout" };
         with_timeout_sentence(format!("{subject} is {}.", first.timeout.human()), difference_wordings)

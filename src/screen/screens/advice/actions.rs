@@ -33,6 +33,7 @@ pub(crate) fn type_key(state: &mut AdviceState, key: &KeyEvent) -> bool {
 pub(crate) fn act(state: &mut AdviceState, action: Action, window_size: Option<Size>) -> Reply {
     let shows_questions = state.page() == Page::Questions;
     match action {
+        // `Open` is the Enter key.
         Action::Open if state.typed_retention().is_some() => state.apply_typed(),
         Action::Open => advance(state, window_size),
         Action::Tab(_) => state.start_typing(),
@@ -45,14 +46,15 @@ pub(crate) fn act(state: &mut AdviceState, action: Action, window_size: Option<S
         Action::Check if shows_questions => state.show_advice(),
         Action::Check => state.apply_fix(),
         Action::Save => {
-            // The advice is computed in the background. If it is ready, `take_save` returns true. Otherwise the request
-            // stays pending, and the app saves the advice later.
+            // The advice is computed in the background. If it is not ready, the app saves it later.
             state.request_save();
-            if state.take_save() {
+            let can_save_now = state.take_save();
+            if can_save_now {
                 return Reply::Save(SaveRequest::Advice);
             }
         }
-        Action::Play => return Reply::PlayRun(state.adopt_example_run()),
+        // Linking keeps the answers for when the user comes back from watching the run.
+        Action::Play => return Reply::PlayRun(state.link_to_example_run()),
         _ => {
             if !action.move_selection(&mut state.cursor, state.questions.len()) {
                 return Reply::Ignored;

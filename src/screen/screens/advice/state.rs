@@ -37,7 +37,7 @@ use crate::runs::task::Task as BackgroundTask;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Page {
     Questions,
-    /// The verdict, the run that proves it, and the first actions.
+    /// The verdict, the run that proves it, and the first changes to make.
     Advice,
     /// All assumptions and changes, with the evidence.
     Details,
@@ -142,13 +142,18 @@ impl AdviceState {
 
     /// Returns the run that the app should play, which is the counterexample if there is one. That run also becomes the
     /// `linked_run`, so the answers are kept when the user comes back from watching it.
-    pub(crate) fn adopt_example_run(&mut self) -> RunSpec {
+    pub(crate) fn link_to_example_run(&mut self) -> RunSpec {
         let run = match &self.search().latest {
             Some(assessment) => self.spec_advice(&assessment.advice).example_run(),
             None => faultless(&self.described_run),
         };
         self.linked_run = faultless(&run);
         run
+    }
+
+    /// The run that illustrates the verdict, once the search has a result.
+    pub(super) fn example_trace(&self) -> Option<&Trace> {
+        self.search().latest.as_ref()?.shown.as_ref()
     }
 
     pub fn question(&self) -> &Question {

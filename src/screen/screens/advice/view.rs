@@ -80,7 +80,7 @@ fn wrap_sentence(appearance: Appearance, sentence: &FixLine, columns: usize) -> 
     }
 }
 
-/// Draws what Enter does in the last row, and returns the area above it.
+/// Draws a prompt, such as "Enter shows more.", in the last row. Returns the area above that row.
 fn draw_prompt(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, text: &str) -> Rect {
     let height = area.height.saturating_sub(1);
     let last_row = skip_rows(area, height.into());
@@ -91,8 +91,9 @@ fn draw_prompt(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, text: 
 /// Why there is no result to show: the search is still running, or it would take too long.
 fn search_status(appearance: Appearance, state: &AdviceState, columns: usize) -> Vec<Line<'static>> {
     let search = state.search();
+    let is_waiting_to_start = search.is_due();
     // A search that would take too long ends without a result.
-    let has_ended = !search.is_running() && !search.is_due();
+    let has_ended = !search.is_running() && !is_waiting_to_start;
     if has_ended {
         return lines::wrapped(appearance, StyleRole::WARNING, &format!("Not checked: {TOO_LONG}."), columns);
     }

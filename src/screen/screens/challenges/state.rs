@@ -109,6 +109,10 @@ impl OpenChallenge {
         self.grade().filter(|grade| grade.score.is_some())
     }
 
+    pub(super) fn failing_grade(&self) -> Option<&Grade> {
+        self.grade().filter(|grade| grade.score.is_none())
+    }
+
     pub(crate) fn is_solved(&self) -> bool {
         self.winning_grade().is_some()
     }
@@ -156,7 +160,7 @@ impl Challenges {
     /// Restores the progress of a *seat*, which is an audience member's browser. Selects the challenge that the seat
     /// had open or, if that is solved, the next unsolved one.
     pub(crate) fn restore_standing(&mut self, standing: &Standing) {
-        // There is one mark for each challenge, which is `None` if it is unsolved.
+        // `marks` has the status of each challenge: `None` if unsolved, otherwise whether the solution was optimal.
         let marks = self.progress_keys.iter().zip(&standing.marks);
         self.progress = marks.filter_map(|(key, mark)| mark.map(|at_par| (key.clone(), at_par))).collect();
         let open = standing.open.filter(|open| *open < self.all.len()).unwrap_or(0);

@@ -4,6 +4,9 @@
 //! a field, the editor writes the run as a JSON *document*, sets the value at a pointer such as
 //! `/strategy/maxAttempts`, and parses the document again. If it is invalid, the run stays as it was, and `refused`
 //! holds the error.
+//!
+//! The editor has a [`Row`] for each field and list item, and for each "add" button (`Addition`). A list of words, such
+//! as the material arguments, instead has a yes/no row for each possible word (`Member`).
 
 mod document;
 mod form;
@@ -97,7 +100,7 @@ impl Edit {
 
     /// The original value of a changed field, which is `null` if the field was absent. `None` if the field is
     /// unchanged. Also `None` for a row without a simple value of its own: an object, a list, an "add" button, or a
-    /// yes/no row that includes one word in a list (`Member`).
+    /// `Member`.
     pub fn original_value(&self, row: &Row) -> Option<Value> {
         let is_composite = matches!(row.value, Some(Value::Object(_) | Value::Array(_)));
         if is_composite || matches!(row.kind, RowKind::Addition | RowKind::Member(_)) {
@@ -124,7 +127,6 @@ impl Edit {
 
     /// Changes the field to its next or previous valid value.
     pub(crate) fn step_value(&mut self, way: StepDirection) {
-        // The changes below affect only this copy, from which the candidates are computed.
         let mut row = self.selected_row().clone();
         match &row.kind {
             RowKind::Addition if way == StepDirection::Forward => return self.add_item(&row),
@@ -132,10 +134,12 @@ impl Edit {
             _ => {}
         }
 
+        // `row` is a copy. The next two steps adjust it only to compute the candidates.
         // If the field holds a preset, step from its name, such as `"naive-retry"`, and not from its settings.
         row.value = self.spec().to_json_with_names().pointer(&row.pointer).cloned().or(row.value);
 
-        // An edited strategy joins the values to step through, so that stepping to a preset and back restores it.
+        // `accepts` lists the values to step through. An edited strategy joins that list, so that stepping to a preset
+        // and back restores the edits.
         self.custom_values.remember(&row);
         row.accepts = self.custom_values.accepted_kinds(&row);
 

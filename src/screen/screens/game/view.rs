@@ -41,7 +41,7 @@ use crate::widgets::lines::{capped_u16, columns_in, skip_rows, styled, wrap_to_r
 use crate::widgets::outcome::effect_count_text;
 
 /// The height of the body from which blank rows separate its parts.
-pub(crate) const HEIGHT_FOR_BLANK_ROWS: u16 = 30;
+pub(crate) const HEIGHT_MIN_FOR_GAPS: u16 = 30;
 /// A taller body would leave the buttons far from the stage.
 const ROWS_MAX: u16 = 48;
 /// The prompt keeps this height even if it is shorter, so that the stage stays in place.
@@ -85,7 +85,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
         return debrief::win_screen(input).draw(frame, body, view, &scene);
     }
 
-    let gap = u16::from(body.height >= HEIGHT_FOR_BLANK_ROWS);
+    let gap = u16::from(body.height >= HEIGHT_MIN_FOR_GAPS);
     let buttons = ButtonRows::new(buttons::available(state), view, body.width);
     let rows = [Constraint::Fill(1), Constraint::Length(buttons.height())];
     let [above_buttons, button_area] = Layout::vertical(rows).spacing(gap).areas(skip_rows(body, gap.into()));

@@ -51,6 +51,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cases: &Cases, input: &Vie
     let headline = best_fit(appearance, &[long, short], chrome::headline_columns(body));
     let body = chrome::headline(frame, body, appearance, &headline, ROWS_NEEDED_BELOW_HEADLINE);
 
+    // In the stacked layout, this legend is empty and takes no rows.
     let legend = side_by_side_legend(appearance, &cases.all, body);
     let [body, legend_area] =
         Layout::vertical([Constraint::Fill(1), Constraint::Length(capped_u16(legend.len()))]).areas(body);
@@ -155,7 +156,8 @@ fn one_row_legend(appearance: Appearance, cases: &[Trace], columns: usize) -> Li
     }
 }
 
-/// Adjacent outcomes with the same label share an entry, which shows all their symbols.
+/// Adjacent outcomes share an entry if both their full and their short labels match. The groups are therefore the same
+/// for either choice of `label`. An entry shows the symbols of all its outcomes.
 fn join_legend_entries(
     appearance: Appearance,
     kinds: &[OutcomeKind],

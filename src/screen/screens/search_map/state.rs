@@ -100,20 +100,27 @@ impl Evidence {
         }
     }
 
+    fn task_mut(&mut self) -> &mut dyn AnyTask {
+        match self.tab {
+            Tab::Search => &mut self.search.task,
+            Tab::Map => &mut self.heat.task,
+            Tab::Policies => &mut self.policy.task,
+            Tab::Odds => &mut self.chance.task,
+        }
+    }
+
     pub fn is_running(&self) -> bool {
         self.task().is_running() || self.risk.task.is_running()
     }
 
     /// Stops the current tab's task until the user restarts it. Returns whether it was running.
     pub fn stop(&mut self) -> bool {
-        let open = self.tab as usize;
-        self.tasks()[open].stop()
+        self.task_mut().stop()
     }
 
     /// Suspends the current tab's task until the tab is opened again.
     pub(crate) fn suspend_task(&mut self) {
-        let open = self.tab as usize;
-        self.tasks()[open].leave();
+        self.task_mut().leave();
     }
 
     /// Every tab's task in tab order, then the task of the deprecated `risk` view.

@@ -20,6 +20,8 @@ use crate::explain::fix;
 use crate::keys::step::{StepDirection, clamped_step, wrapping_step};
 use crate::runs::task::Task;
 
+/// The causes and the fix of one run, and the cause that the user has selected.
+///
 /// This type is released, so its fields keep their names, and [`Self::step`] keeps an unused parameter.
 #[derive(Debug)]
 pub struct Why {

@@ -75,10 +75,11 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
 /// explanation includes a charge that they have not seen yet.
 fn unseen_charge_notice(input: &ViewInput<'_>, why: &Why, columns: usize) -> Option<Line<'static>> {
     let at = input.clock.at;
-    let has_unseen_charge = at > Time::ZERO && why.charges.last().is_some_and(|effect| effect.at > at);
+    let has_started_watching = at > Time::ZERO;
+    let has_unseen_charge = has_started_watching && why.charges.last().is_some_and(|effect| effect.at > at);
     let sentence = format!(" Here the run plays on from {at} to its end.");
     has_unseen_charge
-        .then(|| LineBuilder::new(input.appearance).truncated_text(StyleRole::Late, &sentence, columns).line())
+        .then(|| LineBuilder::new(input.appearance).truncated_text(StyleRole::WARNING, &sentence, columns).line())
 }
 
 fn build_text(
@@ -117,7 +118,7 @@ fn build_text(
 fn add_causes(text: &mut TextBlock, appearance: Appearance, explanation: &Explanation, why: &Why, columns: usize) {
     for (index, cause) in explanation.causes.iter().enumerate() {
         let number =
-            LineBuilder::new(appearance).styled_text(format!(" {} ", index + 1), appearance.filled(StyleRole::Late));
+            LineBuilder::new(appearance).styled_text(format!(" {} ", index + 1), appearance.filled(StyleRole::WARNING));
         let (label, role) = if why.is_cause_selected(index) {
             (number.glyph(StyleRole::HIGHLIGHT, Glyph::Chosen), StyleRole::Title)
         } else {

@@ -4,7 +4,7 @@
 //! charges two invoices correctly has `2 charges for 2 operations`. The trace calls an operation a *task*.
 //!
 //! The scenario normally lists every operation. A real client can also run *unlisted* operations: it may charge three
-//! invoices although the scenario lists one. `Trace::has_more_tasks` says whether that has happened.
+//! invoices although the scenario lists one.
 
 use retryscope_core::trace::Verdict;
 
@@ -19,10 +19,11 @@ impl Scene<'_> {
         if operations > 1 { format!("{counted} for {operations} operations") } else { counted }
     }
 
-    /// The number of operations to which the ledger's count belongs.
+    /// The number of operations so far.
     pub(crate) fn operation_count(&self) -> usize {
-        if self.trace.has_more_tasks() {
-            // The ledger also covers the unlisted operations. Each operation in it has exactly one first effect.
+        if self.has_unlisted_operations() {
+            // The ledger also covers the unlisted operations. `nth` numbers each operation's effects from 1, so
+            // counting the first effects counts the operations.
             self.snapshot.ledger.iter().filter(|charge| charge.nth == 1).count()
         } else {
             let mut ids: Vec<_> = self.agents_so_far().map(|agent| self.trace.task_id_of(agent)).collect();
@@ -44,24 +45,36 @@ impl Scene<'_> {
         wording::uneven_counts(self.trace.scenario().task.effect(), &self.snapshot.charged_each(), self.snapshot.ended)
     }
 
-    /// The verdict on one of the scenario's operations, or `None` if nothing is known to be wrong yet.
-    ///
-    /// `charges` is the number of charges that `Snapshot::charged_each` attributes to the operation. That number can be
-    /// too high, because it can include the charges of unlisted operations.
+    /// The verdict on a listed operation that has this many `charges`. `None` if nothing is known to be wrong yet.
     pub(crate) fn failing_verdict(&self, charges: u32) -> Option<Verdict> {
-        let verdict = if self.trace.has_more_tasks() && self.snapshot.ended {
-            // `charges` is unreliable here. The run is over, so its final verdict can be used instead.
-            self.trace.verdict()
-        } else {
-            Verdict::of(charges)
-        };
+        let verdict = self.verdict_so_far(charges);
         let is_wrong = match verdict {
             Verdict::ExactlyOnce => false,
+            Verdict::Duplicate => true,
             // Having no effect is wrong at the end, unless the agent honestly reports "failed" or "unknown".
             Verdict::Missing => self.snapshot.ended && !self.trace.worst().is_honest(),
-            // In case `charges` was too high, check that some single operation really has two charges.
-            Verdict::Duplicate => self.snapshot.is_duplicate(),
         };
         is_wrong.then_some(verdict)
+    }
+
+    /// The verdict normally follows from `charges` alone. But the charges of unlisted operations are all attributed to
+    /// the listed operation. If three invoices are charged once each, `charges` is 3, although there is no duplicate.
+    fn verdict_so_far(&self, charges: u32) -> Verdict {
+        // At the end of such a run, use the run's final verdict, which tells the operations apart.
+        if self.has_unlisted_operations() && self.snapshot.ended {
+            return self.trace.verdict();
+        }
+
+        // Before the end, several charges are correct as long as no single operation has two.
+        let are_for_different_operations = charges > 1 && !self.snapshot.is_duplicate();
+        if are_for_different_operations {
+            return Verdict::ExactlyOnce;
+        }
+
+        Verdict::of(charges)
+    }
+
+    fn has_unlisted_operations(&self) -> bool {
+        self.trace.has_more_tasks()
     }
 }

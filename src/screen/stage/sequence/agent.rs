@@ -62,8 +62,8 @@ impl Stage<'_> {
             matches!(trace.message(id).payload, Payload::Finding { more: false, .. } | Payload::Notice { .. });
         // With several agents, the entry also says who receives the message.
         let is_only_agent = trace.agents().len() == 1;
-        let shows_arrows = self.shows(Pane::Wire);
-        arrow_says_all && is_only_agent && shows_arrows
+        let shows_in_flight_column = self.shows(Pane::Wire);
+        arrow_says_all && is_only_agent && shows_in_flight_column
     }
 
     /// The label beside a wait's bar: the saved arguments that the attempt above resends, or the length of the wait.
@@ -96,14 +96,14 @@ impl Stage<'_> {
         let prefix = self.label_with_agent_name(agent);
 
         Some(match entry {
-            // `create_charge`
+            // A real client's call: `create_charge`
             AgentEntry::CallHeading { call, previous } if self.scene.is_real_client() => {
                 self.client_call_label(prefix, agent, call.args, previous)
             }
             // `acme $49.00`
             AgentEntry::Arguments { args, previous } => self.client_arguments_label(agent, args, previous),
 
-            // `model retries in other words`
+            // A simulated model's call: `model retries in other words`
             AgentEntry::CallHeading { call, .. } => self.call_heading_label(prefix, agent, call),
             // `description: "Invoice for March"`
             AgentEntry::Wording(call) | AgentEntry::SentArguments(call) => self.wording_label(agent, call),

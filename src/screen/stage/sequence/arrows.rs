@@ -51,8 +51,8 @@ impl VisibleLane<'_> {
     }
 }
 
-/// When a message starts across the row in which it arrives: one network latency before its arrival. With a latency of
-/// 2 s, a request that arrives at 01:30 leaves its lane at 01:28.
+/// The time at which a message starts its last horizontal stretch: one network latency before its arrival. With a
+/// latency of 2 s, a request that arrives at 01:30 leaves its lane at 01:28.
 pub(super) fn starts_crossing_at(trace: &Trace, message: &Message) -> Time {
     let arrival = message.arrives_at().unwrap_or(message.sent_at);
     arrival.back(trace.scenario().network.latency).max(message.sent_at)

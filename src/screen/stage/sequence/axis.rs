@@ -3,7 +3,7 @@
 //! ```text
 //!  00:00   ┃   an event: heavy, and not to scale
 //!  00:10   ┊   a wait: dashed, and to scale
-//!  00:17   ●   the present
+//!  00:17   ●   the present (the clock)
 //!          │   the future
 //! ```
 //!
@@ -34,7 +34,7 @@ const OMITS_MINUTES_BELOW: Time = Time::from_ms(10_000);
 /// How many of a long run's first events decide whether it shows fractions.
 const EVENTS_SAMPLED: usize = 64;
 
-/// The width of the times, with their margins. It does not depend on the part of a long run that is laid out.
+/// The width of the times, with their margins.
 pub(super) fn width(diagram: &Diagram, scene: &Scene<'_>, stage_columns: u16) -> u16 {
     let time_width = whole_seconds_width(scene);
     if stage_columns < ROOMY_FROM {
@@ -55,6 +55,8 @@ fn needs_fractions(diagram: &Diagram, scene: &Scene<'_>) -> bool {
         return true;
     }
 
+    // The diagram of a long run holds only the part around the clock. Sample the run's first events instead, so that
+    // the width stays the same while the stage scrolls.
     let is_part_of_long_run = diagram.starts_midway() || diagram.ends_midway;
     if is_part_of_long_run {
         return (0..EVENTS_SAMPLED).filter_map(|index| scene.trace.event(index)).any(|event| has_fraction(event.at));
@@ -103,7 +105,7 @@ impl Stage<'_> {
             let is_new_time =
                 last_shown_time.is_none_or(|shown| self.axis_time_text(shown) != self.axis_time_text(row.at));
             let time = match row.kind {
-                RowKind::Event if is_new_time || row.starts_attempt() => Some(row.at),
+                RowKind::Event if is_new_time || row.opens_exchange_with_attempt() => Some(row.at),
                 RowKind::Wait(wait) => wait.axis_time,
                 RowKind::Event | RowKind::Filler => None,
             };

@@ -41,10 +41,8 @@ impl Stage<'_> {
             let (tool, _) = trace.tool_call_of(agent);
             // MCP clients put the server's name before the tool's, as in `billing__create_charge`.
             let without_server = tool.rsplit_once("__").map(|(_, name)| name.to_owned());
-            return label.with(
-                StyleRole::Text,
-                [tool.clone()].into_iter().chain(abbreviations(appearance, &without_server.unwrap_or(tool))),
-            );
+            let forms = [tool.clone()].into_iter().chain(abbreviations(appearance, &without_server.unwrap_or(tool)));
+            return label.with(StyleRole::Text, forms);
         };
         let label = label.with(StyleRole::Title, self.with_glyph(Glyph::Differs, ["changes"]));
         changed_arguments(trace.args(previous), trace.args(args)).iter().fold(label, |label, change| {
@@ -135,7 +133,8 @@ pub(super) fn forms_showing_difference(appearance: Appearance, text: &str, other
         return forms;
     }
 
-    // Start at the word that differs or, in a long word, three characters before the difference.
+    // Start at the word that differs, if the difference is near enough to the start of that word to stay visible.
+    // Otherwise start three characters before the difference.
     let common = &text[..common_bytes];
     let start = match common.rfind(' ') {
         Some(space) if common_bytes - space <= ALWAYS_VISIBLE_BYTES => space + 1,

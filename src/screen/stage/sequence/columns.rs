@@ -97,6 +97,7 @@ impl Columns {
         let [_, rest] = split_at_column(area, gutter_width);
         let others_width_min = if draws_record_box { BESIDE_RECORD_MIN } else { BESIDE_WORDING_MIN };
         let agent_width = WORDING_WIDTH.min(rest.width.saturating_sub(others_width_min));
+        // A wide stage already has room for long entries.
         if agent_width <= usual.agent.width || area.width >= WIDE_STAGE_FROM {
             return usual;
         }
@@ -107,7 +108,7 @@ impl Columns {
         Self { agent, in_flight, ledger, ..usual }
     }
 
-    /// The layout for a phone if the entries start with who acts, as in `harness resends`. In flight and Ledger shrink
+    /// The layout for a phone if each entry names its actor, as in `harness resends`. In flight and Ledger shrink
     /// to make room for those longer entries.
     pub(super) fn for_phone(area: Rect, gutter_width: u16, quotes_model: bool) -> Self {
         /// From the width of `harness 8C4B` to that of `harness resends 8C4B`.
@@ -215,7 +216,7 @@ impl Columns {
         }
     }
 
-    /// Counts, on the top borders, the attempts and the effects that are above the view.
+    /// Writes on the top borders how many attempts and effects are above the view.
     pub(super) fn draw_earlier(&self, frame: &mut Frame<'_>, scene: &Scene<'_>, attempts: usize, effects: usize) {
         let arrow = scene.appearance.arrowhead(UP);
         let forms = |with_noun: String, count| {

@@ -54,8 +54,10 @@ impl AdviceState {
         let next = &presets[next_index];
 
         // Each contract has a usual task: a charge, unless the service takes no payments. The task normally changes
-        // along with the contract. But a user who has customised the run keeps their task.
-        let is_customised = !self.described_run.is_bare_scenario() // It has a circumstance, or a pinned or hashed key.
+        // along with the contract. But a user who has customised the run keeps their task. Choosing a special key
+        // (pinned or hashed) counts as customising.
+        let has_circumstance_or_special_key = !self.described_run.is_bare_scenario();
+        let is_customised = has_circumstance_or_special_key
             || self.described_run.base_scenario().task != usual_task(&self.selected_contract);
 
         // No circumstance should override the new contract, as `key-expires` would with its retention of 20 s.

@@ -25,16 +25,21 @@ impl AdviceState {
 
     /// Applies the recommended policy to the answers.
     pub fn apply_fix(&mut self) {
-        let Some(advice) = self.advice_for_real_client().filter(|advice| !advice.results().is_safe()) else { return };
+        let Some(advice) = self.advice_for_real_client() else { return };
+        if advice.results().is_safe() {
+            return;
+        }
+
         let answers_have_rewording = self.described_run.rewording().is_some();
         // The recommended run includes test conditions that the search added: a reworded retry, and a processing time
         // in the contract. They are not the user's answers, so take them out again.
-        self.set_answers(&advice.recommended().with(|parts| {
+        let fixed_run = advice.recommended().with(|parts| {
             parts.base_scenario.contract.clone_from(&self.described_run.base_scenario().contract);
             if !answers_have_rewording {
                 parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording);
             }
-        }));
+        });
+        self.set_answers(&fixed_run);
         self.advice_before_fix = Some(advice);
     }
 

@@ -57,6 +57,7 @@ impl AdviceState {
         self.details_scroll_stack.last().copied().unwrap_or(0)
     }
 
+    /// Scrolls down. The stack remembers the top sentence of each screenful, so that the user can go back.
     pub(crate) fn show_details_from(&mut self, sentence_index: usize) {
         self.details_scroll_stack.push(sentence_index);
     }
@@ -96,6 +97,7 @@ impl AdviceState {
     /// Treats the current answer as the user's own, even if it was prefilled, and clears any error message.
     fn accept_answer(&mut self) {
         self.refused = None;
+        // The screen shows no verdict until the user has described their client.
         self.has_described_client |= self.asks_about_client();
         if self.question().id == RETENTION {
             self.retention_status = RetentionStatus::Given;

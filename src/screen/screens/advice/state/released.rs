@@ -1,54 +1,69 @@
-//! Compatibility with the released API of [`AdviceState`], the state of the Advice screen's questionnaire.
+//! The released API of [`AdviceState`], the state of the Advice screen.
 //!
-//! The public types `Scenario` and `Advice` cannot hold circumstances, or a pinned or hashed key. The app therefore
-//! uses `RunSpec` and `SpecAdvice`. The public methods here convert between the public types and the app's types.
+//! On that screen, the user answers questions about their client and service. A background search then looks for a run
+//! in which the client fails. On request, the search also proposes a *fix*, such as sending a key.
+//!
+//! The released methods use the types `Scenario` and `Advice`, which cannot hold circumstances, or a pinned or hashed
+//! key. The app uses the richer `RunSpec` and `SpecAdvice` instead, so the public methods here convert between the two.
 
 use retryscope_core::advise::Advice;
-use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
 
 use super::{AdviceState, Assessment};
-use crate::runs::task::Task;
+use crate::runs::task::Task as BackgroundTask;
 
 impl AdviceState {
+    /// Prefills the answers from a scenario.
     pub fn new(scenario: Scenario) -> Self {
         Self::of(&RunSpec::from_scenario(scenario))
     }
 
+    /// The client and the service that the answers describe.
     pub const fn scenario(&self) -> &Scenario {
         &self.scenario
     }
 
-    /// The advice to save as a checklist. If the user has applied the fix to their answers, this is still the advice on
-    /// the original answers.
+    /// The advice to save as a checklist. `None` until the search for a fix has ended.
     pub fn advice_to_save(&self) -> Option<&Advice> {
-        self.advice_before_fix.as_ref().map(SpecAdvice::results).or_else(|| self.completed_advice())
+        // The user can preview the fix, which changes the answers to those of a fixed client. Their real client still
+        // needs the fix, so save the advice from before the preview.
+        if let Some(original_advice) = &self.advice_before_fix {
+            return Some(original_advice.results());
+        }
+        self.completed_advice()
     }
 
-    /// Whether this questionnaire belongs to `run`, whatever its fault.
+    /// Whether the answers should be kept if the user reopens the screen while watching `run`. They are kept if `run`
+    /// is the *linked run*, which at first is the run given to [`Self::new`]. The comparison ignores faults.
     pub fn is_about(&self, run: &Scenario) -> bool {
         self.is_about_run(&RunSpec::from_scenario(run.clone()))
     }
 
-    /// The run to play: the counterexample if there is one.
+    /// Returns an example run for the user to watch. The example also becomes the linked run, so the answers are kept
+    /// when the user comes back from watching it.
+    ///
+    /// | The search has found | The example is |
+    /// |---|---|
+    /// | A failing run | That run |
+    /// | That the client is safe | A lost response, which the client survives |
+    /// | Neither | A run without a fault |
     pub fn open(&mut self) -> Scenario {
-        self.adopt_example_run().to_scenario()
+        self.link_to_example_run().to_scenario()
     }
 }
 
 // Clearer names for public fields that cannot be renamed.
 impl AdviceState {
-    /// The background search.
-    pub(crate) const fn search(&self) -> &Task<Assessment> {
+    /// The background search. Its result, an `Assessment`, holds the advice and the example run.
+    pub(crate) const fn search(&self) -> &BackgroundTask<Assessment> {
         &self.told
     }
 
-    pub(crate) const fn search_mut(&mut self) -> &mut Task<Assessment> {
+    pub(crate) const fn search_mut(&mut self) -> &mut BackgroundTask<Assessment> {
         &mut self.told
     }
 
-    /// Whether the user asked for a fix.
     pub(crate) const fn is_fix_requested(&self) -> bool {
         self.mended
     }

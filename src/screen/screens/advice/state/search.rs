@@ -32,7 +32,8 @@ impl AdviceState {
         let described_run = self.described_run.clone();
 
         // Stage 1 may have finished already. Its assessment is then still valid, because a changed answer would have
-        // discarded it. The screen keeps showing that assessment, and the search goes straight to stage 2.
+        // discarded it. The search goes straight to stage 2. `start_with` puts the assessment back as the initial
+        // result, so the screen keeps showing it.
         let earlier_assessment = self.search_mut().latest.take();
         let earlier_spec_advice = earlier_assessment.as_ref().map(|assessment| self.spec_advice(&assessment.advice));
 
@@ -49,8 +50,8 @@ impl AdviceState {
             }
             let assessment = Assessment::of(spec_advice);
             if !publisher.is_stopped() {
-                let done_and_total = (1, 1);
-                publisher.publish(assessment, done_and_total);
+                let full_progress = (1, 1);
+                publisher.publish(assessment, full_progress);
             }
         });
     }

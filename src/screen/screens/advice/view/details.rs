@@ -64,6 +64,7 @@ fn sentences(advice: &SpecAdvice) -> Vec<FixLine> {
     if advice.results().is_safe() {
         // The first line is the verdict itself, which the previous page has shown. The others state its limits.
         let limits = advice.verdict_lines().into_iter().skip(1).map(FixLine::Remark);
+        // If there is nothing to fix, the outline is just "No changes are needed."
         return advice.fix_outline().into_iter().chain(limits).collect();
     }
 
@@ -76,6 +77,7 @@ fn visible_sentences(state: &AdviceState, sentences: &[FixLine], body: Rect) -> 
     let start = state.first_visible_detail().min(sentences.len());
     let mut height = 0;
     for index in start..sentences.len() {
+        // The rows are only counted here, so any appearance will do.
         height += sentence_rows(Appearance::default(), sentences, index, body).len();
         let reaches_prompt_row = height >= body.height.into();
         if reaches_prompt_row && index > start {

@@ -43,7 +43,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     let questions = &state.questions;
     let question_text = in_words_of_task(state, &state.question().ask);
     let current_choices = choice_lines(input, state.question(), state, columns);
-    let verdict = verdict(input, state, columns);
+    let verdict_or_notice = verdict_or_notice(input, state, columns);
     let choice_heights = questions.iter().map(|question| choice_lines(input, question, state, columns).len());
     let choice_rows_max = choice_heights.max().unwrap_or(0);
 
@@ -57,26 +57,26 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
         let answer = answer_text_in(state.question(), state.spec());
         input.announce_to_screen_reader(Topic::Goal, &question_text);
         input.announce_to_screen_reader(Topic::Prompt, &format!("Your answer: {answer}."));
-        input.announce_lines_to_screen_reader(Topic::Result, &verdict);
+        input.announce_lines_to_screen_reader(Topic::Result, &verdict_or_notice);
     }
 
     // The choices of some questions take more rows than others. If there is room, always reserve the maximum, so that
     // the list of answers does not move from question to question.
-    let rows_with_short_list = choice_rows_max + GAP_ROWS + LIST_ROWS_MIN + GAP_ROWS + verdict.len();
+    let rows_with_short_list = choice_rows_max + GAP_ROWS + LIST_ROWS_MIN + GAP_ROWS + verdict_or_notice.len();
     let choice_rows =
         if rows_with_short_list <= below_question.height.into() { choice_rows_max } else { current_choices.len() };
     let below_choices = skip_rows(below_question, choice_rows + GAP_ROWS);
 
-    let [list_area, verdict_area] = list_and_verdict_areas(below_choices, questions.len(), verdict.len());
+    let [list_area, verdict_area] = list_and_verdict_areas(below_choices, questions.len(), verdict_or_notice.len());
     draw_answers(frame, list_area, input, state);
     if state.has_described_client() {
-        // `shown` is the example: a failing run or, for a safe client, a lost response that it survives.
-        let example = state.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
-        preview::draw_text_and_run(frame, verdict_area, appearance, &verdict, example);
+        // The example is a failing run or, for a safe client, a lost response that it survives.
+        preview::draw_text_and_run(frame, verdict_area, appearance, &verdict_or_notice, state.example_trace());
     } else {
-        // There is no verdict yet. A failing run would suggest "not safe", so show a run without a fault.
+        // The user has yet to describe their client, so a notice replaces the verdict. A failing run would suggest
+        // "not safe", so show a run without a fault.
         let faultless_run = faultless(state.spec()).simulate().ok();
-        preview::draw_text_and_run(frame, verdict_area, appearance, &verdict, faultless_run.as_ref());
+        preview::draw_text_and_run(frame, verdict_area, appearance, &verdict_or_notice, faultless_run.as_ref());
     }
 }
 
@@ -161,11 +161,11 @@ fn choices(input: &ViewInput<'_>, question: &Question, state: &AdviceState, colu
 
 /// The text below the list of answers. It is normally the verdict, but an error or a request for a missing answer takes
 /// its place.
-fn verdict(input: &ViewInput<'_>, state: &AdviceState, columns: usize) -> Vec<Line<'static>> {
+fn verdict_or_notice(input: &ViewInput<'_>, state: &AdviceState, columns: usize) -> Vec<Line<'static>> {
     let appearance = input.appearance;
     let wrapped = |role, text: &str| lines::wrapped(appearance, role, text, columns);
-    if let Some(problem) = &state.refused {
-        return wrapped(StyleRole::WARNING, problem);
+    if let Some(error_message) = &state.refused {
+        return wrapped(StyleRole::WARNING, error_message);
     }
     if state.is_advice_waiting_for_retention() {
         let control = input.control_name("Enter", "next question");

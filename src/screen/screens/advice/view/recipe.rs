@@ -2,7 +2,7 @@
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
-use retryscope_core::internal::lesson::{Step, steps};
+use retryscope_core::internal::lesson::{self, Step};
 use retryscope_core::internal::recipe;
 use retryscope_core::lesson::Code;
 
@@ -10,7 +10,7 @@ use crate::explain::code::{CodeLine, CodeView};
 use crate::frame::chrome;
 use crate::screens::advice::state::AdviceState;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::code;
+use crate::widgets::code::break_wide_line;
 use crate::widgets::geometry::PHONE_BELOW_COLUMNS;
 use crate::widgets::lines::{capped_u16, columns_in, skip_rows, write_paragraph};
 use crate::widgets::listing::Listing;
@@ -41,13 +41,13 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, st
 fn wrapped_code(columns: u16) -> (CodeView, Vec<Step>) {
     let source = recipe::outline();
     let mut code = CodeView::from_lesson_listing(source);
-    let mut steps = steps(&Code::Own(source.clone())).to_vec();
+    let mut steps = lesson::steps(&Code::Own(source.clone())).to_vec();
     if columns >= PHONE_BELOW_COLUMNS {
         return (code, steps);
     }
 
     let code_columns = usize::from(columns).saturating_sub(CODE_COLUMN);
-    let folded: Vec<Vec<CodeLine>> = code.lines.iter().map(|line| code::break_wide_line(line, code_columns)).collect();
+    let folded: Vec<Vec<CodeLine>> = code.lines.iter().map(|line| break_wide_line(line, code_columns)).collect();
     for step in &mut steps {
         // Line numbers start at 1.
         let lines_above = usize::from(step.line) - 1;
@@ -62,10 +62,10 @@ fn wrapped_code(columns: u16) -> (CodeView, Vec<Step>) {
 fn draw_listing(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, listing: &Listing<'_>) {
     let next_step = prose(appearance, StyleRole::Text, recipe::STARTER_HINT, columns_in(area));
     let free_rows = area.height.saturating_sub(capped_u16(next_step.len()));
-    let height = free_rows.min(listing.boxed_rows() + SPARE_ROWS_MAX);
+    let height_with_gap = free_rows.min(listing.boxed_rows() + SPARE_ROWS_MAX);
     // If there are spare rows, keep one blank between the listing and the sentence below it.
-    let listing_height = if height > listing.boxed_rows() { height - 1 } else { height };
+    let listing_height = if height_with_gap > listing.boxed_rows() { height_with_gap - 1 } else { height_with_gap };
 
     listing.draw(frame, Rect { height: listing_height, ..area });
-    write_paragraph(frame, skip_rows(area, height.into()), &next_step);
+    write_paragraph(frame, skip_rows(area, height_with_gap.into()), &next_step);
 }

@@ -68,8 +68,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     let above_prompt = draw_prompt(frame, below_reasons, appearance, &prompt);
 
     let [picture, steps_area] = picture_and_steps_areas(above_prompt, steps.len());
-    let run = state.search().latest.as_ref().and_then(|assessment| assessment.shown.as_ref());
-    if let Some(run) = run
+    if let Some(run) = state.example_trace()
         && picture.height >= PICTURE_ROWS_MIN
     {
         preview::draw_current(frame, picture, &Scene::finished(appearance, run));

@@ -37,10 +37,12 @@ fn act_on_settings(challenges: &mut Challenges, edit: &mut Edit, action: Action)
     let setting = challenges.selected_setting();
     let level = challenges.selected_level();
     let new_spec = match action {
+        // An arrow stops at the first or last value.
         Action::Move(direction @ (Direction::Left | Direction::Right)) => {
             setting.step(level, edit.spec(), direction.way())
         }
         Action::Value { index, .. } => setting.choose(level, edit.spec(), index),
+        // `cycle` skips invalid values, and wraps around after the last value.
         Action::NextValue(_) => setting.cycle(level, edit.spec()),
         _ => {
             let has_moved = action.move_selection(&mut challenges.selected_setting_index, rows);

@@ -76,9 +76,8 @@ fn show_win(challenges: &mut Challenges, edit: &mut Edit) {
 
     // A fix-it challenge has two views: a short list of settings, and an editor for the run's fields. Only the list can
     // announce a win. So if the field editor is open, discard any half-typed text and switch to the list.
-    let is_fix = challenges.selected_challenge().kind == Kind::Mend;
-    let is_fix_in_field_editor = is_fix && !challenges.shows_fix_it_view();
-    if is_fix_in_field_editor {
+    let is_fix_it_challenge = challenges.selected_challenge().kind == Kind::Mend;
+    if is_fix_it_challenge && !challenges.shows_fix_it_view() {
         edit.typed = None;
         challenges.toggle_field_editor();
     }

@@ -59,8 +59,8 @@ pub(crate) fn draw(
     let headlines = [format!("Play in your browser: {address}"), format!("Play at {address}"), address.clone()];
     let headline = best_fit(appearance, &headlines, chrome::headline_columns(body));
     let who_can_join = wrapped(appearance, StyleRole::Text, audience.who_can_join, columns_in(body));
-    let heading_rows = 1;
-    let table_rows = challenges.iter_with_status().len() + heading_rows;
+    let table_heading_rows = 1;
+    let table_rows = challenges.iter_with_status().len() + table_heading_rows;
 
     // Take the largest QR code that fits, if any.
     let fits = |qr: &Vec<Line<'_>>| {
@@ -107,7 +107,8 @@ fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challen
 
     let rows = skip_rows(area, 1);
     if usize::from(rows.height) < 2 * names.len() {
-        list::draw(frame, rows, appearance, (challenges.choice, names.len()), |index, _| row(index));
+        let selection_and_row_count = (challenges.choice, names.len());
+        list::draw(frame, rows, appearance, selection_and_row_count, |index, _| row(index));
         return;
     }
     // Double spacing is easier to read from a distance. Each challenge is then drawn as a list of one row.

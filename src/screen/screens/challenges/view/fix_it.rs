@@ -5,10 +5,16 @@
 //!  With a hashed key, acme paid twice. Prevent that …                         goal
 //! ▸Idempotency key   no key [hashed key] pinned key   │ key = hash(args)      settings, and the code if there is room
 //!  Lookup           [no lookup] by arguments          │ send(key, args)
-//!  The harness computes the key from the arguments …                          the value's meaning, a hint or a verdict
-//! ─ This run: response 1 is lost ──────────────────── Enter tests your fix ─
+//!  The harness computes the key from the arguments …                          message
+//! ─ This run: response 1 is lost ──────────────────── Enter tests your fix ─  heading
 //!        ╭ Agent ──────╮   In flight   ╭ Ledger ──────╮                       stage
 //! ```
+//!
+//! The message normally explains the selected value. When the player submits the fix, a *grader* tries to break it. If
+//! the fix fails, the message becomes a *rejection*, which describes the failing run.
+//!
+//! A short window keeps room for the stage by giving up other parts: first the code, then the explanation, and then
+//! some rows of the settings list. The heading may go too.
 
 use ratatui::Frame;
 use ratatui::layout::Constraint::{Fill, Length};
@@ -25,7 +31,7 @@ use crate::frame::input::ViewInput;
 use crate::frame::{chrome, titles};
 use crate::screens::challenges::settings::Setting;
 use crate::screens::challenges::state::OpenChallenge;
-use crate::screens::game::view::{HEIGHT_FOR_BLANK_ROWS, content_area};
+use crate::screens::game::view::{HEIGHT_MIN_FOR_GAPS, content_area};
 use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
@@ -34,41 +40,35 @@ use crate::widgets::geometry::PHONE_BELOW_COLUMNS;
 use crate::widgets::lines::{capped_u16, columns_in, indented, skip_rows, styled, wrap_to_rows, write_paragraph};
 
 /// The width from which the code is beside the settings.
-const CODE_BESIDE_FORM_FROM: u16 = 116;
+const CODE_BESIDE_SETTINGS_FROM: u16 = 116;
 /// The code keeps this height whatever its length, so that the stage stays in place.
 const CODE_ROWS: u16 = 11;
-/// The code is shown only if this many rows remain for the stage and its heading.
-const RUN_ROWS_WITH_CODE: u16 = 17;
-/// The list of settings shrinks to leave this many rows for the stage and its heading. In a seat it shrinks sooner,
-/// because the browser also shows the settings as buttons.
-const RUN_ROWS_MIN: u16 = 8;
-const SEAT_RUN_ROWS_MIN: u16 = RUN_ROWS_WITH_CODE;
-/// The sentence that explains a value is dropped if it would leave fewer rows than this for the run and its status.
-const RUN_ROWS_WITH_EXPLANATION: u16 = 10;
+/// The height of a comfortable stage with its heading. The code is shown only if this many rows remain below it.
+const COMFORTABLE_RUN_ROWS: u16 = 17;
 const MESSAGE_ROWS_MAX: usize = 4;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>) {
     let Some((challenge, open)) = input.challenges.opened() else { return };
     let view = input.view;
+    let goal = &challenge.ask;
+    let is_phone = area.width < PHONE_BELOW_COLUMNS;
     let title = messages::title(input.challenges);
-    let status = if area.width < PHONE_BELOW_COLUMNS { String::new() } else { titles::status(view, area.width) };
+    let status = if is_phone { String::new() } else { titles::status(view, area.width) };
     let body = content_area(chrome::draw_title_and_footer(frame, area, view, &title, &status));
-    view.announce_to_screen_reader(Topic::Goal, &format!("{title}. {}", challenge.ask));
+    view.announce_to_screen_reader(Topic::Goal, &format!("{title}. {goal}"));
 
     let scene = scene(view);
     if let Some(grade) = open.winning_grade() {
         return result::win(input, grade).draw(frame, body, view, &scene);
     }
 
-    // The goal gets margins only if the form below it still has room for the gaps between its parts.
-    let rows_needed_below = usize::from(HEIGHT_FOR_BLANK_ROWS);
-    let below_goal = chrome::headline(frame, body, view.appearance, &challenge.ask, rows_needed_below);
-    let run_area = draw_form_and_code(frame, below_goal, input, open, &scene);
+    // The goal gets blank rows around it only if the area below stays tall enough for blank rows too.
+    let below_goal = chrome::headline(frame, body, view.appearance, goal, HEIGHT_MIN_FOR_GAPS.into());
+    let run_area = draw_settings_and_code(frame, below_goal, input, open, &scene);
 
-    // The heading names the run. It is optional if a rejection above describes that run already, or if a phone would
-    // cut it anyway. It then gives its row to a stage that is too short to show the outcome.
-    let shows_rejection = open.grade().is_some();
-    let is_heading_optional = shows_rejection || area.width < PHONE_BELOW_COLUMNS;
+    // The heading adds little in two cases: a rejection already describes the run, or a phone would cut the heading.
+    let is_heading_optional = open.failing_grade().is_some() || is_phone;
+    // Drop an optional heading if the stage needs every row to show the outcome.
     if is_heading_optional && run_area.height <= rows_to_show_outcome(&scene) {
         return preview::draw_current(frame, run_area, &scene);
     }
@@ -78,26 +78,26 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
 }
 
 /// Draws the settings and, if the run keeps enough rows, the code beside or below them. Returns the area for the run.
-fn draw_form_and_code(
+fn draw_settings_and_code(
     frame: &mut Frame<'_>,
     area: Rect,
     input: &ChallengeInput<'_>,
     open: &OpenChallenge,
     scene: &Scene<'_>,
 ) -> Rect {
-    if area.width >= CODE_BESIDE_FORM_FROM && area.height >= CODE_ROWS + RUN_ROWS_WITH_CODE {
-        let [form, code] = Layout::horizontal([Fill(1), Length(code::GENERATED_COLUMNS)]).areas(area);
-        draw_form(frame, form, input, open);
+    if area.width >= CODE_BESIDE_SETTINGS_FROM && area.height >= CODE_ROWS + COMFORTABLE_RUN_ROWS {
+        let [settings, code] = Layout::horizontal([Fill(1), Length(code::GENERATED_COLUMNS)]).areas(area);
+        draw_settings(frame, settings, input, open);
         draw_code(frame, code, scene);
         return skip_rows(area, CODE_ROWS.into());
     }
 
-    let below_form = draw_form(frame, area, input, open);
-    if below_form.height < CODE_ROWS + RUN_ROWS_WITH_CODE {
-        return below_form;
+    let below_settings = draw_settings(frame, area, input, open);
+    if below_settings.height < CODE_ROWS + COMFORTABLE_RUN_ROWS {
+        return below_settings;
     }
-    draw_code(frame, indented(below_form), scene);
-    skip_rows(below_form, CODE_ROWS.into())
+    draw_code(frame, indented(below_settings), scene);
+    skip_rows(below_settings, CODE_ROWS.into())
 }
 
 /// The height that the stage needs to show the outcome of the finished run, such as both charges of a duplicate.
@@ -120,48 +120,55 @@ fn draw_code(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     code::draw(frame, Rect { height, ..area }, scene.appearance, &listing);
 }
 
-/// Draws the settings, and below them a [`notice`] or else the meaning of the selected value. Returns the remaining
-/// area.
-fn draw_form(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, open: &OpenChallenge) -> Rect {
-    let appearance = input.view.appearance;
-    let setting_count = capped_u16(Setting::offered_by(input.challenges.selected_level()).len());
-    let run_rows_min = if input.view.is_seat() { SEAT_RUN_ROWS_MIN } else { RUN_ROWS_MIN };
-    let form_rows_max = area.height.saturating_sub(run_rows_min);
+/// Draws the settings and the message. Returns the remaining area.
+fn draw_settings(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, open: &OpenChallenge) -> Rect {
+    /// The explanation is dropped if it would leave fewer rows than this for the run.
+    const RUN_ROWS_BELOW_EXPLANATION: u16 = 10;
+    /// The list of settings shrinks to leave this many rows for the run.
+    const RUN_ROWS_MIN: u16 = 8;
 
-    let notice = notice(input, open);
-    let is_message_optional = notice.is_none() && !input.view.is_seat();
-    let (role, text) = notice.unwrap_or_else(|| (StyleRole::Text, meaning_of_selected_value(input)));
+    let appearance = input.view.appearance;
+    let is_seat = input.view.is_seat();
+    let setting_count = capped_u16(Setting::offered_by(input.challenges.selected_level()).len());
+
+    let feedback = feedback(input, open);
+    let is_explanation = feedback.is_none();
+    let (role, text) = feedback.unwrap_or_else(|| (StyleRole::Text, explanation_of_selected_value(input)));
     let mut message: Vec<Line<'_>> =
         styled(appearance, role, wrap_to_rows(appearance, &text, columns_in(area), MESSAGE_ROWS_MAX)).collect();
-    let crowds_out_run = setting_count + capped_u16(message.len()) + RUN_ROWS_WITH_EXPLANATION > area.height;
-    if is_message_optional && crowds_out_run {
+
+    // In a seat, the browser also shows the settings as buttons. A seat therefore keeps the explanation, and makes room
+    // for the run by shrinking the list further.
+    let crowds_out_run = setting_count + capped_u16(message.len()) + RUN_ROWS_BELOW_EXPLANATION > area.height;
+    if is_explanation && crowds_out_run && !is_seat {
         message.clear();
     }
-
+    let run_rows = if is_seat { COMFORTABLE_RUN_ROWS } else { RUN_ROWS_MIN };
     let message_rows = capped_u16(message.len());
-    let list_rows = form_rows_max.saturating_sub(message_rows).clamp(1, setting_count);
+    let list_rows = area.height.saturating_sub(run_rows + message_rows).clamp(1, setting_count);
+
     let rows = [Length(list_rows), Length(message_rows), Fill(1)];
-    let gap = u16::from(area.height >= HEIGHT_FOR_BLANK_ROWS);
-    let [list, message_area, below_form] = Layout::vertical(rows).spacing(gap).areas(area);
+    let gap = u16::from(area.height >= HEIGHT_MIN_FOR_GAPS);
+    let [list, message_area, below_settings] = Layout::vertical(rows).spacing(gap).areas(area);
     setting_rows::draw(frame, list, input);
     write_paragraph(frame, message_area, &message);
     messages::announce_status(input.view, open, &text);
-    below_form
+    below_settings
 }
 
-/// An error, the verdict on a submission, its progress, or a hint.
-fn notice(input: &ChallengeInput<'_>, open: &OpenChallenge) -> Option<(StyleRole, String)> {
+/// A message that replaces the explanation: an error, a rejection, the grader's progress, or a hint.
+fn feedback(input: &ChallengeInput<'_>, open: &OpenChallenge) -> Option<(StyleRole, String)> {
     if let Some(error) = &input.edit.refused {
         return Some((StyleRole::Lost, error.clone()));
     }
-    if let Some(grade) = open.grade() {
+    if let Some(grade) = open.failing_grade() {
         return Some((StyleRole::Lost, result::rejection(input, grade)));
     }
     messages::grading_progress(input.view, input.challenges)
         .or_else(|| messages::hint(input.challenges.selected_challenge(), open))
 }
 
-fn meaning_of_selected_value(input: &ChallengeInput<'_>) -> String {
+fn explanation_of_selected_value(input: &ChallengeInput<'_>) -> String {
     let run = input.edit.spec();
     let value = input.challenges.selected_setting().value_in(input.challenges.selected_level(), run);
     run.base_scenario().task.effect().substitute_nouns(value.explanation())
@@ -174,7 +181,7 @@ fn draw_heading(frame: &mut Frame<'_>, row: Rect, input: &ChallengeInput<'_>, op
     let title = format!("This run: {}", describe_run(input));
     let submit = format!("{} tests your fix", input.view.control_name("Enter", "submit"));
     let has_room = width(&title) + submit.len() + RULE_COLUMNS <= row.width.into();
-    let prompt = if has_room && open.grade().is_none() { &submit } else { "" };
+    let prompt = if has_room && open.failing_grade().is_none() { &submit } else { "" };
     chrome::rule_with_titles(frame, row, input.view.appearance, &title, prompt);
 }
 

@@ -1,7 +1,7 @@
 //! Draws the challenge that the player has opened, in one of three views:
 //!
 //! - The *game*, in which the player makes one move at a time. [`game`] draws it.
-//! - The *settings list*, in which the player fixes an agent (`Kind::Mend`) by choosing a few settings. [`fix_it`]
+//! - The *fix-it view*, in which the player fixes an agent (`Kind::Mend`) by choosing a few settings. [`fix_it`]
 //!   draws it.
 //! - The *field editor*, in which the player changes the fields of the scenario directly. This file draws it:
 //!
@@ -73,11 +73,12 @@ fn draw_field_editor(
     open: &OpenChallenge,
 ) {
     let ChallengeInput { view, challenges, edit } = *input;
-    view.announce_to_screen_reader(Topic::Goal, &challenge.ask);
+    let goal = &challenge.ask;
+    view.announce_to_screen_reader(Topic::Goal, goal);
     let title_status = format!("{}{}", change_count(input), titles::playback(view));
     let body = chrome::draw_title_and_footer(frame, area, view, &messages::title(challenges), &title_status);
     let rows_needed_below_goal = editor::ROWS_MIN - 1;
-    let body = chrome::headline(frame, body, view.appearance, &challenge.ask, rows_needed_below_goal);
+    let body = chrome::headline(frame, body, view.appearance, goal, rows_needed_below_goal);
 
     let [list, stage] = editor::list_and_stage(body);
     let field_rows = capped_u16(edit.rows().len()).min(list.height.saturating_sub(PANEL_ROWS));

@@ -10,9 +10,11 @@
 //!   add: lookup 1   /fault/plan           an "add" button
 //! ```
 //!
-//! A schema can have several *variants*: a strategy is either the name of a preset or an object. A *set* is a list
-//! whose items are words from the schema. It gets a yes/no row for each word, which is called a *member*. An item can
-//! also be an object that adds details to its word, as in `{"word": {…}}`. Its fields get rows too.
+//! A schema can have several *variants*: a strategy is either the name of a preset or an object.
+//!
+//! A *set* is a list whose items are words from the schema, such as `"whatIf": ["agent-restarts"]`. Each possible word,
+//! or *member*, gets a yes/no row. An item can also add details to its word, as in `{"model-rewords": {"retry": …}}`.
+//! The fields of those details get rows too.
 
 mod schema;
 

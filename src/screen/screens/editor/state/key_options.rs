@@ -10,13 +10,13 @@ use super::form::{Row, RowKind, yes_or_no};
 
 const PINNED_KEY_FIELDS: [&str; 2] = ["keyLifetime", "material"];
 
-/// Keeps these two fields valid after an edit. A key that has just become pinned gets the recipe's material arguments,
+/// Keeps these two fields valid after an edit. A key that has just become pinned gets suggested material arguments,
 /// and a key that is not pinned loses both fields. `before` is the run before the edit.
 pub(super) fn update_after_edit(document: &mut Value, before: &RunSpec) {
     let strategy = &mut document["strategy"];
     let was_pinned = before.key().pin().is_some();
     if strategy["key"] == "pinned" && !was_pinned {
-        // Pin the key in a copy of the old run, only to learn the default material arguments, such as `amountCents`.
+        // Pin the key in a copy of the old run, only to learn the suggested material arguments, such as `amountCents`.
         let pinned = before.with(Parts::pin_key);
         strategy["material"] = json!(pinned.key().pin().and_then(|pin| pin.material.as_ref()));
     }
@@ -71,6 +71,7 @@ fn argument_rows(material: &Row, document: &Value) -> Vec<Row> {
         depth: material.depth + 1,
         value: Some(listed.is_none_or(|listed| listed.iter().any(|item| item == name)).into()),
         accepts: yes_or_no(),
+        // Toggling a `Member` row adds its name to the `material` list, or removes the name.
         kind: RowKind::Member(name.clone()),
         ..Row::default()
     };

@@ -6,17 +6,6 @@
 //! forward from `forever` to `30s`, and then to `40s`.
 //!
 //! A `Composite` kind holds its own initial value. Any object that has the same fields belongs to that kind.
-//!
-//! The user may edit an object, step away to a preset, and step back. The edits should then return, so [`CustomValues`]
-//! makes the edited object the initial value. For example, a strategy accepts:
-//!
-//! ```text
-//! before an edit:  Constant("naive-retry"), …, Composite(the default object)
-//! after an edit:   Constant("naive-retry"), …, Composite(the edited object)
-//! ```
-//!
-//! If the user has edited several strategies, each gets its own `Composite`. The editor stores this updated list in
-//! `Row::accepts` before it calls [`candidates`].
 
 use std::collections::BTreeMap;
 
@@ -40,24 +29,24 @@ const INITIAL_DURATION: &str = "30s";
 const CANDIDATES_MAX: usize = 12;
 
 /// The values in one direction, nearest first. The editor takes the first valid one, and `null` removes the field.
-pub(super) fn candidates(row: &Row, way: StepDirection) -> Vec<Value> {
+pub(super) fn candidates(row: &Row, direction: StepDirection) -> Vec<Value> {
     let current = row.value_or_default().unwrap_or(&Value::Null);
-    let nearest = next_across_kinds(row, current, way);
-    std::iter::successors(nearest, |value| next_across_kinds(row, value, way)).take(CANDIDATES_MAX).collect()
+    let nearest = next_across_kinds(row, current, direction);
+    std::iter::successors(nearest, |value| next_across_kinds(row, value, direction)).take(CANDIDATES_MAX).collect()
 }
 
-fn next_across_kinds(row: &Row, current: &Value, way: StepDirection) -> Option<Value> {
-    // Two edited strategies have the same fields, so `kind_index` would put both in the first `Composite`. To tell them
-    // apart, first look for a `Composite` that holds exactly the current value.
+fn next_across_kinds(row: &Row, current: &Value, direction: StepDirection) -> Option<Value> {
+    // A row can accept several `Composite`s with the same fields: one for each strategy that the user has edited.
+    // `kind_index` would always find the first, so prefer a `Composite` that holds exactly the current value.
     let exact = row.accepts.iter().position(|kind| matches!(kind, ValueKind::Composite(initial) if initial == current));
     let current_kind = exact.or_else(|| kind_index(row, current));
     if let Some(index) = current_kind
-        && let Some(next) = next_within_kind(&row.accepts[index], current, way)
+        && let Some(next) = next_within_kind(&row.accepts[index], current, direction)
     {
         return Some(next);
     }
 
-    match (way, current_kind) {
+    match (direction, current_kind) {
         (StepDirection::Forward, None) => row.accepts.first().map(initial_value),
         (StepDirection::Forward, Some(index)) => row.accepts.get(index + 1).map(initial_value),
         // A step back from the first value removes an optional field, unless a default would take its place.
@@ -87,17 +76,17 @@ fn is_of_kind(kind: &ValueKind, value: &Value) -> bool {
     }
 }
 
-fn next_within_kind(kind: &ValueKind, value: &Value, way: StepDirection) -> Option<Value> {
+fn next_within_kind(kind: &ValueKind, value: &Value, direction: StepDirection) -> Option<Value> {
     match kind {
         ValueKind::Number(minimum, maximum) => {
             let current = value.as_u64()?;
-            let next = if way == StepDirection::Back { current.checked_sub(1)? } else { current + 1 };
+            let next = if direction == StepDirection::Back { current.checked_sub(1)? } else { current + 1 };
             (*minimum..=*maximum).contains(&next).then(|| next.into())
         }
         ValueKind::Span => {
             let current = value.as_str()?.parse::<SimDuration>().ok()?.as_ms();
             let mut durations_ms = DURATIONS_MS.into_iter().chain(LONGER_DURATIONS_DAYS.map(|days| days * DAY_MS));
-            let next = match way {
+            let next = match direction {
                 StepDirection::Forward => durations_ms.find(|ms| *ms > current),
                 StepDirection::Back => durations_ms.rfind(|ms| *ms < current),
             };
@@ -132,6 +121,17 @@ pub(super) fn parse_typed(row: &Row, text: &str) -> Value {
 }
 
 /// The objects and lists that the user has stepped away from.
+///
+/// The user may edit an object, step away to a preset, and step back. The edits should then return, so this type
+/// makes the edited object the initial value. For example, a strategy accepts:
+///
+/// ```text
+/// before an edit:  Constant("naive-retry"), …, Composite(the default object)
+/// after an edit:   Constant("naive-retry"), …, Composite(the edited object)
+/// ```
+///
+/// If the user has edited several strategies, each gets its own `Composite`. The editor stores this updated list in
+/// `Row::accepts` before it calls [`candidates`].
 #[derive(Debug, Default)]
 pub(super) struct CustomValues {
     by_json_pointer: BTreeMap<String, Vec<Value>>,

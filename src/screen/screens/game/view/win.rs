@@ -16,7 +16,7 @@ use ratatui::layout::{Constraint, Layout, Margin, Rect};
 use ratatui::text::Line;
 use retryscope_core::model::Text;
 
-use super::HEIGHT_FOR_BLANK_ROWS;
+use super::HEIGHT_MIN_FOR_GAPS;
 use super::button_rows::ButtonRows;
 use crate::frame::annotations::Topic;
 use crate::frame::input::ViewInput;
@@ -148,7 +148,7 @@ fn fitting_notes(appearance: Appearance, notes: &[Note], area: Rect, stage_heigh
             NotePriority::Main => stage_rows >= rows_for_outcome,
             NotePriority::Explanation => stage_rows >= rows_for_whole_run + GAP_ROWS,
             NotePriority::Aside => {
-                area.height >= HEIGHT_FOR_BLANK_ROWS && stage_rows >= rows_for_whole_run + GAP_ROWS + PADDING_ROWS
+                area.height >= HEIGHT_MIN_FOR_GAPS && stage_rows >= rows_for_whole_run + GAP_ROWS + PADDING_ROWS
             }
         };
         if !fits {

@@ -28,7 +28,7 @@ fn describe_move(game: &Game, played: &PlayedMove) -> String {
     let words = match played.made {
         Move::Trick(Trick::Crash) => format!("crash {}", agent_name(trace, AgentId::default())),
         Move::Trick(trick) => format!("{} {message}", trick_label(game, trick)),
-        // `Proceed` is never among the played moves.
+        // `Proceed` is never among the played moves, and is listed only to complete the match.
         Move::Release(_) | Move::Proceed => format!("release {message}"),
         // A switch sets a circumstance before the run starts, so it has no time.
         Move::Switch(index) => return switch_clause(game, index).to_owned(),
@@ -88,12 +88,13 @@ pub(crate) fn remedy(run: &RunSpec, fix: &RunFix) -> String {
 
 /// The last sentence of the remedy. It is the fix's general remark, unless there is something more specific to say.
 fn closing_remark(run: &RunSpec, fix: &RunFix) -> String {
-    if fix.changes_service {
+    if fix.changes_service && is_safe_if_sent_once(run) {
         // The previous sentences ask for a change to the service, so say what the agent can do meanwhile.
-        if is_safe_if_sent_once(run) {
-            return "Until then, the agent is safe only if it sends once.".to_owned();
-        }
-    } else if let Some(margin) = resend_margin(&fix.spec) {
+        return "Until then, the agent is safe only if it sends once.".to_owned();
+    }
+    if !fix.changes_service
+        && let Some(margin) = resend_margin(&fix.spec)
+    {
         return format!("That leaves a resend {} to arrive.", margin.human());
     }
     fix.closing_remark.to_owned()
@@ -143,6 +144,8 @@ fn replay_near_miss(trace: &Trace, at: Time, request: MessageId, charge: Option<
     if let Some(gap) = time_to_deadline(trace, at, DeadlineKind::KeyExpires) {
         return Some(format!("{} arrived {gap} before the key expired.", capitalised_name(trace, request)));
     }
+
+    // The key is not due to expire, so a later repeat would not have won. That leaves an earlier repeat.
 
     // After a crash, the service may have a key but no charge for it. There is then no near miss to describe.
     let effect = trace.ledger().get(charge?.index())?;

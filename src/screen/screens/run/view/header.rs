@@ -19,7 +19,7 @@ use crate::lesson::input::StopProgress;
 use crate::widgets::geometry::{SHORT_TITLES_BELOW, split_at_column};
 use crate::widgets::lines::{capped_u16, skip_rows, write};
 
-/// The columns of the line and the spaces around a title.
+/// The columns that the title bar keeps around its title, for spaces and for parts of its horizontal rule.
 const TITLE_MARGINS: usize = 5;
 
 /// The rows that the layout must reserve for the header.
@@ -65,6 +65,7 @@ fn title(input: &RunInput<'_>, columns: u16) -> Option<String> {
         return needs_title_bar.then(|| scenario_name.to_string());
     }
 
+    // This is an observed run.
     let run_name = titles::run_name(input.view.appearance, input.view.trace());
     Some(match scenario_name.as_str() {
         "" if columns < SHORT_TITLES_BELOW => run_name,
@@ -73,7 +74,7 @@ fn title(input: &RunInput<'_>, columns: u16) -> Option<String> {
     })
 }
 
-/// The bar's right corner has a label, such as "paused". Without a label, the corner lists the *fixes*: the strategies
+/// The bar's right corner may have a label, such as "paused". Otherwise the corner lists the *fixes*: the strategies
 /// that the lesson has tried so far, such as `× naive retry`.
 fn draw_title_bar(frame: &mut Frame<'_>, row: Rect, input: &RunInput<'_>, title: &str) {
     let label = corner_label(input, row.width).unwrap_or_default();

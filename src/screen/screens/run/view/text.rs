@@ -95,7 +95,7 @@ impl TextBand {
     pub(super) fn draw(mut self, frame: &mut Frame<'_>, bands: &Bands, input: &RunInput<'_>, scene: &Scene<'_>) {
         // While a lesson page's run plays, an interim text replaces the page's final text and code. The rows were
         // reserved for the final text, so the stage does not move when that text appears.
-        // The interim text may have a tall headline only if the final text may.
+        // `is_tall` says whether the window has room for a headline of three rows.
         if let Some(interim) = page::interim_text(self.block.is_tall, input.page, scene, self.text_columns) {
             self.block = interim;
             self.listing = None;
@@ -138,8 +138,8 @@ impl Listing {
     fn new(code: CodeView, input: &RunInput<'_>, band_columns: u16) -> Self {
         // Outside a lesson, code is generated from the settings. It gets a minimum width, so that the text beside it
         // stays in place when the strategy changes.
-        let is_generated = !input.view.is_lesson_page();
-        let size = code::size(&code, is_generated);
+        let has_minimum_width = !input.view.is_lesson_page();
+        let size = code::size(&code, has_minimum_width);
 
         // Long lines have already been wrapped. A snippet that has grown past the limit is placed like any other
         // listing.
@@ -152,6 +152,7 @@ impl Listing {
 
 /// The code listing, if one is asked for. A snippet's long lines are wrapped to fit the window.
 fn code_to_show(screen: Rect, input: &RunInput<'_>, scene: &Scene<'_>) -> Option<CodeView> {
+    // The answer to a question, including its code, is revealed only after its run has played.
     if !input.page.shows_code || input.page.is_playing_answer {
         return None;
     }

@@ -70,8 +70,9 @@ impl HeatMap {
         appearance: Appearance,
         spawner: &Spawner,
     ) {
-        // A circumstance such as a longer timeout would override the axis of that setting. `flattened` writes such
-        // settings into the base scenario, where an axis can vary them.
+        // The axes vary the *base scenario*, which is the scenario before any circumstances are applied. A circumstance
+        // such as a longer timeout would override the axis of that setting. So `flattened` first turns such
+        // circumstances into settings of the base scenario.
         let spec = spec.flattened();
         let scenario = spec.base_scenario();
         let [x, y] = self.axes(scenario, screen, appearance);

@@ -100,9 +100,10 @@ fn draw_results(
     let headline_rows = wrap(&headline, chrome::headline_columns(area)).len();
     let spare_rows = usize::from(area.height).saturating_sub(headline_rows + details.len() + notes.len());
 
-    // Spare rows go to the chart first. If the strategy makes several wrong assumptions, any rows that are still left
-    // go to a sentence about the assumptions after the first.
+    // Spare rows go to the chart first.
     let chart = whole_or_nothing(chart(appearance, search, columns), spare_rows);
+    // A strategy can fail because it assumes something false, such as that no request arrives twice. If there are
+    // several such assumptions, an optional sentence covers those after the first.
     if let Some(sentence) = search.conclusion().and_then(verdict::further_failed_assumptions) {
         let lines = wrapped(appearance, StyleRole::Text, &sentence, columns);
         details.extend(whole_or_nothing(lines, spare_rows - chart.len()));
@@ -111,6 +112,7 @@ fn draw_results(
     let mut sections = vec![details, chart, notes];
     sections.retain(|section| !section.is_empty());
     let text_rows: usize = sections.iter().map(Vec::len).sum();
+    // The headline gets blank rows around it only if `text_rows` still fit below.
     let below_headline = chrome::headline(frame, area, appearance, &headline, text_rows);
 
     let gaps = sections.len().saturating_sub(1);

@@ -50,7 +50,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, cel
     }
 
     let caveat = caveat::of_run(run);
-    // A cell shows only its count if that tells the outcome, and a sentence on the page gives every run's report.
+    // A cell shows only its count if that tells the outcome, and if a sentence on the page gives every run's report.
     if is_count_enough(kind, caveat) && super::should_state_common_report(input) {
         count::draw(frame, area, input, run, run.end());
     } else {
@@ -96,6 +96,7 @@ fn draw_with_outcome(
     let words = of_outcome(kind);
     let outcome_labels = caveat.map_or([words.label, words.short_label], Caveat::long_and_short_label);
     let mut count_labels = if is_count_enough(kind, caveat) {
+        // Use the same labels as a cell that shows only its count.
         vec![count_label(appearance, kind, &with_noun), count_label(appearance, kind, &number)]
     } else {
         let glyph = appearance.glyph(look.glyph);
@@ -113,6 +114,7 @@ fn draw_with_outcome(
     }
 
     let columns = usize::from(text_area.width);
+    // This centres two rows. In an odd height, rounding down makes it centre three rows too.
     let top_margin = text_area.height.saturating_sub(2) / 2;
     let mut row = skip_rows(text_area, top_margin.into());
     if has_outcome_row {

@@ -79,7 +79,7 @@ fn add_conclusions(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, 
 /// error under the key would replay it to every retry, and the row would have a different result.
 fn add_note_on_server_errors(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     let grid = input.view.grid;
-    let has_error_row = grid.faults.iter().any(|fault| Fault::preset("error-after").is_some_and(|one| one == *fault));
+    let has_error_row = Fault::preset("error-after").is_some_and(|fault| grid.faults.contains(&fault));
     let contract = &grid.current_run().scenario().contract;
     if has_error_row && contract.stores_keys() && contract.stores != StoredOutcomes::Everything {
         let note = "This service stores no errors, so a retry with the same key gets past a 500.";

@@ -12,6 +12,8 @@
 //!  In each run, the agent restarts.                                            circumstances
 //!  Column 5 has up to 6 attempts (not 3).                                      retry settings
 //! ```
+//!
+//! A lesson page can also show the table. The lesson then supplies the headline, and may add sentences of its own.
 
 use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::spec::Policy;
@@ -31,41 +33,41 @@ use crate::widgets::text_block::{Priority, TextBlock};
 /// The headline of the standard runs. The built-in lesson's last page has the same one.
 const ONLY_THE_PINNED_KEY: &str = "Of these four strategies, only the pinned key survives all three faults.";
 
-/// The columns that are kept free around a headline.
+/// The width that is kept free around a headline.
 pub(super) const HEADLINE_MARGINS: usize = 4;
 
 /// Adds the heading of a summary that is not a lesson page.
-pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
+pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, width: usize) {
     let appearance = input.view.appearance;
     let grid = input.view.grid;
     if pinned_key_if_sole_survivor(grid).is_some() {
-        headline::add(text, appearance, ONLY_THE_PINNED_KEY, columns);
+        headline::add(text, appearance, ONLY_THE_PINNED_KEY, width);
         text.add_space();
-        add_totals(text, input, columns);
+        add_totals(text, input, width);
     } else {
-        headline::add(text, appearance, &totals_sentence(input, columns.saturating_sub(HEADLINE_MARGINS)), columns);
-        text.add(Priority::Required, circumstances::line(input.view, "In each run,", columns));
+        headline::add(text, appearance, &totals_sentence(input, width.saturating_sub(HEADLINE_MARGINS)), width);
+        text.add(Priority::Required, circumstances::line(input.view, "In each run,", width));
         // Point out if the strategies also differ in a setting, such as their number of attempts.
         let run_per_strategy = (0..grid.strategies.len()).map(|strategy| grid.run(Cell { strategy, ..grid.chosen }));
-        text.add(Priority::Required, retry_settings::line(appearance, "Column", run_per_strategy, columns));
+        text.add(Priority::Required, retry_settings::line(appearance, "Column", run_per_strategy, width));
     }
 }
 
-/// Adds to a lesson page's own text: first the totals, if they belong there, and then the circumstances.
-pub(super) fn add_to_page(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
-    // The summary says `All 16 runs report "completed", …` if that is true and the page has no sentences of its own.
-    // A page without a headline has its totals below the table instead.
-    if super::should_state_common_report(input) && input.lesson.staging().headline.is_some() {
-        add_totals(text, input, columns);
+/// Adds the lines that follow a lesson page's own text.
+pub(super) fn add_to_lesson_page(text: &mut TextBlock, input: &PageInput<'_>, width: usize) {
+    // A page with nothing but a headline gets the totals below that headline, if all runs have the same report.
+    let has_only_headline = input.lesson.staging().headline.is_some() && input.lesson.narration().is_empty();
+    if has_only_headline && input.view.grid.common_report().is_some() {
+        add_totals(text, input, width);
     }
-    text.add(Priority::Required, circumstances::line(input.view, "In each run,", columns));
+    text.add(Priority::Required, circumstances::line(input.view, "In each run,", width));
 }
 
-fn add_totals(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
+fn add_totals(text: &mut TextBlock, input: &PageInput<'_>, width: usize) {
     // The sentence is wrapped here, so it never has to be shortened.
-    let unlimited_columns = usize::MAX;
-    let sentence = totals_sentence(input, unlimited_columns);
-    page::add_sentences(text, input, &[Text::new(&sentence)], StyleRole::Title, columns);
+    let unlimited_width = usize::MAX;
+    let sentence = totals_sentence(input, unlimited_width);
+    page::add_sentences(text, input, &[Text::new(&sentence)], StyleRole::Title, width);
 }
 
 /// The column of the pinned key, if the table has the standard runs and no other strategy is right in all of them.
@@ -104,13 +106,15 @@ pub(super) fn runs_by_outcome(grid: &Grid) -> Counts {
     counts
 }
 
-/// Says how many runs end in a duplicate, and how many of those report "completed" all the same.
-pub(super) fn totals_sentence(input: &PageInput<'_>, columns: usize) -> String {
+/// Says how many runs end in a duplicate, and what the agents report.
+pub(super) fn totals_sentence(input: &PageInput<'_>, width: usize) -> String {
     let grid = input.view.grid;
     let counts = runs_by_outcome(grid);
     let runs = counts.all();
     let duplicates = grid.cells().filter(|cell| has_duplicate(grid, *cell)).count() as u64;
 
+    // If all runs have the same report, the sentence starts with that report. This form is used everywhere except on a
+    // lesson page that has sentences of its own.
     if super::should_state_common_report(input)
         && let Some(report) = grid.common_report()
     {
@@ -136,7 +140,7 @@ pub(super) fn totals_sentence(input: &PageInput<'_>, columns: usize) -> String {
         quiet if quiet == duplicates => format!(", and all {quiet} report \"completed\""),
         quiet => format!(", and {quiet} of them report \"completed\""),
     };
-    best_fit(input.view.appearance, &[format!("{start}{report}."), format!("{start}.")], columns)
+    best_fit(input.view.appearance, &[format!("{start}{report}."), format!("{start}.")], width)
 }
 
 /// Whether a run ends with a request in flight, which could still become a duplicate.

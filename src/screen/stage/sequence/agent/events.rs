@@ -51,6 +51,8 @@ impl Stage<'_> {
             return error;
         }
 
+        // If a later step fails, the agent may repeat its whole turn. The trace records that as a crash and a restart,
+        // but `crashes` would mislead.
         if matches!(event, any_event!(HarnessCrashed | HarnessResumed))
             && steps::repeats_turn(self.scene.trace, agent, at)
         {
@@ -105,8 +107,7 @@ impl Stage<'_> {
     }
 }
 
-/// The words for a repeated turn, in which a later step fails and the agent runs its whole turn again. The trace
-/// records that as a crash and a restart, but `crashes` would mislead.
+/// The words that replace `crashes` and `restarts` if the agent repeats its turn.
 pub(in crate::stage::sequence) const fn repeated_turn_words(
     event: EventKind,
 ) -> (Glyph, StyleRole, &'static [&'static str]) {

@@ -20,10 +20,10 @@ impl Stage<'_> {
     /// | `Numbered` | `attempt 2` | There is nothing more to say. This is the usual case. |
     /// | `SendsCall` | `harness sends it` | The rows above quote the model's call. |
     /// | `ResendsCall` | `harness resends` | The rows above quote a retry, and the earlier arguments are sent again. |
+    /// | `MentionsRecord` | `harness saves and sends` | A pinned key's record is described in words. |
+    /// | `SendsBoxedRecord` | `harness then sends it` | A pinned key's record is drawn as a box. |
     ///
-    /// The other two kinds are for a pinned key. The first attempt saves the key's record, so the record `is_new`. A
-    /// retry finds the record already saved. `MentionsRecord` says so in words: `harness saves and sends`, and later
-    /// `harness finds it, resends`. `SendsBoxedRecord` is for a run that draws the record as a box:
+    /// The first attempt saves the record, so the record `is_new`. A retry finds the record already saved:
     ///
     /// ```text
     /// ┏━ harness saves ━━ key 25D8 ┓
@@ -45,7 +45,8 @@ impl Stage<'_> {
         match text {
             AttemptText::Numbered | AttemptText::SendsCall | AttemptText::ResendsCall => {
                 let label = self.with_attempt_words(label, number, key, text);
-                self.with_operation_id(self.with_key_unless_on_arrow(label, key, row), agent)
+                let label = self.with_key_unless_on_arrow(label, key, row);
+                self.with_operation_id(label, agent)
             }
             AttemptText::MentionsRecord { is_new } => {
                 // If the service does not support keys, the harness still saves a record, but sends no key.

@@ -1,7 +1,8 @@
 //! Labels what the agent does while time passes, as in `waits 30 s` or `backs off 4 s`.
 //!
 //! The diagram has rows for events, and *wait rows* for the time between events. An *entry* is an event that appears in
-//! the Agent column, such as an attempt or a timeout. What the agent does between two entries is its *activity*.
+//! the Agent column, such as an attempt or a timeout. An *activity*, such as waiting for a response, usually lasts from
+//! one entry to the next.
 //!
 //! An event in another column can divide an activity. The agent cannot see that event, so the activity still gets only
 //! one label, in its last part:
@@ -64,6 +65,7 @@ impl Stage<'_> {
             // In a narrow column, every activity falls back to the shortest verb.
             format!("waits {rounded}{more}"),
         ];
+        // If none of the texts fits, the label is left out instead of being cut.
         Some(self.empty_label().with(StyleRole::Text, forms).omitting_parts_that_overflow())
     }
 

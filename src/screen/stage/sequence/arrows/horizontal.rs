@@ -90,20 +90,18 @@ impl Stage<'_> {
 
         // The Why screen numbers the causes of the outcome. A message normally has its number in its label, but a lost
         // message has it beyond the end of its line. `Pane::Wire` is the In flight column.
-        let (label, number_columns) = if !is_lost(message) {
-            (self.with_cause_numbers(label, index, Pane::Wire), 0)
-        } else if let Some(number) = self.lowest_cause_number_in(index, Pane::Wire) {
+        let label = if is_lost(message) { label } else { self.with_cause_numbers(label, index, Pane::Wire) };
+        let number_beyond_line = if is_lost(message) { self.lowest_cause_number_in(index, Pane::Wire) } else { None };
+        if let Some(number) = number_beyond_line {
             self.draw_cause_number_of_loss(frame, span, message, number);
-            (label, CAUSE_NUMBER_COLUMNS)
-        } else {
-            (label, 0)
-        };
+        }
+        let number_columns = if number_beyond_line.is_some() { CAUSE_NUMBER_COLUMNS } else { 0 };
 
         // A request's departure ends at its lane, so its label is beside the line: `┝━━┓ req 1`.
         let is_label_beside_line = segment.from.max(segment.to) < label_area.x;
-        let line_columns =
+        let reserved_columns =
             if is_label_beside_line { 0 } else { self.columns_around_label(message, &segment, label_area) };
-        let label = label.fit(label_area.width.saturating_sub(line_columns + number_columns));
+        let label = label.fit(label_area.width.saturating_sub(reserved_columns + number_columns));
         if is_label_beside_line {
             self.draw_segment(frame, span.y, &segment, segment.to);
             write(frame, label_area, &label.line());
@@ -119,7 +117,7 @@ impl Stage<'_> {
     /// Draws the number in the gap between the end of a lost message's line and the receiver.
     fn draw_cause_number_of_loss(&self, frame: &mut Frame<'_>, span: Rect, message: &Message, number: usize) {
         let x = if message.is_outbound() { span.right() - CAUSE_NUMBER_COLUMNS } else { span.x };
-        let style = self.scene.appearance.filled(StyleRole::Late);
+        let style = self.scene.appearance.filled(StyleRole::WARNING);
         put(frame, (x, span.y), &format!(" {number} "), CAUSE_NUMBER_COLUMNS.into(), style);
     }
 
@@ -140,36 +138,13 @@ impl Stage<'_> {
         has_started && self.scene.shows_departure(message) && !self.is_key_withheld(message)
     }
 
-    /// The columns of `label_area` that a label inside its line has to leave free.
-    fn columns_around_label(&self, message: &Message, segment: &Segment, label_area: Rect) -> u16 {
-        const VISIBLE_LINE: u16 = 2;
-
-        // The name of a lost message, a resend or a copy needs all the room.
-        let has_long_name = is_lost(message) || names::is_repeat(self.scene.trace, message.id);
-        let mut columns = LABEL_PADDING;
-        if label_area.width >= KEEPS_LINE_VISIBLE_FROM && !has_long_name {
-            columns += VISIBLE_LINE;
-        }
-        if message.is_outbound() {
-            // The arrowhead takes the last column of `label_area`. The tail is usually outside the area, but a copy can
-            // start inside it. The label then cannot use the columns up to and including the tail.
-            let head = 1;
-            let up_to_tail = (segment.from + 1).saturating_sub(label_area.x);
-            columns += head + up_to_tail;
-        }
-        if is_connection_refusal(message) {
-            // The error's line does not touch the Ledger's border, so its tail takes the last column of `label_area`.
-            columns += 1;
-        }
-        columns
-    }
-
-    /// The line of a quick or a lost message. If a recording has only one end of the message, the line is dashed.
+    /// The line of a quick or a lost message.
     fn single_row_segment(&self, span: Rect, label_area: Rect, message: &Message) -> Segment {
         let appearance = self.scene.appearance;
         let trace = self.scene.trace;
-        let has_one_recorded_end = trace.is_unseen(message.id);
-        let stroke = if has_one_recorded_end { Stroke::Dashed } else { Stroke::Light };
+        // A recording of a real client may have seen only the sending of a message, or only its arrival.
+        let is_partly_unseen = trace.is_unseen(message.id);
+        let stroke = if is_partly_unseen { Stroke::Dashed } else { Stroke::Light };
         let role = self.message_role(message);
         let tail_on_border = appearance.tee(stroke, direction(message));
         let receiver_x = receiver_x(span, message);
@@ -187,7 +162,7 @@ impl Stage<'_> {
                 from: self.sender_x(message),
                 to: lost_x,
                 tail: tail_on_border,
-                head: appearance.glyph(if has_one_recorded_end { Glyph::Unsure } else { Glyph::Lost }),
+                head: appearance.glyph(if is_partly_unseen { Glyph::Unsure } else { Glyph::Lost }),
                 is_lost: true,
                 progress: self.progress(message.sent_at, lost_at),
                 role,
@@ -196,7 +171,7 @@ impl Stage<'_> {
         };
 
         // The line touches the sender's border only if the message is known to come from there.
-        let (from, tail) = if has_one_recorded_end {
+        let (from, tail) = if is_partly_unseen {
             let beside_sender = if message.is_outbound() { span.x } else { span.right() - 1 };
             (beside_sender, appearance.glyph(Glyph::Unsure))
         } else if is_connection_refusal(message) {
@@ -210,6 +185,37 @@ impl Stage<'_> {
         };
         let progress = self.progress(starts_crossing_at(trace, message), arrival);
         Segment { from, to: receiver_x, tail, head: self.head_symbol(message), is_lost: false, progress, role, stroke }
+    }
+
+    /// The columns of `label_area` that a label inside its line has to leave free.
+    ///
+    /// A line's tail is normally outside `label_area`, on the sender's border. These two tails can be inside the area:
+    ///
+    /// ```text
+    /// │  └─── copy ────▶│   a copy starts in the network
+    /// │◀─── refused ────│   the error of a refused connection starts in the last column, and not on the border
+    /// ```
+    fn columns_around_label(&self, message: &Message, segment: &Segment, label_area: Rect) -> u16 {
+        const VISIBLE_LINE: u16 = 2;
+        const HEAD: u16 = 1;
+        const TAIL: u16 = 1;
+
+        let mut columns = LABEL_PADDING;
+        if message.is_outbound() {
+            // This is zero if the tail is to the left of `label_area`, as it usually is.
+            let up_to_end_of_tail = (segment.from + TAIL).saturating_sub(label_area.x);
+            columns += up_to_end_of_tail + HEAD;
+        }
+        if is_connection_refusal(message) {
+            columns += TAIL;
+        }
+
+        // Keep some of the line visible, unless the label needs the room, as for a lost message, a resend or a copy.
+        let has_long_label = is_lost(message) || names::is_repeat(self.scene.trace, message.id);
+        if label_area.width >= KEEPS_LINE_VISIBLE_FROM && !has_long_label {
+            columns += VISIBLE_LINE;
+        }
+        columns
     }
 
     /// Joins a copy to its original, if that is the arrow directly above:
@@ -290,7 +296,7 @@ impl Stage<'_> {
     /// reads the message.
     fn head_symbol(&self, message: &Message) -> &'static str {
         let appearance = self.scene.appearance;
-        if self.is_unread(message) { appearance.glyph(Glyph::Never) } else { appearance.arrowhead(direction(message)) }
+        if self.is_unread(message) { appearance.glyph(Glyph::UNREAD) } else { appearance.arrowhead(direction(message)) }
     }
 
     /// How much of this period the animation has covered, in thousandths. A period of no length is complete.

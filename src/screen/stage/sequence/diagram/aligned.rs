@@ -12,8 +12,9 @@
 //!
 //! Two instants that are further apart than the *wait threshold* get the rows of a wait between them.
 //!
-//! Of a long run, only the part around the clock is laid out. The axis then covers the *common period* of the parts:
-//! if one covers 01:00 to 05:00 and another 02:00 to 06:00, only the rows from 02:00 to 05:00 are shown.
+//! A long run is laid out only around the clock, so its diagram may start or end *midway*. The axis then covers the
+//! *common period* of the diagrams. If one covers 01:00 to 05:00 and another 02:00 to 06:00, only the rows from 02:00
+//! to 05:00 are shown.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -45,7 +46,8 @@ type RowsPerInstant = BTreeMap<Time, usize>;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Detail {
     Usual,
-    /// Without the quick responses that arrive after the agent has stopped waiting.
+    /// Without *unread* responses, which arrive after the agent has stopped waiting. Only a response whose arrow fits
+    /// in a single row is left out.
     WithoutUnread,
     /// Also without the row in which the model rewords. The next row still says which words are sent.
     WithoutUnreadOrRewording,
@@ -78,18 +80,18 @@ impl Aligned {
 
         // The runs have to scroll.
         let shown = shown_rows(&traces, &unaligned, &period, Detail::WithoutUnreadOrRewording);
-        let axis_rows = axis_rows(&rows_per_instant(&unaligned, &shown), Spacing::COMPACT, wait_threshold);
-        Self::new(unaligned, &shown, axis_rows, Spacing::COMPACT)
+        let rows = axis_rows(&rows_per_instant(&unaligned, &shown), Spacing::COMPACT, wait_threshold);
+        Self::new(unaligned, &shown, rows, Spacing::COMPACT)
     }
 
     /// Puts the `shown` rows of each run's own diagram on one axis.
-    fn new(unaligned: Vec<Diagram>, shown: &[Vec<usize>], axis_rows: Vec<Row>, spacing: Spacing) -> Self {
+    fn new(unaligned: Vec<Diagram>, shown: &[Vec<usize>], rows: Vec<Row>, spacing: Spacing) -> Self {
         let period = common_period(&unaligned);
         let axis = Diagram {
-            rows: axis_rows,
+            rows,
             spacing,
-            // The axis starts midway if any run does, and `Some` marks that. The numbers in the axis's totals are never
-            // shown, so the totals of any run will do.
+            // A diagram that leaves out the start of its run counts the omitted attempts and effects in this field.
+            // The axis shows no counts, but needs the field to be `Some` if the start of any run is left out.
             totals_before_start: unaligned.iter().find_map(|diagram| diagram.totals_before_start),
             ends_midway: unaligned.iter().any(|diagram| diagram.ends_midway),
             ..Diagram::default()
@@ -102,8 +104,8 @@ impl Aligned {
 
 /// Lays out a short run in full, and a long run only around `now`.
 ///
-/// For example, 20 rows make a screenful of 40 events, so a run of up to 80 events is short. The layout of a longer run
-/// starts about a screenful or two before the clock, and ends a few events after the clock.
+/// For example, 20 rows make a screenful of 40 events, so a run of up to 80 events is short. If a longer run is at
+/// event 100, its layout covers about events 40 to 106.
 fn lay_out_alone(trace: &Trace, options: RowOptions, height: usize, now: Time) -> Diagram {
     let input = LayoutInput { trace, until: trace.end(), options, hidden_panes: &[], is_side_by_side: true };
     let event_count = trace.event_count();
@@ -112,12 +114,14 @@ fn lay_out_alone(trace: &Trace, options: RowOptions, height: usize, now: Time) -
         return Builder::build(input, 0..event_count);
     }
 
-    // Nothing after the clock is drawn, so later events are needed only to place the next few rows. An eighth of a
-    // screenful is a heuristic. The `+ 1` includes the next event even on a very short stage.
-    let lookahead_events = screenful / 8 + 1;
+    // This range has at least a screenful on either side of the clock: events 40 to 140 in the example.
     let around_now = events_around(trace, event_count, screenful, now);
-    let lookahead_end = event_count_until(trace, now) + lookahead_events;
-    Builder::build(input, around_now.start..around_now.end.min(lookahead_end))
+
+    // Nothing after the clock is drawn, so the range can end sooner. A few later events are enough to place the next
+    // rows: 6 in the example, and always at least one.
+    let lookahead_events = screenful / 8 + 1;
+    let end = around_now.end.min(event_count_until(trace, now) + lookahead_events);
+    Builder::build(input, around_now.start..end)
 }
 
 /// The period that all the diagrams cover. Only a diagram that was cut short limits the period. A run that really ends
@@ -151,11 +155,12 @@ fn is_kept(trace: &Trace, diagram: &Diagram, row: &Row, detail: Detail) -> bool 
     match (row.agent_entry(), row.arrow) {
         // This is the row that reads "model rewords".
         (Some(AgentEntry::CallHeading { .. }), _) => detail != Detail::WithoutUnreadOrRewording,
-        // A lookup's result (a `Finding`) that arrives quickly needs no row, because the service's entry has already
-        // shown that result.
+        // A lookup's result (a `Finding`) is already shown in the Ledger column. So if the result's whole arrow is in
+        // this row, the row can go.
         (Some(AgentEntry::Received(id)), Some(Arrow::SingleRow(_))) => {
             !matches!(trace.message(id).payload, Payload::Finding { .. })
         }
+        // This row has the arrow of an unread response.
         (None, Some(Arrow::SingleRow(id))) if diagram.unread_messages.contains(&id) => detail == Detail::Usual,
         _ => true,
     }

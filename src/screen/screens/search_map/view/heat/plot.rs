@@ -57,7 +57,7 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &
     let current = current_cell(map);
     let (cursor_column, cursor_row) = heat.cursor;
 
-    for ((runs, row), row_area) in map.cells.chunks(map.x.values.len()).zip(0..).zip(area.rows()) {
+    for (row, (runs, row_area)) in map.cells.chunks(map.x.values.len()).zip(area.rows()).enumerate() {
         let screen_cells = lines::row_cells(frame.buffer_mut(), row_area);
         let screen_cells = &mut screen_cells[..runs.len().min(usize::from(area.width))];
         for (cell, run) in screen_cells.iter_mut().zip(runs) {
@@ -67,8 +67,10 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &
         }
 
         // Invert the cursor's row and column, so that the cursor is visible from a distance.
-        let crosshair = if row == cursor_row { 0..screen_cells.len() } else { cursor_column..cursor_column + 1 };
-        for (column, cell) in screen_cells.iter_mut().enumerate().skip(crosshair.start).take(crosshair.len()) {
+        let inverted_columns = if row == cursor_row { 0..screen_cells.len() } else { cursor_column..cursor_column + 1 };
+        for (column, cell) in
+            screen_cells.iter_mut().enumerate().skip(inverted_columns.start).take(inverted_columns.len())
+        {
             if (column, row) == heat.cursor {
                 cell.set_style(replacing_modifiers(appearance.selection()));
             } else if current != Some((column, row)) {
@@ -88,6 +90,9 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &
 /// Renders two runs per terminal cell, as coloured half blocks. A correct outcome has no fill, and two of them
 /// share a check mark.
 fn draw_half_height_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
+    const LOWER_HALF: Glyph = Glyph::Level4;
+    const CHECK_MARK: Glyph = Glyph::Done;
+
     let fills: Vec<_> = symbols()
         .map(|(_, role)| {
             let style = map_cell_style(appearance, role);
@@ -116,10 +121,10 @@ fn draw_half_height_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appeara
             } else if is_current {
                 (Glyph::Own, appearance.selection())
             } else {
-                // A half block has two colours: its foreground and its background. `Level4` is the lower half, `▄`.
+                // A half block has two colours: its foreground and its background.
                 match (fill_above, fill_below) {
-                    (None, None) => (Glyph::Done, appearance.style(StyleRole::Good)),
-                    (None, Some(_)) => (Glyph::Level4, Style { fg: fill_below, ..Style::new() }),
+                    (None, None) => (CHECK_MARK, appearance.style(StyleRole::Good)),
+                    (None, Some(_)) => (LOWER_HALF, Style { fg: fill_below, ..Style::new() }),
                     (Some(_), _) => (Glyph::UpperHalf, Style { fg: fill_above, bg: fill_below, ..Style::new() }),
                 }
             };
