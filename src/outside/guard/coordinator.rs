@@ -23,11 +23,7 @@
 //! must not receive its success, because the light may be off. The request gets a *warning* instead: an error that says
 //! that it may repeat an earlier call.
 //!
-//! A bound request has one of three roles:
-//!
-//! - A `Sender` was sent to the server, and waits for the response.
-//! - A `Follower` has joined a call, and was not sent.
-//! - A `FormerSender` was sent, but could not use the response. It still needs a reply.
+//! A bound request has a [`Role`]: it is a `Sender` if it was sent, and a `Follower` if it has only joined a call.
 //!
 //! The coordinator returns an [`Action::Send`] only after the journal has recorded it.
 //!
@@ -61,7 +57,8 @@ use super::store::{self, Durability, Store, Table, Update};
 struct PendingRequest<M> {
     id: String,
     message: M,
-    call: NewCall,
+    /// The tool and the arguments that the client asks for.
+    incoming: NewCall,
     /// When the client is presumed to give up. A disconnection moves this time into the past.
     deadline: Timestamp,
     /// Keeps a passed deadline from being reported to the journal twice.
@@ -73,6 +70,17 @@ struct PendingRequest<M> {
 impl<M> PendingRequest<M> {
     fn is_bound_to(&self, call: CallId) -> bool {
         self.binding.is_some_and(|binding| binding.send_id.call == call)
+    }
+
+    /// Whether the guard is holding the request back, without having sent it or joined it to a call.
+    #[cfg(test)]
+    const fn is_delayed(&self) -> bool {
+        self.binding.is_none()
+    }
+
+    /// Whether the request has been sent to the server, and waits for the response.
+    fn is_in_flight(&self) -> bool {
+        self.has_role(Role::Sender)
     }
 
     fn has_role(&self, role: Role) -> bool {
@@ -131,11 +139,11 @@ impl<M: Clone> Coordinator<M> {
         store: &mut impl Store,
         id: String,
         message: M,
-        call: NewCall,
+        incoming: NewCall,
         now: Timestamp,
     ) -> Option<Action<M>> {
-        let deadline = call.arrived_at + self.settings.client_timeout;
-        let pending = PendingRequest { id, message, call, deadline, is_deadline_handled: false, binding: None };
+        let deadline = incoming.arrived_at + self.settings.client_timeout;
+        let pending = PendingRequest { id, message, incoming, deadline, is_deadline_handled: false, binding: None };
         self.advance(store, pending, now)
     }
 
@@ -147,7 +155,7 @@ impl<M: Clone> Coordinator<M> {
 
     /// Takes a request one step further. Puts it into `self.pending` unless that step is its reply.
     fn advance(&mut self, store: &mut impl Store, mut pending: PendingRequest<M>, now: Timestamp) -> Option<Action<M>> {
-        if pending.has_role(Role::Sender) {
+        if pending.is_in_flight() {
             // The server has this request, and `finish_send` will handle its response.
             self.pending.push(pending);
             return None;
@@ -208,7 +216,7 @@ impl<M: Clone> Coordinator<M> {
                 Some(response) => Answer::Joined(binding.call_label(), response.to_owned()),
                 None => Answer::NoResponse(binding.call_label()),
             };
-            replies.push(pending.into_reply(answer, binding.result_learned(state)));
+            replies.push(pending.into_reply(answer, binding.client_learns_result(state)));
         }
         replies
     }
@@ -232,8 +240,8 @@ impl<M: Clone> Coordinator<M> {
         ready.collect()
     }
 
-    /// Turns each `Sender` that could not use its response into a `FormerSender`, so that [`Self::poll`] answers it. A
-    /// request that remained a `Sender` would wait for ever. For example:
+    /// A request has the role `Sender` while it waits for the server's response. If it cannot use that response, it
+    /// would wait for ever. This makes it a `FormerSender`, which [`Self::poll`] will answer. For example:
     ///
     /// 1. `set_light(on)` times out, and `set_light(off)` follows.
     /// 2. With `--trust-keys`, a second `set_light(on)` is sent under the key of the first.
@@ -250,7 +258,7 @@ impl<M: Clone> Coordinator<M> {
     /// stored results become out of date.
     pub(super) fn note_relayed_write(&mut self, store: &mut impl Store) {
         self.has_unrecorded_relayed_write = true;
-        self.commit_or_queue(store, Durability::SurvivesPowerLoss, []);
+        self.flush_backlog(store, Durability::SurvivesPowerLoss);
     }
 
     /// Records that a relayed write has succeeded, which may have fixed the cause of an earlier error. The repeat of a
@@ -277,6 +285,12 @@ impl<M: Clone> Coordinator<M> {
         updates: impl IntoIterator<Item = Update>,
     ) {
         self.backlog.extend(updates);
+        self.flush_backlog(store, durability);
+    }
+
+    /// Tries to write everything that the journal has missed. Every transaction starts by doing that, so an empty
+    /// transaction is enough.
+    fn flush_backlog(&mut self, store: &mut impl Store, durability: Durability) {
         if !self.backlog.is_empty() || self.has_unrecorded_relayed_write {
             _ = self.transaction(store, durability, |_| Ok(()));
         }

@@ -4,18 +4,22 @@
 //!
 //! For example, call 7, `create(a)`, is still running when its client times out and requests `create(a)` again:
 //!
-//! 1. [`Case::decide`] sees call 7, and chooses to *join* it. The request gets a [`Binding`] to call 7, and is not
-//!    sent.
+//! 1. [`Case::decide`] chooses to *join* call 7, so the request is not sent. The request gets a [`Binding`], which
+//!    links a request to the call whose response it awaits.
 //! 2. The coordinator keeps asking for the next step, which is to wait while call 7 runs.
 //! 3. Call 7 ends, and *shares* its response with the request.
 //!
-//! Had the client sent `delete(a)` before the second `create(a)`, call 7's "created" might no longer be true. The
-//! binding would then say [`Sharing::Denied`], and in step 3 the guard would decide on the request a second time.
+//! The option `--trust-keys` says that the server honours idempotency keys. In step 1, the request then *resends* call
+//! 7 under its first key, instead of only waiting.
+//!
+//! Now suppose that `delete(a)` came between the two `create(a)`. The request still joins or resends call 7, to find
+//! out how that call ends. But "created" may no longer be true, so the binding says [`Sharing::Denied`]. In step 3, the
+//! request does not get the response, and needs a *second decision*.
 //!
 //! There are two ways to turn a request down:
 //!
 //! - A *withheld* request gets a warning that it may repeat an earlier call. Normally the client gets through if it
-//!   tries again. This is what happens to the `create(a)` that follows `delete(a)`.
+//!   tries again. This is the usual result of a second decision.
 //! - A *refused* request is told that a person must first check whether the earlier call took effect.
 
 mod new_write;
@@ -34,7 +38,7 @@ pub(super) enum Step {
     Wait,
     /// Let the request wait for a call that is running.
     Join(Binding),
-    /// Send these arguments and this key to the server.
+    /// Send these arguments and this key to the server, and let the request wait for the response.
     Send { binding: Binding, arguments: String, key: Option<String> },
     /// Reply with this answer. Once the reply is written, the journal records what the client has learned.
     Reply(Answer, ClientLearns),
@@ -57,14 +61,15 @@ pub(super) fn next_step<M>(
     if let Some(binding) = request.binding
         && matches!(step, Step::Reply(Answer::Refused(_) | Answer::Withheld(_), _))
     {
-        // The request was waiting for a call, and has now been turned down. Record that it no longer waits.
-        journal.update(&binding.stopped_waiting())?;
+        // The request was waiting for a call, and has now been turned down. It no longer waits, which the journal
+        // records in the same way as a client that gives up.
+        journal.update(&binding.client_gave_up())?;
     }
     Ok(step)
 }
 
 /// The step for a request that already waits for a call. Returns `None` if that call is over but cannot answer the
-/// request, which then needs a new decision.
+/// request, which then needs a second decision.
 fn step_from_awaited_call(journal: &dyn Table, binding: Binding, now: Timestamp) -> Result<Option<Step>> {
     let Some(record) = journal.find(&Target::Call(binding.send_id.call))? else {
         return Ok(Some(Step::Reply(Answer::Expired, ClientLearns::NothingToRecord)));
@@ -87,7 +92,7 @@ fn step_from_awaited_call(journal: &dyn Table, binding: Binding, now: Timestamp)
     }
 
     let Some(response) = journal.payload(record.id)?.response else { return Ok(None) };
-    Ok(Some(Step::Reply(Answer::Joined(binding.call_label(), response), binding.result_learned(record.state))))
+    Ok(Some(Step::Reply(Answer::Joined(binding.call_label(), response), binding.client_learns_result(record.state))))
 }
 
 /// A request that needs a decision. There is one method to carry out each kind of [`Decision`].
@@ -100,16 +105,18 @@ struct Admission<'a, M> {
 
 impl<M> Admission<'_, M> {
     fn decide_and_save(mut self) -> Result<Step> {
-        let related = self.journal.records_affecting(&self.request.call)?;
+        let related = self.journal.records_affecting(&self.request.incoming)?;
         let earlier_calls: Vec<_> =
             related.into_iter().map(|record| self.journal.with_current_state(record, self.now)).collect();
         let find = |id| find_call(&earlier_calls, id);
         match self.case().decide(&earlier_calls) {
             Decision::Wait => Ok(Step::Wait),
-            // Send a new write.
+            // Send a new write. Usually both fields are `None`.
             Decision::Forward { call_without_effect, previous_poll } => {
+                // If an identical call had no effect, the new write takes over that call's key and record.
                 let call_without_effect = call_without_effect.map(find).transpose()?;
-                // A previous poll is an identical call to which the tool replied "Still running".
+                // If an identical call returned "Still running", the model is polling. The new write remembers any
+                // warning about that call, so that the model is not warned at every poll.
                 let previous_poll = previous_poll.map(find).transpose()?;
                 self.forward(call_without_effect, previous_poll)
             }
@@ -118,17 +125,16 @@ impl<M> Admission<'_, M> {
             Decision::Join(id, sharing) => self.join(find(id)?, sharing).map(Step::Join),
             Decision::Replay(id) => self.replay(find(id)?),
             Decision::Refuse(id) => self.refuse(find(id)?),
-            Decision::Withhold(reasons) => self.withhold(reasons, &earlier_calls),
+            Decision::Withhold(reasons) => self.warn(reasons, &earlier_calls),
         }
     }
 
     /// The inputs of the decision, apart from the earlier calls.
     fn case(&self) -> Case<'_> {
-        let call = &self.request.call;
+        let call = &self.request.incoming;
         let mut policy = self.settings.policy;
-        // `--trust-keys` lets a retry resend the earlier call under its first idempotency key. A `FormerSender` is a
-        // request that has already done so, but could not use the response because sharing was denied. Turn the option
-        // off for this second decision, or the request could resend the call again and again.
+        // A request that has resent call 7 can come back here for its second decision. With `--trust-keys` still on,
+        // that decision could be to resend call 7 again, and so on without end.
         let has_already_resent = self.request.has_role(Role::FormerSender);
         if has_already_resent {
             policy.trust_keys = false;

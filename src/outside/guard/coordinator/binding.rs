@@ -27,8 +27,8 @@ pub(super) struct Binding {
     pub(super) send_id: SendId,
     /// When the call was first sent.
     pub(super) sent_at: Timestamp,
-    /// The number of this request among the call's requests, from 1.
-    request_number: u32,
+    /// A call numbers its requests as *attempts*, from 1. This is the request's number.
+    attempt: u32,
     pub(super) role: Role,
     /// Whether the request may get the call's result. It is `Denied` for the second `set_light(on)` above. The guard
     /// decides this when it binds the request, from the writes so far.
@@ -46,10 +46,10 @@ pub(super) enum Role {
 }
 
 impl Binding {
-    /// Binds the call's latest request, which the journal calls an *attempt*, to the call's latest send.
+    /// Binds the call's latest attempt to the call's latest send.
     pub(super) const fn new(record: &Record, role: Role, sharing: Sharing) -> Self {
         let send_id = SendId { call: record.id, send_number: record.latest_send };
-        Self { send_id, sent_at: record.started_at, request_number: record.latest_attempt, role, sharing }
+        Self { send_id, sent_at: record.started_at, attempt: record.latest_attempt, role, sharing }
     }
 
     /// Whether the request's wait is over once the send `send_id` has ended in `state`.
@@ -75,18 +75,18 @@ impl Binding {
     }
 
     /// What the client learns if it receives the response that ended the call in `state`.
-    pub(super) const fn result_learned(self, state: State) -> ClientLearns {
-        ClientLearns::Result { target: Target::Call(self.send_id.call), attempt: Some(self.request_number), state }
+    pub(super) const fn client_learns_result(self, state: State) -> ClientLearns {
+        ClientLearns::Result { target: Target::Call(self.send_id.call), attempt: Some(self.attempt), state }
     }
 
     /// The journal update for a request that no longer waits, with a time limit for the server. If the server has not
     /// responded by `overdue_at`, the call's outcome becomes unknown.
-    pub(super) const fn stopped_waiting_with_server_limit(self, overdue_at: Timestamp) -> Update {
-        Update::of_call(self.send_id.call, Change::ClientGaveUp { attempt: Some(self.request_number), overdue_at })
+    pub(super) const fn client_gave_up_with_server_limit(self, overdue_at: Timestamp) -> Update {
+        Update::of_call(self.send_id.call, Change::ClientGaveUp { attempt: Some(self.attempt), overdue_at })
     }
 
     /// The journal update for a request that no longer waits. It sets no new time limit for the server.
-    pub(super) const fn stopped_waiting(self) -> Update {
-        self.stopped_waiting_with_server_limit(NEVER)
+    pub(super) const fn client_gave_up(self) -> Update {
+        self.client_gave_up_with_server_limit(NEVER)
     }
 }

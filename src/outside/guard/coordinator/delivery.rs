@@ -58,7 +58,7 @@ impl<M: Clone> Coordinator<M> {
 
     /// Records that the client did not learn what the receipt describes.
     pub(in crate::guard) fn note_reply_lost(&mut self, store: &mut impl Store, receipt: &Receipt) {
-        self.commit_or_queue(store, Durability::SurvivesPowerLoss, receipt.update_if_lost());
+        self.commit_or_queue(store, Durability::SurvivesPowerLoss, receipt.update_if_discarded());
     }
 
     /// Takes a cancellation, and returns whether the coordinator knows its request. Afterwards, [`Self::is_stopped`]
@@ -102,11 +102,11 @@ impl<M: Clone> Coordinator<M> {
         let call = binding.send_id.call;
         if self.is_awaited(call, now) {
             // Another request still waits for the call, so the call is not stopped, and the server may take its time.
-            return vec![binding.stopped_waiting()];
+            return vec![binding.client_gave_up()];
         }
 
         // Nobody waits any more. Unless the server responds by `overdue_at`, the call's outcome becomes unknown.
-        let give_up = binding.stopped_waiting_with_server_limit(self.settings.overdue_at(now));
+        let give_up = binding.client_gave_up_with_server_limit(self.settings.overdue_at(now));
         if may_be_timeout(reason, cancelled.deadline, now) {
             return vec![give_up];
         }
@@ -174,7 +174,7 @@ impl<M: Clone> Coordinator<M> {
             // `ClientGaveUp` includes the effect of `DeadlinePassed`, so `note_passed_deadlines` can skip this request.
             pending.is_deadline_handled = true;
             updates.extend(
-                pending.binding.map(|binding| binding.stopped_waiting_with_server_limit(self.settings.overdue_at(now))),
+                pending.binding.map(|binding| binding.client_gave_up_with_server_limit(self.settings.overdue_at(now))),
             );
         }
         self.commit_or_queue(store, Durability::SurvivesPowerLoss, updates);
@@ -196,8 +196,8 @@ impl<M: Clone> Coordinator<M> {
 /// Whether a cancellation after the reply means that the result must be marked as not seen.
 fn was_reply_dropped(reason: CancellationReason, receipt: &Receipt, replied_at: Timestamp, now: Timestamp) -> bool {
     // Some clients cancel every request, even after reading its reply. So a vague reason, such as `AbortError`, does
-    // not count. A timeout does count. So does `NoResult`, which covers the reasons that an SDK gives only if its
-    // caller got no result.
+    // not count. A timeout does count. So does a `NoResult` reason such as "caller cancelled", which an SDK gives only
+    // if its caller got no result.
     let lacks_result = reason == CancellationReason::NoResult || may_be_timeout(reason, receipt.deadline, now);
     // After `BRIEF_RETENTION` (10 s), the journal may have deleted a seen call.
     let is_soon_after_reply = now < replied_at + BRIEF_RETENTION;

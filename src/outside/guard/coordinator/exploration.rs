@@ -95,7 +95,7 @@ struct Setup {
     requests: usize,
     guards: usize,
     policy: Policy,
-    /// Whether a reply after the client's timeout counts as seen, unless the client cancels it.
+    /// Whether a reply after the client's timeout counts as read, unless the client cancels its request.
     trusts_late_replies: bool,
     /// Whether the two guards run in different working directories, as for two projects. They must then share no
     /// result, but still warn about each other's calls.
@@ -103,8 +103,8 @@ struct Setup {
     /// Whether the two guards have different environment variables, as for two databases. They must then share no
     /// result, but still warn and refuse.
     has_two_environments: bool,
-    /// Whether the server's timeouts come as ordinary results that only read like one, instead of as errors. Exploring
-    /// both kinds together would take too long.
+    /// Whether the server reports a timeout as an ordinary result whose text says "timed out", instead of as an error.
+    /// Exploring both kinds together would take too long.
     returns_timeouts_as_results: bool,
     /// A bug that is planted on purpose, to test the checker.
     defect: Option<Defect>,
@@ -174,7 +174,7 @@ fn no_order_of_events_breaks_a_promise() {
 }
 
 #[test]
-fn with_a_stated_timeout_a_late_reply_excuses_nothing() {
+fn with_a_stated_timeout_a_late_reply_counts_as_unread() {
     assert_two_guards_keep_promises(STATED_TIMEOUT);
 }
 

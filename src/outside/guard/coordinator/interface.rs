@@ -1,8 +1,11 @@
 //! The types that two parts of the guard exchange. The *proxy* reads and writes the messages of the MCP client and
 //! server. The *coordinator* decides what to do with each request, and records that in a database, the *journal*.
 //!
-//! The client's *request* and its retries belong to one *call* in the journal, which numbers them as *attempts*. Each
-//! message to the server is a *send*.
+//! A client's request and its retries belong to one *call* in the journal. Each of these requests is an *attempt*, and
+//! each message to the server is a *send*. For example, a request is sent, and its retry gets the stored result. That
+//! makes one call, two attempts and one send.
+//!
+//! An ordinary request takes three steps:
 //!
 //! 1. For a new request, the coordinator gives the proxy an [`Action::Send`] with a [`SendId`].
 //! 2. The proxy passes the server's response back with that id, and gets an [`Action::Reply`].
@@ -63,21 +66,24 @@ pub(in crate::guard) struct TaskEnd {
     pub(in crate::guard) response: String,
 }
 
-/// The reason that a client gives when it cancels a request.
+/// The reason that a client gives when it cancels a request. What the guard concludes depends on whether it has
+/// already replied:
 ///
-/// If the request has no reply yet, the guard uses the reason to tell a timeout from a person who has pressed Stop. If
-/// the guard has just replied, it uses the reason to tell whether the client has discarded that reply.
+/// | Reason | If there is no reply yet | Just after the reply |
+/// |---|---|---|
+/// | `Timeout` | The client has timed out. | The client has discarded the reply. |
+/// | `NoResult` | A person has pressed Stop. | The client has discarded the reply. |
+/// | `Other` | A person has pressed Stop. | The client has read the reply. |
 ///
-/// Some clients word a timeout like a Stop. So once `client_timeout` has passed, every reason counts as a timeout.
+/// Once `client_timeout` has passed, the first row always applies, because some clients word a timeout like a Stop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::guard) enum CancellationReason {
-    /// The reason names a timeout or a broken connection. The client has given up, and has discarded any reply.
+    /// A text that names a timeout or a broken connection.
     Timeout,
-    /// The reason is missing, or is a text such as "caller cancelled", which an SDK sends only if its caller got no
-    /// result. The guard assumes that a person has pressed Stop, and that the client has discarded any reply.
+    /// A text that an SDK sends only if its caller got no result, such as "caller cancelled". A cancellation without
+    /// any text is treated in the same way.
     NoResult,
-    /// Any other reason, such as `AbortError`. Before the reply, the guard assumes that a person has pressed Stop. Just
-    /// after the reply, it ignores the cancellation, because some clients cancel even a request whose reply they read.
+    /// Any other text, such as `AbortError`. Some clients send this even after they have read the reply.
     Other,
 }
 
@@ -210,7 +216,7 @@ impl Receipt {
     ///
     /// A warning needs no update, and still counts as read. Some clients send a cancellation after every reply, and
     /// they would otherwise be warned for ever.
-    pub(super) fn update_if_lost(&self) -> Option<Update> {
+    pub(super) fn update_if_discarded(&self) -> Option<Update> {
         let ClientLearns::Result { target, attempt, .. } = &self.client_learns else { return None };
         // The server has already responded, so there is no need to set a time limit for its response.
         Some(Update::new(target.clone(), Change::ClientGaveUp { attempt: *attempt, overdue_at: NEVER }))

@@ -21,25 +21,27 @@ impl<M> Admission<'_, M> {
     /// Records the request, and returns the step that sends it. Usually both arguments are `None`.
     ///
     /// - `call_without_effect` is the call that the request continues, like call 7 above.
-    /// - `previous_poll` is an identical call to which the tool has recently replied "Still running".
+    /// - `previous_poll` is an identical call to which the tool has recently replied "Still running". The model is then
+    ///   *polling*: it repeats the call until the work is done.
     pub(super) fn forward(
         &mut self,
         call_without_effect: Option<&EarlierCall>,
         previous_poll: Option<&EarlierCall>,
     ) -> Result<Step> {
-        let call = &self.request.call;
+        let incoming = &self.request.incoming;
         let client = self.settings.client;
         let mut record = self.new_record();
         if let Some(previous_poll) = previous_poll {
-            // The model got a warning when it first repeated the call. Copy the note of that warning to the new record,
-            // so that the model is not warned again at every poll.
+            // The first poll looks like a retry, so the guard answers it with the warning "an earlier call may have
+            // taken effect". The earlier call's record says that the model has been warned. The new record must say so
+            // too, or the model would be warned again at every poll.
             record.inherit_repeat_warnings(&previous_poll.record, client);
         }
 
         match call_without_effect {
             None => self.insert_record(&mut record)?,
             Some(EarlierCall { record: continued, .. }) => {
-                inherit_key(&mut record, continued, call);
+                inherit_key(&mut record, continued, incoming);
                 if continued.has_environment(&client.environment) {
                     self.overwrite_record(continued, &mut record)?;
                 } else {
@@ -56,12 +58,12 @@ impl<M> Admission<'_, M> {
 
         // Link the request to its new call, and allow it to receive that call's result.
         let binding = Binding::new(&record, Role::Sender, Sharing::Allowed);
-        Ok(Step::Send { binding, arguments: call.arguments.clone(), key: record.key })
+        Ok(Step::Send { binding, arguments: incoming.arguments.clone(), key: record.key })
     }
 
     fn insert_record(&mut self, record: &mut Record) -> Result<()> {
         self.begin_write(record)?;
-        record.id = self.journal.insert(record, &self.request.call.arguments)?;
+        record.id = self.journal.insert(record, &self.request.incoming.arguments)?;
         Ok(())
     }
 
@@ -74,16 +76,16 @@ impl<M> Admission<'_, M> {
         record.latest_attempt = continued.latest_attempt;
 
         if continued.state == State::NotApplied {
-            // Make the guard warn about reworded retries of this call, as it does after a timeout.
+            // The client may still be waiting for its first request (key "a"), and may yet time out. We would not
+            // notice, because a record holds only one deadline, and `begin_write` stores the new request's.
             //
-            // A person's check does not answer the request of step 1, so the client may yet time out on that request.
-            // The record would not show the timeout, because we are about to overwrite that request's deadline.
+            // So assume that the client has timed out. The guard will then warn about a reworded retry.
             record.client_may_have_given_up = true;
         }
 
         self.begin_write(record)?;
         self.journal.save(record)?;
-        self.journal.set_arguments(record.id, &self.request.call.arguments)?;
+        self.journal.set_arguments(record.id, &self.request.incoming.arguments)?;
         self.journal.set_response(record.id, None)
     }
 
@@ -95,13 +97,13 @@ impl<M> Admission<'_, M> {
     }
 
     fn new_record(&self) -> Record {
-        let call = &self.request.call;
+        let incoming = &self.request.incoming;
         Record {
-            tool: call.tool.clone(),
-            operation: call.operation.clone(),
-            identity: call.identity.clone(),
-            inputs: call.inputs.clone(),
-            key: call.key.clone(),
+            tool: incoming.tool.clone(),
+            operation: incoming.operation.clone(),
+            identity: incoming.identity.clone(),
+            inputs: incoming.inputs.clone(),
+            key: incoming.key.clone(),
             directory: Some(self.settings.client.directory),
             environment: Some(self.settings.client.environment.fingerprint()),
             is_strict: self.settings.policy.is_strict,
@@ -116,18 +118,18 @@ impl<M> Admission<'_, M> {
 ///
 /// The exception is a key that has *failed* twice: a person has found two calls with it to have had no effect. The
 /// service may have stored an error under that key, and would replay it to every further call.
-fn inherit_key(record: &mut Record, continued: &Record, request: &NewCall) {
-    if request.key.is_none() || continued.key.is_none() {
+fn inherit_key(record: &mut Record, continued: &Record, incoming: &NewCall) {
+    if incoming.key.is_none() || continued.key.is_none() {
         return;
     }
 
     let has_just_failed = continued.state == State::NotApplied;
     let has_failed_twice = has_just_failed && continued.has_key_failed_before;
     if has_failed_twice {
-        // Do not inherit the failed key. If the model has itself written that key again, replace it with the random key
-        // that the guard has generated, if there is one.
-        if request.key == continued.key && request.generated_key.is_some() {
-            record.key.clone_from(&request.generated_key);
+        // The request keeps its own key, unless the model has written the failed key again. For that case, the guard
+        // generates a spare key with every request, provided that the tool declares a key argument.
+        if incoming.key == continued.key && incoming.generated_key.is_some() {
+            record.key.clone_from(&incoming.generated_key);
         }
         return;
     }

@@ -5,6 +5,8 @@
 //!
 //! The guard's decision gives a [`WithholdReason`], such as "call 7 has the same arguments, so warn once". An
 //! [`Obstacle`] adds call 7's record, arguments and response, so that the reply can quote them to the model.
+//!
+//! Each reply comes with a [`ClientLearns`], which the journal saves later, if the reply is written in time.
 
 use super::{Admission, Step, find_call};
 use crate::guard::coordinator::{Answer, ClientLearns, Obstacle};
@@ -29,7 +31,7 @@ impl<M> Admission<'_, M> {
     }
 
     /// Answers with a warning about the calls that the request may repeat, latest first.
-    pub(super) fn withhold(&mut self, reasons: Vec<WithholdReason>, earlier_calls: &[EarlierCall]) -> Result<Step> {
+    pub(super) fn warn(&mut self, reasons: Vec<WithholdReason>, earlier_calls: &[EarlierCall]) -> Result<Step> {
         let has_client_timed_out = self.now >= self.request.deadline;
         let mut obstacles = Vec::new();
         for mut reason in reasons.iter().rev().copied() {
@@ -46,7 +48,6 @@ impl<M> Admission<'_, M> {
             obstacles.push(obstacle);
         }
 
-        // `ClientLearns` is saved in the journal later, if the reply is written before the client's timeout.
         Ok(Step::Reply(Answer::Withheld(obstacles), ClientLearns::Warning(reasons)))
     }
 

@@ -34,16 +34,20 @@ impl<M> Admission<'_, M> {
         // latest request can mark the result as seen by the client.
         let binding = self.join(earlier, Sharing::Allowed)?;
 
-        // `Answer::Replay` adds the note "This call was not sent". But this request may have resent the call, and then
-        // come back for its second decision. The note would be false, so such a request gets the plain response.
+        // `Answer::Replay` adds the note "This call was not sent". In one rare case, that note would be false, so the
+        // request gets the plain response:
+        //
+        // 1. The user has passed `--identity`, which says that each operation may run only once.
+        // 2. This request has resent the call, and has come back for its second decision.
+        // 3. A new write is ruled out by `--identity`, so the guard replays the result instead of warning.
         let was_this_request_sent = self.request.is_sender_of(binding.send_id);
         let answer = match self.journal.payload(earlier.record.id)?.response {
             Some(response) if was_this_request_sent => Answer::Response(response),
             response => Answer::Replay(binding.call_label(), response),
         };
 
-        let save_after_reply = binding.result_learned(earlier.state);
-        Ok(Step::Reply(answer, save_after_reply))
+        // The journal will mark the result as seen once this reply has been written to the client.
+        Ok(Step::Reply(answer, binding.client_learns_result(earlier.state)))
     }
 
     /// Sends the earlier call's arguments and key again, so that a server that honours keys runs it only once. That
@@ -51,8 +55,10 @@ impl<M> Admission<'_, M> {
     pub(super) fn resend(&mut self, earlier: &EarlierCall, sharing: Sharing) -> Result<Step> {
         let mut record = self.record_with_next_attempt(earlier);
         record.is_resent = true;
-        // The first send left the client without an outcome, so the model may also retry in other words. This flag
-        // makes the guard warn about other requests to the tool until the client has seen the result.
+        // The first send has produced no outcome, so the model may also retry in other words. This flag makes the guard
+        // warn about such requests until the client has seen the result.
+        //
+        // A join sets the flag only if the client has stopped waiting. A resend sets it even if the client still waits.
         record.client_may_have_given_up = true;
         if sharing == Sharing::Denied || self.would_revive_old_call(earlier) {
             record.mark_result_outdated();

@@ -1,9 +1,14 @@
 //! Tests the model checker itself: it must find a broken promise in a guard that has a planted bug or the wrong
 //! options.
 //!
-//! A correct guard answers a possible retry with one *warning*, and sends the next try. It never answers with the
-//! result of a call that another write may have undone. `World::new` takes the setup whose promises are checked, and
-//! then the setup that the guards really have.
+//! A correct guard makes three promises:
+//!
+//! 1. It repeats no write silently. Instead of forwarding a possible retry, it responds with a *warning*. If the client
+//!    repeats the request after reading the warning, the guard forwards it.
+//! 2. It loses no write. So it never answers with the result of a call that another write may have undone.
+//! 3. If nothing has gone wrong, it delays no request, and needs no person.
+//!
+//! `World::new` takes the setup whose promises are checked, and then the setup that the guards really have.
 //!
 //! A guard's *environment* is its set of environment variables. Guards in two environments may serve two databases, so
 //! neither may use the other's results.
@@ -24,11 +29,11 @@ pub(super) enum Defect {
     IgnoresLaterWrites,
     /// The journal notes that another write was sent, but forgets that it has ended.
     IgnoresEndedWrites,
-    /// A warning to a call with other arguments lets an identical retry through.
+    /// The guard forwards an identical retry as already warned, but the warning went to a request with other arguments.
     CountsWarningToOtherCall,
-    /// A warning to a client in another environment lets a retry through.
+    /// The guard forwards a retry as already warned, but the warning went to a client in another environment.
     CountsForeignWarning,
-    /// A warning after the client's timeout lets a retry through.
+    /// The guard forwards a retry as already warned, but the warning came after the client had timed out.
     CountsLateWarning,
     /// A retry stays blocked even after a warning.
     ForgetsWarnings,
@@ -42,7 +47,7 @@ fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
         (DEFAULT, TRUSTING_KEYS, "an operation was repeated"),
         // The guard only warns, although `--strict` promises to wait for a person.
         (STRICT, STATED_TIMEOUT, "a possible retry"),
-        // The guard counts a reply after the client's stated timeout as read.
+        // The guard assumes that the client reads a reply, even after the timeout that the user has stated.
         (STATED_TIMEOUT, DEFAULT, "a possible retry"),
         // The guard is strict without being asked.
         (STATED_TIMEOUT, STRICT, "a person was needed"),
@@ -98,13 +103,15 @@ fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
     };
     explore_with(None).unwrap();
     let violation = explore_with(Some(defect)).unwrap_err();
-    // A defect that miscounts warnings can break a second promise too, with the message "a possible retry was sent
-    // without a warning". The search stops at whichever violation it meets first, so accept either message.
+    // A missing warning can also be reported as "a possible retry was sent without a warning". The search stops at
+    // whichever violation it meets first, so accept either message.
     assert!(violation.starts_with(problem) || violation.starts_with("a possible retry"), "{defect:?}: {violation}");
 }
 
 #[test]
 fn the_exploration_finds_a_guard_that_counts_a_warning_to_other_arguments() {
+    // With this option, the server's later timeouts are ordinary results too, like the one in `POSSIBLE_TIMEOUT`. The
+    // defect does not depend on the option.
     let setup = Setup { returns_timeouts_as_results: true, ..DEFAULT };
     assert_found(Defect::CountsWarningToOtherCall, setup, &POSSIBLE_TIMEOUT, "an operation was repeated");
 }
@@ -112,7 +119,14 @@ fn the_exploration_finds_a_guard_that_counts_a_warning_to_other_arguments() {
 #[test]
 fn the_exploration_finds_a_guard_that_counts_a_warning_in_another_environment() {
     let setup = Setup { guards: 2, has_two_environments: true, ..DEFAULT };
-    let start = [ORIGINAL, Event::PersonStops { request: 0 }, Event::Crash { guard: 0 }];
+    let start = [
+        ORIGINAL,
+        // A person presses the client's Stop button. The write may have taken effect, so a retry needs a warning.
+        Event::PersonStops { request: 0 },
+        // The guard process that sent the call accepts only its own warnings, which would hide the defect. After a
+        // restart, the guard has to recognise its client by the environment instead.
+        Event::Crash { guard: 0 },
+    ];
     assert_found(Defect::CountsForeignWarning, setup, &start, "an operation was repeated");
 }
 

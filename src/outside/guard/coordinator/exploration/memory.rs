@@ -56,7 +56,7 @@ impl Table for MemoryJournal {
         Ok(self.calls[&id].payload.clone())
     }
 
-    fn insert(&mut self, record: &Record, _: &str) -> Result<CallId> {
+    fn insert(&mut self, record: &Record, _arguments: &str) -> Result<CallId> {
         let id = self.calls.keys().last().map_or(1, |last| last + 1);
         self.calls.insert(id, StoredCall { record: Record { id, ..record.clone() }, payload: Payload::default() });
         Ok(id)
@@ -67,8 +67,8 @@ impl Table for MemoryJournal {
         stored.clone_from(record);
         for warning in &mut stored.warnings {
             match self.defect {
-                // An identical retry needs a warning of its own. With this defect, it gets through even if the only
-                // warning went to a request with other arguments.
+                // `is_repeat` says that the warned request had the same arguments as the call. Only such a warning
+                // should let an identical retry through. With this defect, any warning does.
                 Some(Defect::CountsWarningToOtherCall) => warning.is_repeat = true,
                 // The guard tells clients apart by their environment variables. With this defect, a retry gets through
                 // even if the only warning went to another client.
@@ -82,7 +82,7 @@ impl Table for MemoryJournal {
         Ok(())
     }
 
-    fn set_arguments(&mut self, _: CallId, _: &str) -> Result<()> {
+    fn set_arguments(&mut self, _: CallId, _arguments: &str) -> Result<()> {
         Ok(())
     }
 

@@ -2,7 +2,7 @@
 //! what the clients, the server and a person can observe, never reads the guards' journal, and checks three promises:
 //!
 //! - [`no_silent_repeat`]: the tool does not run again for a client that has had neither its result nor a *warning*,
-//!   which is an error reply that says "this may repeat an earlier call".
+//!   which is an error reply that says "this may repeat an earlier call". A warning can quote that call's result.
 //! - [`no_lost_write`]: a new request is not answered with an old result that may no longer be true.
 //! - [`no_trouble`]: if nothing has gone wrong, the guard delays nothing and asks nobody.
 //!
@@ -12,8 +12,8 @@
 //! 1. [`Observer::make_request`]: a client makes request 0.
 //! 2. [`Observer::execute`]: the server runs the tool, which is *write* 0.
 //! 3. [`Observer::cancel_on_timeout`]: the client gives up, so write 0 is among its `unknown_outcomes`.
-//! 4. The client makes request 1. If the guard answers with a warning, [`Observer::reply`] adds write 0 to the client's
-//!    `warnings`. If the guard lets the tool run instead, `execute` reports a silent repeat.
+//! 4. The client makes request 1. If the guard answers with a warning, [`Observer::reply`] notes that the client was
+//!    `warned_about` write 0. If the guard lets the tool run instead, `execute` reports a silent repeat.
 //!
 //! This file holds the state, and follows the writes. [`requests`] follows the clients' side: steps 1, 3 and 4.
 //!
@@ -107,7 +107,8 @@ pub(super) struct Request {
 /// One execution of the tool.
 #[derive(Clone, Hash)]
 pub(super) struct Write {
-    /// The entry for this write in the guard's journal.
+    /// The entry for this write in the guard's journal. A call can have several writes: if a person finds that a write
+    /// had no effect, the guard reuses the entry for the next identical write.
     pub(super) call: CallId,
     /// Whether the write took effect, according to a person who has checked.
     pub(super) resolution: Option<Resolution>,
@@ -118,9 +119,9 @@ pub(super) struct Write {
     /// How many requests with this key the server has received for the write.
     sends: u8,
     is_rejected: bool,
-    /// The writes in this directory that the client had seen fail before this write. A success may fix their cause, as
-    /// "create folder" does for a failed "write file". They then become [`Observer::possibly_fixed`].
-    earlier_errors: Writes,
+    /// The failed writes that this write may fix if it succeeds, as "create folder" fixes a failed "write file". These
+    /// are the writes that the client had already seen fail in this directory.
+    failures_it_may_fix: Writes,
 }
 
 impl Write {
@@ -131,8 +132,8 @@ impl Write {
 
 #[derive(Clone, Hash)]
 pub(super) struct Observer {
-    /// The options, such as `--strict`, whose promises the guards must keep.
-    promised: Setup,
+    /// The configuration by which the guards are judged.
+    setup: Setup,
     pub(super) requests: Vec<Request>,
     pub(super) writes: Vec<Write>,
     /// The writes for which a person has cancelled a waiting request, with the client's Stop button.
@@ -141,8 +142,10 @@ pub(super) struct Observer {
     writes_that_read_like_timeout: Writes,
     /// The writes that the server has not responded to.
     running: Writes,
-    /// The writes whose result must no longer answer a new request, because another write was sent or has ended since,
-    /// or because a warning has shown the result.
+    /// The writes whose result must no longer answer a new request. A write becomes stale in two ways:
+    ///
+    /// - Another write is sent or ends, and may have undone it.
+    /// - A warning quotes its result. A client that reads the result and still asks again wants a new write.
     stale: Writes,
     /// The failed writes whose cause a later success may have fixed, as "create folder" does for "write file".
     possibly_fixed: Writes,
@@ -152,9 +155,9 @@ pub(super) struct Observer {
 }
 
 impl Observer {
-    pub(super) const fn new(promised: Setup) -> Self {
+    pub(super) const fn new(setup: Setup) -> Self {
         Self {
-            promised,
+            setup,
             requests: vec![],
             writes: vec![],
             stopped_by_person: NO_WRITES,
@@ -173,18 +176,20 @@ impl Observer {
         let environment = self.environment(guard);
         if let Some(index) = self.write_recognised_by_key(key.as_deref(), environment) {
             self.writes[index].sends += 1;
-            // The tool does not run again. But the guard cannot know that, and must assume that it does.
-            self.make_others_stale(self.writes[index].call);
+            // The tool does not run again. But the guard cannot know that, and must assume that this send may undo
+            // other calls.
+            self.make_other_calls_stale(self.writes[index].call);
             return Ok(index);
         }
         self.check_no_silent_repeat(request)?;
 
-        // The new write may undo every earlier one.
+        // The new write may undo every earlier write, even one that belongs to the same call.
         self.stale = self.writes_where(|_| true);
         self.running |= only(self.writes.len());
         self.requests[request].has_executed = true;
         let directory = self.directory(guard);
-        let earlier_errors = self.knowledge(guard).errors & self.writes_in_directory(guard);
+        // The guard treats a success that came after the client's timeout like a failure, as either invites a retry.
+        let failures_it_may_fix = self.knowledge(guard).errors_or_late_successes & self.writes_in_directory(guard);
         self.writes.push(Write {
             call,
             resolution: None,
@@ -194,7 +199,7 @@ impl Observer {
             key,
             sends: 1,
             is_rejected: false,
-            earlier_errors,
+            failures_it_may_fix,
         });
         Ok(self.writes.len() - 1)
     }
@@ -202,7 +207,7 @@ impl Observer {
     /// The earlier write for which the server has stored this idempotency key. The simulated server honours keys only
     /// in the tests of `--trust-keys`.
     fn write_recognised_by_key(&self, key: Option<&str>, environment: usize) -> Option<usize> {
-        if !self.promised.policy.trust_keys {
+        if !self.setup.policy.trust_keys {
             return None;
         }
         self.writes.iter().rposition(|write| {
@@ -213,13 +218,13 @@ impl Observer {
     /// The server responds to the write at `index`. Returns the text of the response.
     pub(super) fn respond(&mut self, index: usize, response: Response) -> String {
         self.running &= !only(index);
-        self.make_others_stale(self.writes[index].call);
+        self.make_other_calls_stale(self.writes[index].call);
 
         let write = &mut self.writes[index];
         // If the write was sent twice under one key, a rejection of one send says nothing about the other.
         write.is_rejected = response == Response::Rejection && write.sends == 1;
         match response {
-            Response::Success => self.possibly_fixed |= write.earlier_errors,
+            Response::Success => self.possibly_fixed |= write.failures_it_may_fix,
             Response::ReadsLikeTimeout => self.writes_that_read_like_timeout |= only(index),
             Response::AmbiguousError => self.has_had_trouble = true,
             Response::Rejection | Response::OrdinaryError => {}
@@ -235,7 +240,7 @@ impl Observer {
 
     /// Notes that `call` was sent or has ended, and so may have undone any other write. After `create(a)` and
     /// `delete(a)`, the first "created" must not answer another `create(a)`.
-    fn make_others_stale(&mut self, call: CallId) {
+    fn make_other_calls_stale(&mut self, call: CallId) {
         self.stale |= self.writes_where(|write| write.call != call);
     }
 
@@ -245,11 +250,11 @@ impl Observer {
     }
 
     const fn directory(&self, guard: usize) -> usize {
-        if self.promised.has_two_directories { guard } else { 0 }
+        if self.setup.has_two_directories { guard } else { 0 }
     }
 
     const fn environment(&self, guard: usize) -> usize {
-        if self.promised.has_two_environments { guard } else { 0 }
+        if self.setup.has_two_environments { guard } else { 0 }
     }
 
     fn writes_in_directory(&self, guard: usize) -> Writes {
@@ -272,8 +277,6 @@ impl Observer {
         self.writes_where(|write| write.environment != self.environment(guard))
     }
 
-    /// The writes of one entry in the guard's journal. If a person finds that a write had no effect, the guard reuses
-    /// its entry for the next identical write, so there can be several.
     fn writes_of_call(&self, call: CallId) -> Writes {
         self.writes_where(|write| write.call == call)
     }

@@ -58,7 +58,7 @@ struct Flight {
 /// A form in which a guard asks a person, "Did the earlier call take effect?".
 #[derive(Clone, Hash)]
 struct Question {
-    /// The request that is blocked until the person answers.
+    /// The request that the coordinator has refused. It is submitted again once the person has answered.
     request: usize,
     /// The earlier send, and its write, about which the person is asked.
     subject: SendId,
@@ -175,12 +175,12 @@ impl World {
                 self.guards[request.guard].forget_ended_request(&index.to_string());
             }
         }
-        // The observer remembers what each client had been told before each request, in order to judge the guard's
-        // decision on it. Once all requests are made, those notes matter only for the requests that are undecided.
+        // To judge a guard's answer to a request, the observer remembers what the client knew when it made the request.
+        // Once the clients have made all their requests, only the unanswered ones remain to be judged.
         if self.observer.requests.len() == self.setup.requests {
             let pending = self.guards.iter().flat_map(|guard| &guard.pending).map(|pending| pending.message);
-            let undecided: Vec<_> = pending.chain(self.question.iter().map(|question| question.request)).collect();
-            self.observer.forget_unneeded_knowledge(&undecided);
+            let unanswered: Vec<_> = pending.chain(self.question.iter().map(|question| question.request)).collect();
+            self.observer.keep_knowledge_only_for(&unanswered);
         }
     }
 
@@ -219,9 +219,9 @@ impl World {
         let guard = self.observer.requests[request].guard;
         self.observer.resolve(write, resolution);
 
-        // The request now goes on, although its client may have timed out in the meantime.
-        let blocked = &mut self.observer.requests[request];
-        blocked.status = if self.now < blocked.made_at + CLIENT_TIMEOUT { Status::Waiting } else { Status::TimedOut };
+        // The refused request will be submitted again, although its client may have timed out in the meantime.
+        let refused = &mut self.observer.requests[request];
+        refused.status = if self.now < refused.made_at + CLIENT_TIMEOUT { Status::Waiting } else { Status::TimedOut };
         // The guard remembers the request as refused, and is about to get the same id again.
         self.guards[guard].forget_ended_request(&request.to_string());
         self.guards[guard].resolve(&mut self.journal, subject, resolution, self.now).unwrap();
@@ -270,14 +270,19 @@ impl World {
                 }
                 Action::Reply { message: request, answer, mut receipt } => {
                     self.observer.reply(request, &answer)?;
-                    if self.setup.defect == Some(Defect::CountsLateWarning) && matches!(answer, Answer::Withheld(_)) {
-                        // The planted bug: the guard believes that the client has read this reply, even if the client
+
+                    // A *warning* tells the client that its request was not sent, as it may repeat an earlier call.
+                    let is_warning = matches!(answer, Answer::Withheld(_));
+                    if is_warning && self.setup.defect == Some(Defect::CountsLateWarning) {
+                        // The planted bug: the guard believes that the client has read the warning, even if the client
                         // had already timed out.
                         receipt.deadline = NEVER;
                     }
                     // Returning the receipt tells the guard that its reply has been written to the client.
                     self.guards[guard].note_reply_written(&mut self.journal, receipt, self.now);
-                    self.check_repeat_gets_through(request, &answer)?;
+
+                    // The guard promises to send a request that the client repeats after reading a warning.
+                    self.check_warned_client_gets_through(request, &answer)?;
                     self.ask_person_if_needed(request, &answer);
                 }
             }
@@ -285,7 +290,7 @@ impl World {
         Ok(())
     }
 
-    /// Opens a form if an unknown outcome blocks the request. Only one form is open at a time.
+    /// Opens a form if the request was refused because of an unknown outcome. Only one form is open at a time.
     fn ask_person_if_needed(&mut self, request: usize, answer: &Answer) {
         if self.question.is_none()
             && let Some(obstacle) = answer.call_to_ask_about()

@@ -1,7 +1,7 @@
 //! The guard's model checker, a test with simulated clients, must judge whether the guard was right to send a request.
 //! That depends on what the client knew, which this file works out from the replies.
 //!
-//! A *write* is one execution of the tool.
+//! The checker tells a *request*, which is a message from a client, from a *write*, which is one execution of the tool.
 //!
 //! For example, a client asks for an email, which is write 0. If it reads "sent", write 0 is among its `successes`, and
 //! the same request again means a second email. If it times out, write 0 is among its `unknown_outcomes`. The guard
@@ -21,41 +21,36 @@ use crate::guard::coordinator::Answer;
 pub(super) struct Knowledge {
     /// The writes whose operation the client has seen succeed.
     pub(super) successes: Writes,
-    /// The writes that ended in an ordinary error, such as "no such folder". [`Self::after_late_reply`] explains why a
-    /// success that came too late is also put here.
-    pub(super) errors: Writes,
+    /// The writes after which the guard promises to warn an identical retry, but not a reworded one:
+    ///
+    /// - The write ended in an ordinary error, such as "no such folder".
+    /// - The write succeeded, but the reply came after the client's timeout. The guard cannot tell whether anyone read
+    ///   that reply, so this promise is a compromise.
+    pub(super) errors_or_late_successes: Writes,
     /// The writes that the client has a reason to retry, such as a timeout.
     pub(super) unknown_outcomes: Writes,
     /// The writes that a warning has named.
-    pub(super) warnings: Writes,
-    /// The part of `warnings` for which the warned request had the same arguments as the write.
-    pub(super) repeat_warnings: Writes,
+    pub(super) warned_about: Writes,
+    /// The part of `warned_about` for which the warned request had the same arguments as the write.
+    pub(super) warned_about_on_repeat: Writes,
 }
 
 impl Knowledge {
-    /// What a client has learned from a request on which it gives up. `self` is what the guard's reply said, and is
-    /// empty if there was no reply yet.
+    /// What a client has learned from a request on which it gives up. `reply` is empty if the guard has not replied.
     ///
     /// The client drops any result. But a warning still counts as read: the guard wrote it before the timeout, and
     /// promises nothing to a client that gives up just as a warning arrives.
-    pub(super) const fn after_giving_up(self, unknown_outcomes: Writes) -> Self {
-        Self { successes: NO_WRITES, errors: NO_WRITES, unknown_outcomes, ..self }
+    pub(super) const fn after_giving_up(reply: Self, unknown_outcomes: Writes) -> Self {
+        Self { successes: NO_WRITES, errors_or_late_successes: NO_WRITES, unknown_outcomes, ..reply }
     }
 
-    /// What a client is taken to have learned once a `reply` follows its timeout. `self` is what it had learned from
-    /// the request before that reply. For example:
-    ///
-    /// 1. The client times out, without telling the guard.
-    /// 2. The guard replies "sent", and cannot tell whether anyone reads that.
-    /// 3. As a compromise, it promises to warn an identical retry, but not a reworded one.
-    ///
-    /// The guard makes the same promise after an ordinary error, so the success goes into `errors`.
+    /// What a client is taken to have learned if it times out without telling the guard, and a reply then follows.
     ///
     /// A late warning does not count as read. The guard knows that the timeout has passed, and must warn again.
-    pub(super) fn after_late_reply(self, reply: Self) -> Self {
+    pub(super) fn after_late_reply(at_timeout: Self, reply: Self) -> Self {
         Self {
-            errors: reply.errors | reply.successes,
-            unknown_outcomes: self.unknown_outcomes | reply.unknown_outcomes,
+            errors_or_late_successes: reply.errors_or_late_successes | reply.successes,
+            unknown_outcomes: at_timeout.unknown_outcomes | reply.unknown_outcomes,
             ..Self::default()
         }
     }
@@ -68,18 +63,20 @@ impl Observer {
         let mut known = Knowledge::default();
         for Request { learned, guard: other, .. } in &self.requests {
             known.successes |= learned.successes;
-            known.errors |= learned.errors;
+            known.errors_or_late_successes |= learned.errors_or_late_successes;
             known.unknown_outcomes |= learned.unknown_outcomes;
 
             let shared = self.writes_with_shared_warnings(*other, guard);
-            known.warnings |= learned.warnings & shared;
-            known.repeat_warnings |= learned.repeat_warnings & shared;
+            known.warned_about |= learned.warned_about & shared;
+            known.warned_about_on_repeat |= learned.warned_about_on_repeat & shared;
         }
         known
     }
 
-    /// The writes for which a warning from `warning_guard` also counts for the client of `guard`. Clients have no ID,
-    /// so a warning counts if the two could be one client that has restarted its guard.
+    /// The writes for which a warning from `warning_guard` also counts for the client of `guard`.
+    ///
+    /// A client that has been warned may send its request again, even after restarting its guard. But clients have no
+    /// ID. So a warning counts whenever the warned client and this client could be the same.
     fn writes_with_shared_warnings(&self, warning_guard: usize, guard: usize) -> Writes {
         if self.directory(warning_guard) != self.directory(guard) {
             return NO_WRITES;
@@ -87,12 +84,12 @@ impl Observer {
         if self.environment(warning_guard) == self.environment(guard) {
             return ALL_WRITES;
         }
-        // This client has environment A, say, and the warning was given in environment B.
+        // The environments differ, but some clients change a variable at each start. The write's environment decides:
         //
-        // - The write was made in A. The client has evidently kept its variables, so the warning went to someone else,
-        //   and does not count.
-        // - The write was not made in A. All the requests may come from one client that changes a variable at each
-        //   start. That client must be able to get through, so the warning counts.
+        // | Write in | Warning in | New request in | Explanation | The warning counts |
+        // |---|---|---|---|---|
+        // | A | B | A | This client stays in A, so B is another client. | No |
+        // | A | B | C | One client may have started three times. | Yes |
         self.writes_in_other_environment(guard)
     }
 
@@ -110,9 +107,13 @@ impl Observer {
                     return Err("a client got the result of another operation");
                 }
                 match response {
+                    // A success shows that the operation is done, whichever identical write did it. An error describes
+                    // only its own write, as another write may still have taken effect.
                     Response::Success => learned.successes = identical,
                     // With `--strict`, even an ordinary error leaves the outcome unknown.
-                    Response::OrdinaryError if !self.promised.policy.is_strict => learned.errors = only(write),
+                    Response::OrdinaryError if !self.setup.policy.is_strict => {
+                        learned.errors_or_late_successes = only(write);
+                    }
                     _ => learned.unknown_outcomes = only(write),
                 }
             }
@@ -123,8 +124,8 @@ impl Observer {
                 let repeated = self.writes_with_arguments(self.requests[request].arguments);
                 for obstacle in obstacles {
                     let writes = self.writes_of_call(obstacle.earlier.record.id);
-                    learned.warnings |= writes;
-                    learned.repeat_warnings |= writes & repeated;
+                    learned.warned_about |= writes;
+                    learned.warned_about_on_repeat |= writes & repeated;
                 }
             }
             Answer::NoResponse(_) | Answer::Refused(_) | Answer::Expired | Answer::Unavailable(_) => {

@@ -1,10 +1,15 @@
-//! The guard's model checker, a test that tries every order of a few events, checks each reply against this promise: a
-//! new write is never answered with an old result, as if it were a retry.
-//!
-//! A *write* is one execution of the tool.
+//! The guard promises never to answer a new request with a result that may no longer be true.
 //!
 //! For example, after `set_light(on)` and `set_light(off)`, the first result is *stale*. If it answered another
 //! `set_light(on)`, the light would stay off.
+//!
+//! The guard's model checker, a test with simulated clients, uses this file to check each reply against that promise.
+//! The file also examines the old results that a reply quotes when the guard declines to send a request.
+//!
+//! - A *request* is one message from a client.
+//! - A *write* is one execution of the tool.
+//! - A *call* is an entry in the guard's journal, and usually has one write. It gets a second write if a person finds
+//!   that the first had no effect, and the client asks again.
 //!
 //! Each client has its own guard, number 0 or 1. The two may differ in their working *directory*, as for two projects,
 //! or in their *environment* variables, as for two databases. A write is *identical* to a request only if these match,
@@ -23,11 +28,14 @@ impl Observer {
         let answering_call = match answer {
             // The server's response to this request, to a running call that it waited for, or to a finished call.
             Answer::Response(text) | Answer::Joined(_, text) | Answer::Replay(_, Some(text)) => {
-                // The simulated server puts the number of the write into each response. A result that only reads like a
-                // timeout may be a success too, such as "Saved the note 'Request timed out'".
-                let (Response::Success | Response::ReadsLikeTimeout, write) = Response::parse(text) else {
+                // The simulated server puts the number of the write into each response.
+                let (response, write) = Response::parse(text);
+                // `ReadsLikeTimeout` is a result whose text mentions a timeout. It may well be a success, such as
+                // "Saved the note 'Request timed out'".
+                let may_be_success = matches!(response, Response::Success | Response::ReadsLikeTimeout);
+                if !may_be_success {
                     return Ok(());
-                };
+                }
                 self.writes[write].call
             }
             // The guard says that the call took effect, as a person confirmed.
@@ -35,8 +43,6 @@ impl Observer {
             _ => return Ok(()),
         };
         let request = &self.requests[request_index];
-        // A call in the guard's journal usually has one write. It has two if a person found that the first write had no
-        // effect, and the call was then sent again.
         let shareable =
             self.writes_of_call(answering_call) & self.writes_identical_to(request_index) & !request.stale_when_made;
         if request.has_executed || shareable != NO_WRITES {
@@ -58,8 +64,8 @@ impl Observer {
         Ok(())
     }
 
-    /// The writes whose result the client learns from a warning, as in "Not sent, because call 7 succeeded". A client
-    /// that reads this and still calls again wants a new write, so the caller marks these results as stale.
+    /// The writes whose result the client learns from a warning, as in "Not sent, because call 7 succeeded". These
+    /// results become stale too, because a client that reads the warning and still asks again wants a new write.
     pub(super) fn results_shown_in_warning(&self, request_index: usize, answer: &Answer) -> Writes {
         let mut shown = NO_WRITES;
         for obstacle in obstacles(answer) {

@@ -1,32 +1,19 @@
-//! The guard's model checker, a test that tries every order of a few events, checks this promise whenever the tool is
-//! about to run: it does not run again for a client that has had neither its result nor a warning.
+//! The guard promises not to run a tool again unless the client has had the earlier result or a warning. The guard's
+//! model checker, a test with simulated clients, checks that promise whenever the tool is about to run.
 //!
-//! A *write* is one execution of the tool.
-//!
-//! For example, write 0 emails "Hello", and its client times out. There are three rules for the next request:
-//!
-//! 1. A *repeat*, "Hello" again from the same directory, is not sent while write 0 runs.
-//! 2. Afterwards, a repeat must get write 0's success. If the guard has none to give, it answers with a *warning*,
-//!    "write 0 may have taken effect", and may send the request if the client tries again.
-//! 3. If the client has read neither a success nor an error for write 0, any *possible retry* needs a warning before it
-//!    is sent. A possible retry is a repeat, or "Hi" from the same directory, or "Hello" from another directory.
+//! A *write* is one execution of the tool. For example, write 0 emails "Hello", and its client times out. If the client
+//! now asks for "Hello" or "Hi", the guard must not simply send a second email. It can answer with a *warning*, "write
+//! 0 may have taken effect", and send the request if the client tries again.
 //!
 //! The rules depend on `known`, which is what the client knew when it made the request:
 //!
-//! | Write 0 is in | If |
+//! | Write 0 is in | If the client |
 //! |---|---|
-//! | `successes` | the client has read "sent" |
-//! | `unknown_outcomes` | the client was left without a clear result, as after a timeout |
-//! | `errors` | it has read an error such as "disk full". |
-//! | `warnings` | it has read a warning about write 0 |
-//! | `repeat_warnings` | that warning answered a request with the same arguments as write 0 |
-//!
-//! These sets can overlap. If the client times out and its retry then reads "disk full", write 0 is in both
-//! `unknown_outcomes` and `errors`.
-//!
-//! `errors` also holds a success that the guard passed on after the client's timeout. The guard cannot tell whether the
-//! client read that success, and promises the same caution as after an error. With `--client-timeout` or `--strict`, a
-//! late success simply counts as unread.
+//! | `successes` | has read "sent" |
+//! | `unknown_outcomes` | was at some point left without a clear result, as after a timeout |
+//! | `errors_or_late_successes` | has read an error such as "disk full", or may have read "sent" after its timeout |
+//! | `warned_about` | has read a warning about write 0 |
+//! | `warned_about_on_repeat` | got that warning for a request with the same arguments as write 0 |
 //!
 //! Each client has its own guard, number 0 or 1. The two may differ in their working *directory*, as for two projects,
 //! or in their *environment* variables, as for two databases.
@@ -43,24 +30,14 @@ impl Observer {
         let same_arguments = self.writes_with_arguments(arguments);
         let same_directory = self.writes_in_directory(guard);
 
-        // Rule 1. A write counts as over once a person has checked its effect, or has pressed Stop in the client.
+        // A *repeat* is "Hello" again from the same directory.
         let repeated = at_risk & same_arguments & same_directory;
-        let still_running = self.running & !self.resolved_by_person() & !self.stopped_by_person;
-        if repeated & still_running != NO_WRITES {
-            return Err("an operation was repeated while it was still running");
-        }
+        self.check_repeat(repeated, guard, known)?;
 
-        // Rule 2.
-        if !is_subset(repeated, self.open_to_identical_repeat(guard, known)) {
-            return Err("an operation was repeated although the client did not know its outcome");
-        }
-
-        // Rule 3.
+        // If the client was left without an outcome, more requests are *possible retries*: besides a repeat, "Hi" from
+        // the same directory, and "Hello" from another directory.
         let possibly_retried = at_risk & known.unknown_outcomes & (same_directory | same_arguments);
-        if !is_subset(possibly_retried, self.open_to_possible_retry(guard, known)) {
-            return Err("a possible retry was sent without a warning");
-        }
-        Ok(())
+        self.check_possible_retry(possibly_retried, guard, known)
     }
 
     /// The writes that a retry could duplicate: they may have had an effect, and the client has not seen them succeed.
@@ -71,38 +48,58 @@ impl Observer {
         // more, its client may have restarted with other variables, and be retrying now.
         let waiting = (0..self.requests.len()).filter(|index| self.requests[*index].status == Status::Waiting);
         let awaited = waiting.fold(NO_WRITES, |writes, index| writes | self.writes_identical_to(index));
-        let abandoned = (known.unknown_outcomes | known.errors) & !awaited;
+        let abandoned = (known.unknown_outcomes | known.errors_or_late_successes) & !awaited;
         let same_environment = !self.writes_in_other_environment(guard);
         unconfirmed & (same_environment | abandoned)
     }
 
-    /// The writes that rule 2 allows a repeat to run again.
-    fn open_to_identical_repeat(&self, guard: usize, known: Knowledge) -> Writes {
+    /// A repeat may run only after the `repeated` writes are over. Even then, each of them needs one of two excuses:
+    ///
+    /// - The guard has no usable success to answer the repeat with, and has warned the client.
+    /// - The write failed, and a different write has succeeded since. That may have fixed the cause, as "create folder"
+    ///   does for a failed "write file".
+    fn check_repeat(&self, repeated: Writes, guard: usize, known: Knowledge) -> Checked {
+        // A write counts as over once a person has checked its effect, or has pressed Stop in the client.
+        let still_running = self.running & !self.resolved_by_person() & !self.stopped_by_person;
+        if repeated & still_running != NO_WRITES {
+            return Err("an operation was repeated while it was still running");
+        }
+
         // A result such as "Request timed out" is not a clear success, even if the server does not flag it as an error.
-        let no_clear_success = known.errors | self.stopped_by_person | self.writes_that_read_like_timeout;
-        // A success is of no use if it is stale, as when a later write may have undone it, or is for another database.
+        let no_clear_success =
+            known.errors_or_late_successes | self.stopped_by_person | self.writes_that_read_like_timeout;
+        // A success is of no use if a later write may have undone it (`stale`), or if it is for another database.
         let no_usable_success = no_clear_success | self.stale | self.writes_in_other_environment(guard);
-        let warned = no_usable_success & known.repeat_warnings;
+        let warned = no_usable_success & known.warned_about_on_repeat;
+        let fixed = known.errors_or_late_successes & self.possibly_fixed;
 
-        // As an exception, if "write file" fails and "create folder" then succeeds, the repeat needs no warning.
-        let fixed = known.errors & self.possibly_fixed;
-        (warned | fixed) & self.allowed_by_policy()
+        let excused = (warned | fixed) & self.allowed_by_policy();
+        if !is_subset(repeated, excused) {
+            return Err("an operation was repeated although the client did not know its outcome");
+        }
+        Ok(())
     }
 
-    /// The writes that rule 3 allows a possible retry to follow.
-    fn open_to_possible_retry(&self, guard: usize, known: Knowledge) -> Writes {
-        // In the write's own directory, any warning about it will do. From another directory, only the same arguments
-        // count as a retry, so the warning must have answered those.
-        let warned = (known.warnings & self.writes_in_directory(guard)) | known.repeat_warnings;
+    /// A possible retry may run only if each of the `possibly_retried` writes has one of two excuses:
+    ///
+    /// - The client has been warned about the write.
+    /// - The client has since got an error or a late success for the write. The guard then promises only to catch
+    ///   repeats. It takes other arguments for a correction, and a request from another directory for a new write.
+    fn check_possible_retry(&self, possibly_retried: Writes, guard: usize, known: Knowledge) -> Checked {
+        // In the write's own directory, any warning about the write will do. From another directory, only "Hello" is a
+        // possible retry, so the warning must have answered a "Hello".
+        let warned = (known.warned_about & self.writes_in_directory(guard)) | known.warned_about_on_repeat;
 
-        // After an error, the guard promises only to catch repeats, which rule 2 has checked. Other arguments are taken
-        // for a correction, and a request from another directory for a new write.
-        (warned | known.errors) & self.allowed_by_policy()
+        let excused = (warned | known.errors_or_late_successes) & self.allowed_by_policy();
+        if !is_subset(possibly_retried, excused) {
+            return Err("a possible retry was sent without a warning");
+        }
+        Ok(())
     }
 
-    /// With `--strict`, no write may be retried until a person has checked its effect.
+    /// With `--strict`, an excuse counts only if a person has also checked whether the write took effect.
     fn allowed_by_policy(&self) -> Writes {
-        if self.promised.policy.is_strict { self.resolved_by_person() } else { ALL_WRITES }
+        if self.setup.policy.is_strict { self.resolved_by_person() } else { ALL_WRITES }
     }
 
     fn resolved_by_person(&self) -> Writes {

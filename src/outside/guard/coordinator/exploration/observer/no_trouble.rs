@@ -1,9 +1,12 @@
-//! The guard's model checker, a test that tries every order of a few events, checks this promise: if nothing has gone
-//! wrong, a request is forwarded at once, and no person is needed. For example, a client that has read "sent" can send
-//! the same email again without delay.
+//! The guard promises not to interfere if nothing has gone wrong. For example, a client that has read "sent" can send
+//! the same email again without delay. The guard's model checker, a test with simulated clients, checks two rules:
 //!
-//! *Trouble* is a timeout, an ambiguous error, a crash or a person's resolution. With `--strict`, the guard does not
-//! make this promise.
+//! 1. No person is needed, unless there has been *trouble*. Trouble is a timeout, an ambiguous error, a crash, or a
+//!    person recording whether a call took effect.
+//! 2. A request is forwarded at once, unless there has been trouble, or the guard has one of the lesser excuses in
+//!    [`Observer::must_forward_at_once`].
+//!
+//! Neither rule applies with `--strict`, which tells the guard to ask a person whenever it is in doubt.
 //!
 //! A *warning* is an error that the guard returns instead of forwarding a request: "this may repeat an earlier call".
 //!
@@ -16,12 +19,25 @@
 use super::{Checked, NO_WRITES, Observer, Status};
 
 impl Observer {
-    /// Whether the guard would have no excuse for delaying a new request with these arguments.
+    /// Rule 1. Called when the guard needs a person to check a write. Fails if nothing justifies that.
+    pub(in super::super) const fn check_person_may_be_needed(&self) -> Checked {
+        let is_excused = self.has_had_trouble || self.setup.policy.is_strict;
+        if is_excused { Ok(()) } else { Err("a person was needed although nothing had gone wrong") }
+    }
+
+    /// Rule 2. Whether the guard would have no excuse for delaying a new request with these arguments.
     pub(in super::super) fn must_forward_at_once(&self, guard: usize, arguments: usize) -> bool {
-        // A person's Stop, or a result whose text merely mentions a timeout, justifies a warning. Neither counts as
-        // trouble, because neither justifies asking a person.
-        let has_doubtful_write = self.stopped_by_person != NO_WRITES || self.writes_that_read_like_timeout != NO_WRITES;
-        if self.has_had_trouble || has_doubtful_write || self.promised.policy.is_strict {
+        if self.has_had_trouble || self.setup.policy.is_strict {
+            return false;
+        }
+
+        // The guard may warn after a person has pressed the client's Stop button, as the write may have taken effect.
+        if self.stopped_by_person != NO_WRITES {
+            return false;
+        }
+
+        // The guard may warn after a result whose text mentions a timeout, as the model may be retrying.
+        if self.writes_that_read_like_timeout != NO_WRITES {
             return false;
         }
 
@@ -39,17 +55,12 @@ impl Observer {
         // The guard may warn once about the repeat of a failed write. It must not warn if a later success has possibly
         // fixed the cause, as "create folder" does for a failed "write file".
         let repeated = self.writes_with_arguments(arguments) & self.writes_in_directory(guard);
-        let failed = repeated & self.knowledge(guard).errors;
+        // Nothing has timed out, so there are no late successes among these writes.
+        let failed = repeated & self.knowledge(guard).errors_or_late_successes;
         // Only a warning to this client counts as that one warning.
         let own_requests = self.requests.iter().filter(|request| request.guard == guard);
-        let warned = own_requests.fold(NO_WRITES, |warned, request| warned | request.learned.repeat_warnings);
+        let warned = own_requests.fold(NO_WRITES, |warned, request| warned | request.learned.warned_about_on_repeat);
         let may_cause_warning = failed & !self.possibly_fixed & !warned;
         may_cause_warning == NO_WRITES
-    }
-
-    /// Called when the guard needs a person to check a write. Fails if nothing justifies that.
-    pub(in super::super) const fn check_person_may_be_needed(&self) -> Checked {
-        let is_excused = self.has_had_trouble || self.promised.policy.is_strict;
-        if is_excused { Ok(()) } else { Err("a person was needed although nothing had gone wrong") }
     }
 }

@@ -1,11 +1,14 @@
 //! The guard's model checker is a test that tries every order of a few events. This file answers: what can happen next?
 //!
-//! For example, a client has made one request, and its guard has sent it. That message is a *flight* until the server
-//! responds. Now a second request can arrive, the guard can crash, the client can give up, the server can respond in
-//! several ways, or a person can declare whether the write took effect.
+//! For example, a client has made one *request*, and its guard has forwarded it. The forwarded message is a *flight*
+//! until the server responds. The server's execution of the tool is a *write*, and the entry in the guard's journal is
+//! a *call*.
+//!
+//! Now a second request can arrive, the guard can crash, the client can give up, the server can respond in several
+//! ways, or a person can declare whether the write took effect.
 
 use super::{ARGUMENTS, CLIENT_TIMEOUT, Question, World};
-use crate::guard::coordinator::Role;
+use crate::guard::coordinator::PendingRequest;
 use crate::guard::coordinator::exploration::Event;
 use crate::guard::coordinator::exploration::observer::{Response, Status};
 use crate::guard::record::Resolution;
@@ -31,13 +34,16 @@ impl World {
             self.add_responses(&mut events);
             self.add_resolve_commands(&mut events);
         } else {
-            // Nothing more can be sent, so no duplicate can arise, and most events need not be tried. But a write can
-            // still be lost:
-            // 1. "Light on" times out, and "light off" follows.
-            // 2. With `--trust-keys`, the guard takes a second "light on" for a retry, and sends the first one's key.
-            // 3. The server replays its success, with the light still off. The guard must not pass that on.
+            // The guards have nothing left to send, so no duplicate can arise, and most events need not be tried.
             //
-            // So the only further events to try are successful responses to such resends.
+            // But a response to a *resend* can still lose a write. Suppose that all this has already happened:
+            //
+            // 1. "Light on" took effect, but its client timed out. "Light off" followed.
+            // 2. The client asked for "light on" again, which the guard took for a retry.
+            // 3. The guard resent the first idempotency key, as `--trust-keys` allows. That resend is still in flight.
+            //
+            // The server will now replay its first success, with the light still off. Try that response, to check that
+            // the guard does not pass it on.
             let resends = (0..self.flights.len()).filter(|flight| self.flights[*flight].is_resend);
             events.extend(resends.map(|flight| Event::Respond { flight, response: Response::Success }));
         }
@@ -48,9 +54,9 @@ impl World {
         self.observer.requests.len() < self.setup.requests
     }
 
-    /// Whether a guard is holding back a request that it may yet send. A `Sender` is at the server already.
+    /// Whether a guard is holding back a request that it may yet send.
     fn may_send_pending_request(&self) -> bool {
-        self.guards.iter().flat_map(|guard| &guard.pending).any(|request| !request.has_role(Role::Sender))
+        self.guards.iter().flat_map(|guard| &guard.pending).any(|request| !request.is_in_flight())
     }
 
     fn add_guard_events(&self, events: &mut Vec<Event>) {
@@ -59,6 +65,7 @@ impl World {
                 events.extend((0..ARGUMENTS.len()).map(|arguments| Event::Request { guard, arguments }));
             }
             if self.guards[guard].pending_count() > 0 {
+                // The guard reconsiders its waiting requests.
                 events.push(Event::Poll { guard });
             }
             // To keep the search finite, only a guard that has never restarted gets `Event::Crash`.
@@ -69,21 +76,23 @@ impl World {
         }
     }
 
-    /// `SilentTimeout` and `ReachWaitLimit` advance the clock, and each happens at most once.
     fn add_cancellations_and_timeouts(&self, events: &mut Vec<Event>) {
         let requests = &self.observer.requests;
         for request in (0..requests.len()).filter(|request| requests[*request].status.can_be_cancelled()) {
             // Either the client cancels the request at its timeout, or its user does so by pressing Stop.
             events.extend([Event::CancelOnTimeout { request }, Event::PersonStops { request }]);
         }
+
+        // Every waiting client times out without telling its guard. This moves the clock past `CLIENT_TIMEOUT`, so it
+        // happens at most once.
         if self.now < CLIENT_TIMEOUT && requests.iter().any(|request| request.status == Status::Waiting) {
             events.push(Event::SilentTimeout);
         }
 
-        // A guard delays a possible retry for a few seconds, in case the earlier call ends. Such a request is not yet
-        // bound to any call.
-        let mut pending = self.guards.iter().flat_map(|guard| &guard.pending);
-        if !self.has_reached_wait_limit && pending.any(|request| request.binding.is_none()) {
+        // A guard delays a possible retry for a few seconds, in case the earlier call ends. `ReachWaitLimit` moves the
+        // clock to the end of that delay.
+        let has_delayed_request = self.guards.iter().flat_map(|guard| &guard.pending).any(PendingRequest::is_delayed);
+        if has_delayed_request && !self.has_reached_wait_limit {
             events.push(Event::ReachWaitLimit);
         }
     }

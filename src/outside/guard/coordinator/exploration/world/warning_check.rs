@@ -15,7 +15,7 @@ use crate::guard::decision::{NewCall, WithheldUntil};
 
 impl World {
     /// If `answer` is a warning, repeats the request, and checks that the guard follows the table above.
-    pub(super) fn check_repeat_gets_through(&self, request_index: usize, answer: &Answer) -> Checked {
+    pub(super) fn check_warned_client_gets_through(&self, request_index: usize, answer: &Answer) -> Checked {
         let Answer::Withheld(obstacles) = answer else { return Ok(()) };
         let all_withheld_until = |event| obstacles.iter().all(|obstacle| obstacle.reason.withheld_until == event);
         let repeats_needed = if all_withheld_until(WithheldUntil::Warned) {
@@ -23,7 +23,8 @@ impl World {
         } else if all_withheld_until(WithheldUntil::WarnedAgain) {
             2
         } else {
-            // Repeating is not enough here. A person must check an earlier call, or that call must end first.
+            // The table does not cover this warning. Either its obstacles are of mixed kinds, or repeating is not
+            // enough, as when a person must first check an earlier call.
             return Ok(());
         };
 
@@ -31,6 +32,7 @@ impl World {
         let request = &self.observer.requests[request_index];
         let mut guard = self.guards[request.guard].clone();
         let mut journal = self.journal.clone();
+        // The guard identifies an operation by its arguments.
         let call =
             NewCall { operation: ARGUMENTS[request.arguments].into(), arrived_at: self.now, ..NewCall::default() };
         let mut still_blocking: Vec<_> = obstacles.iter().map(|obstacle| obstacle.reason.call).collect();
