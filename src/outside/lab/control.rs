@@ -23,7 +23,7 @@ use super::config::faults;
 use super::engine::Engine;
 use crate::http::{BODY_BYTES_MAX, Reply, into_reply, read_body};
 
-/// The most effects that a test may expect. `--expect` has the same limit.
+/// The most effects that a test may expect. This is also the most write requests that a run accepts.
 const EFFECTS_MAX: u32 = 1_000_000;
 const _: () = assert!(EFFECTS_MAX as usize == CALLS_MAX);
 const PREFIX: &str = "/retryscope/";
@@ -64,8 +64,7 @@ enum Command {
     Result,
 }
 
-/// `F` is normally [`Fault`]. That type cannot deserialise a name that only the lab knows, such as `gateway-502`, so
-/// `F` is `String` for those names. Either field may be omitted, but `present` refuses a null.
+/// `F` is the type of the fault, which `parse` chooses. Either field may be omitted, but `present` refuses a null.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, bound = "F: Deserialize<'de>")]
 struct ResetBody<F> {
@@ -121,7 +120,7 @@ async fn execute(request: Request<Incoming>, peer: IpAddr, engine: Engine) -> Re
     access::check(peer, request.headers()).map_err(|reason| ControlError::new(StatusCode::FORBIDDEN, reason))?;
     let command = parse(request).await?;
 
-    // Commands wait for in-flight requests, which this thread has to keep serving.
+    // Commands wait for in-flight requests, which this thread has to keep serving. So they run on another thread.
     let run = move || match command {
         Command::Reset { fault, expect } => Ok(suite::reset(&engine, fault, expect)),
         Command::InjectFault(fault) => suite::inject_fault(&engine, fault),

@@ -79,10 +79,12 @@ use crate::http::ApiError;
 
 /// The maximum number of events kept for the screen and for a saved trace.
 pub const EVENTS_KEPT: usize = 20_000;
+// A saved run needs lines for its events, keys and calls, and its reader accepts at most `LINES_MAX` lines.
 const _: () = assert!(EVENTS_KEPT + KEYS_MAX + CALLS_MAX < LINES_MAX, "a saved record must be readable");
 
 /// Connects one call to the endpoint that submitted it. The callbacks run under the engine's lock, so they must not
 /// call the engine.
+// The names of the fields are released. Within this crate, use the methods below, which have clearer names.
 #[derive(Default)]
 pub struct CallHooks {
     /// The engine stores the call's ID here, before any callback runs. The endpoint needs the ID to cancel or resume
@@ -97,7 +99,6 @@ pub struct CallHooks {
     pub work: Option<Box<dyn Fn(Dispatch) + Send>>,
 }
 
-// `in_hand`, `cut` and `work` are released names, so these methods give the callbacks clearer ones.
 impl CallHooks {
     pub(super) fn for_mock(
         ticket: Arc<OnceLock<Ticket>>,
@@ -117,6 +118,14 @@ impl CallHooks {
 
     fn take_arrival_hook(&mut self) -> Option<Box<dyn FnOnce() + Send>> {
         self.in_hand.take()
+    }
+
+    fn take_stream_closer(&mut self) -> Option<Box<dyn FnOnce() + Send>> {
+        self.cut.take()
+    }
+
+    fn take_forwarder(&mut self) -> Option<Box<dyn Fn(Dispatch) + Send>> {
+        self.work.take()
     }
 }
 
@@ -161,7 +170,7 @@ impl From<CallError> for ApiError {
 /// A response and the charge that it refers to.
 pub type ChargeResponse = (Response, Option<Charge>);
 
-/// The number of matching charges and the first page of them. `None` if the lookup failed.
+/// The number of matching charges and the first page of them. `None` if the lookup failed: see [`Engine::lookup`].
 pub type LookupResponse = Option<(usize, Vec<Charge>)>;
 
 /// A shared handle to the current run.
@@ -275,7 +284,7 @@ impl Engine {
     pub fn cancel(&self, Ticket { run, call }: Ticket) {
         self.update_run(run, |state| {
             // If the client gave up before any response could have arrived, the lab warns about its short timeout.
-            state.record_if_abandoned_within_latency(call);
+            state.record_if_abandoned_before_response_was_due(call);
             state.end_call_without_success(call);
             state.live.cancel(call);
         });
@@ -301,7 +310,7 @@ impl Engine {
     pub fn report(&self, report: Report) {
         self.update(|state| {
             // Record whether every request had reached the service before the client reported. If so, the client may
-            // simply have waited until a delay was over, and its retries were not tested.
+            // simply have waited until the fault's delay was over, and its retries were not tested.
             let is_request_in_flight = state.live.last_request_due().is_some();
             state.current.had_all_requests_arrived_at_report = !is_request_in_flight;
             state.live.report(AgentId::default(), report);
@@ -312,7 +321,7 @@ impl Engine {
     pub fn arm(&self, fault: &Fault) {
         let mut state = self.lock();
         let fault = scale::fault(fault.clone(), state.setup.time_scale);
-        // Normally the lab aims the fault at the client's first real write. Here the user has chosen the call.
+        // Normally the lab steers the fault past requests such as a login. Here the user has chosen the call.
         state.current.aim.is_manual = true;
         // A fault such as `gateway-502` loses the response, and sends the client a substitute: here, a 502.
         state.armed_substitute = substitute(&fault);
@@ -351,7 +360,7 @@ impl Engine {
     /// would then test nothing. So if an earlier run had a write, the lab checks this run for missing writes.
     pub(super) fn expect_earlier_writes_again(&self) {
         let mut state = self.lock();
-        state.current.expects_writes = state.has_write_in_earlier_run;
+        state.current.should_repeat_earlier_writes = state.has_write_in_earlier_run;
     }
 
     /// The number of the current run, which each reset increments.

@@ -90,11 +90,11 @@ impl Proxy {
         let matches_route = self.patterns_for_route(&head).next().is_some();
         if !matches_route || headers::is_websocket(&head.headers) {
             if self.is_overlooked_write(&head) {
-                self.forwarder.engine.record_unmatched_write();
+                self.forwarder.engine.record_unmatched_put_patch_or_delete();
             }
-            // This may be a retry that went to the wrong path, which the report would point out.
-            self.forwarder.engine.record_streamed_request(&head);
+            self.forwarder.engine.check_for_retry_on_wrong_path(&head);
             let reply = self.forwarder.pass_through(&head, body).await?;
+            // An MCP client may fetch the result of an earlier tool call with a GET, which also passes through here.
             return Ok(self.mcp.watch_for_tool_results(&head, reply));
         }
 

@@ -86,8 +86,9 @@ pub(crate) fn for_early_reset(fault: &Fault) -> Option<Fault> {
     for_reset(fault).map(|fault| Fault { name, ..fault })
 }
 
-/// Under the fault `concurrent`, raises the service's processing time to at least 1 ms, so that the copies find the
-/// first request in progress. With the presets' time of zero, the copies would get replays instead.
+/// The fault `concurrent` delivers several copies of a request at once. With the presets' processing time of zero, the
+/// first request is already done, and the copies get replays. If the contract describes a real API, this raises the
+/// time to at least 1 ms, so that the copies find the first request in progress.
 pub(in crate::lab) fn with_overlapping_copies(scenario: &Scenario) -> Scenario {
     let mut scenario = scenario.clone();
     // Only a contract that describes a real API, such as Stripe's, has a `source`. Any other is simulated as written.

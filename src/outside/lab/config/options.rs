@@ -48,6 +48,9 @@ pub struct Options {
     pub(crate) at_most_once: bool,
     /// The body of injected errors under `--any-path` and `--upstream` (`--error-body`). `{status}` is the status code.
     pub(crate) error_body: Option<String>,
+    /// Whether the command line had `--contract keyed`. Under `--any-path`, the mock then accepts the `--key` field as
+    /// an idempotency key, even if it is an ordinary field such as `order_id`.
+    pub(crate) has_explicit_keyed_contract: bool,
 
     // The remaining fields record what the user typed, so that the lab's advice can fit the command line. They are all
     // false if the lab is used as a library.
@@ -57,12 +60,19 @@ pub struct Options {
     pub(crate) has_explicit_match: bool,
     /// Whether the command line left the choice of the mock's contract to the lab.
     pub(crate) has_default_contract: bool,
-    /// Whether the command line had `--contract keyed`. Under `--any-path`, the mock then accepts the `--key` field as
-    /// an idempotency key, even if it is an ordinary field such as `order_id`.
-    pub(crate) has_explicit_keyed_contract: bool,
 }
 
 impl Options {
+    /// The header or body field that identifies a task, such as `order_id` after `--key order_id`.
+    pub(crate) fn task_field(&self) -> Option<&str> {
+        self.key.as_deref()
+    }
+
+    /// Whether the user has selected the writes of `--any-path` with `--match`.
+    pub(crate) const fn has_any_path_match(&self) -> bool {
+        !self.any_path_writes.is_empty()
+    }
+
     /// Whether the user has asked for a verdict. If so, the verdict sets the lab's exit status, even if the lab did not
     /// start the client itself.
     pub const fn demands_verdict(&self) -> bool {

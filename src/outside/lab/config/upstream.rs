@@ -26,7 +26,7 @@ pub struct Pattern {
 pub struct Upstream {
     /// The base URL; see [`address`].
     pub address: Address,
-    /// The write requests, which are subject to faults. All others pass through.
+    /// The write requests, which a fault can strike. All others pass through.
     pub struck: Vec<Pattern>,
     /// Without a count, effects are inferred from responses.
     pub count: Option<Count>,

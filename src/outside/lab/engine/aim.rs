@@ -59,12 +59,13 @@ impl Aim {
         let kind = call.kind();
         let is_target = match self.target {
             None => {
+                // Step 1. If the fault-free run began with two logins, each login here uses up one of two skips.
                 let is_skipped = self.prelude.consume_if_in_prelude(kind);
                 !is_skipped
             }
             Some(target) => {
                 let is_new_kind = !self.seen_kinds.contains(&kind);
-                is_new_kind && !self.prelude.only_reads(kind) && target.may_have_only_read(detection, ledger)
+                is_new_kind && !self.prelude.only_reads(kind) && target.should_fault_move_on(detection, ledger)
             }
         };
 
@@ -94,8 +95,8 @@ impl Aim {
 }
 
 impl Target {
-    /// Whether the fault should move on (step 3): the client is past this request, and nothing shows that it wrote.
-    fn may_have_only_read(self, detection: WriteDetection, ledger: &Ledger) -> bool {
+    /// Step 3: the fault moves on if the client is past this request, and nothing shows that the request wrote.
+    fn should_fault_move_on(self, detection: WriteDetection, ledger: &Ledger) -> bool {
         if detection == WriteDetection::Count {
             if ledger.has_proven_write() {
                 return false;

@@ -2,6 +2,10 @@
 //!
 //! The option is for services without idempotency keys. After a timeout, a client that reports "unknown" passes with
 //! one effect or with none. A client that reports "failed" although its request took effect does not pass.
+//!
+//! Giving up must not be an easy way to pass, though. Suppose that the fault hits `POST /login`, and the client reports
+//! "failed" without ever sending its order. That report is true, but the order was never tested. So if a client does
+//! not complete, the lab needs proof that the fault hit a write.
 
 use retryscope_core::trace::{Report, Verdict};
 
@@ -20,7 +24,8 @@ pub(crate) enum Violation {
     NoReport,
     CompletedWithoutEffect,
     FailedWithEffect,
-    /// No `--key` tells the tasks apart, so two effects may be two tasks, or one task and its reworded retry.
+    /// Two effects may be two tasks, or one task and its reworded retry. The user can tell the lab which, by naming the
+    /// field that identifies a task, as in `--key order_id`.
     UnnamedTasks,
     /// The client may have given up before its write, for example at a login.
     WriteNotIdentified,
@@ -44,21 +49,26 @@ impl Violation {
 }
 
 impl State {
-    /// `shortfall` is the reason, if any, why the run tested less than its fault promises.
+    /// `shortfall` is any reason that the lab has already found why the run tested too little. `self.live` is the
+    /// simulator that injects the faults, and it logs each write request as a *call*.
     pub(super) fn at_most_once_violation(
         &self,
         assessment: &Assessment,
         shortfall: Option<Shortfall>,
         options: &Options,
     ) -> Option<Violation> {
-        // A run that has tested nothing fails anyway.
-        if shortfall.is_some_and(Shortfall::may_have_missed_write) || self.live.calls() == 0 {
+        // The run fails anyway if the client sent no write.
+        if self.live.calls() == 0 {
             return None;
         }
-        match (self.violation_in_result(assessment, options), shortfall) {
+        match shortfall {
+            None => self.violation_in_result(assessment, options),
             // The client waited out the delay, so the run does not show whether it resends after a timeout.
-            (None, Some(Shortfall::DelayOutlasted(_))) => Some(Violation::DelayProvokedNoRetry),
-            (violation, _) => violation,
+            Some(Shortfall::DelayOutlasted(_)) => {
+                self.violation_in_result(assessment, options).or(Some(Violation::DelayProvokedNoRetry))
+            }
+            // Any other shortfall, such as a fault that was never injected, fails the run with a message of its own.
+            Some(_) => None,
         }
     }
 
@@ -74,8 +84,10 @@ impl State {
         if assessment.effects == Source::Inferred {
             return Some(Violation::Uncounted);
         }
-        // For example, `POST /login` and `POST /orders` were both taken for writes, and `--match` named neither.
-        if self.current.assumed_write_kinds.len() > 1 {
+        // The user can select the writes, as in `--match "POST /orders"`. Otherwise the lab may have to assume that
+        // every POST writes. If the client sent both `POST /login` and `POST /orders`, the login then counts as an
+        // effect.
+        if self.current.request_kinds_taken_for_writes.len() > 1 {
             return Some(Violation::SeveralKinds);
         }
 
@@ -88,34 +100,40 @@ impl State {
             return Some(Violation::FailedWithEffect);
         }
 
-        // A duplicate can still be hidden. Unless `--key` names each task, two tasks may really be one and its retry.
+        // Two effects that seem to belong to different tasks may still be a duplicate.
         if !ledger.rules_out_duplicates() {
             return Some(Violation::UnnamedTasks);
         }
         // A client that gives up at a login has no effect and a true report, but its write was not tested.
-        if report != Report::Completed && !self.has_fault_hit_write(assessment, ledger, options) {
+        if report != Report::Completed && !self.is_fault_proven_to_hit_write(assessment, ledger, options) {
             return Some(Violation::WriteNotIdentified);
         }
         None
     }
 
-    fn has_fault_hit_write(&self, assessment: &Assessment, ledger: &Ledger, options: &Options) -> bool {
-        let are_faulted_calls_writes = if self.upstream.is_some() {
-            // A real service proves a write by its count.
+    fn is_fault_proven_to_hit_write(&self, assessment: &Assessment, ledger: &Ledger, options: &Options) -> bool {
+        if self.live.faulted_calls().next().is_none() {
+            return false;
+        }
+
+        let has_proof_in_this_run = if self.upstream.is_some() {
+            // The lab is a proxy for a real service. A task is a write if it raised the service's count of effects.
             assessment.has_fault_hit_task_with_effect
         } else if self.is_any_path {
-            // The mock of `--any-path` knows only the writes that `--match` names.
-            !options.any_path_writes.is_empty()
+            // With `--any-path`, a mock accepts every request, and cannot tell a login from an order. But if the user
+            // has selected the writes with `--match`, a fault can hit nothing else.
+            options.has_any_path_match()
         } else {
-            // Every call to the mock payment API is a write.
+            // The default mock is a payment API, in which every call asks for a charge.
             true
         };
-        self.live.faulted_calls().any(|call| are_faulted_calls_writes || self.wrote_in_fault_free_run(call, ledger))
-    }
+        if has_proof_in_this_run {
+            return true;
+        }
 
-    /// Whether a request of the same kind as `call` had an effect in the *baseline*, the earlier run without a fault.
-    fn wrote_in_fault_free_run(&self, call: u32, ledger: &Ledger) -> bool {
-        let kind = ledger.kind_of_call(call_index(call));
-        self.current.earlier_baseline.as_ref().is_some_and(|baseline| baseline.write_kinds.contains(&kind))
+        // The client may have run before without a fault. That run shows which kinds of request have an effect. Two
+        // requests are of one kind if they have the same route and the same field names.
+        let Some(baseline) = &self.current.earlier_baseline else { return false };
+        self.live.faulted_calls().any(|call| baseline.write_kinds.contains(&ledger.kind_of_call(call_index(call))))
     }
 }

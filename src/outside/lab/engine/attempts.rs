@@ -9,8 +9,8 @@
 //! A *request* is anything that the client sends, and an *attempt* is a request seen as a first try or a retry. A
 //! *call* is a request that the engine has accepted as a write.
 //!
-//! Endpoints report each request through `handle`, which calls the `add` and `end` methods here. `matching` compares
-//! the requests. When the run is judged, `suspicions` decides which of the remaining suspicions fail it.
+//! The mocks and the proxy report each request through the module `handle`. The module `matching` compares the
+//! requests. When the run is judged, the module `suspicions` decides which of the remaining suspicions fail it.
 
 mod entry;
 mod handle;
@@ -46,8 +46,9 @@ pub(super) struct Attempts {
 impl Attempts {
     /// How the retries differed from their first attempts. `None` if no retry has been seen.
     ///
-    /// `effects` helps to decide an uncertain suspicion. Suppose that request 1 had no effect and was never resent, yet
-    /// the run has the expected number of effects. Then request 2 took its place, and was a defective retry.
+    /// `effects` helps to decide an uncertain suspicion. In the example at the top of this file, suppose that request 1
+    /// had no effect and was never resent. If the run still has the expected number of effects, request 2 took its
+    /// place, and was a defective retry.
     pub(super) fn retry_difference(&self, effects: RunEffects<'_>) -> Option<RetryDifference> {
         match self.suspicions.reported(effects) {
             Some(suspicion) => Some(RetryDifference::Defective(suspicion.defect.clone())),
@@ -146,8 +147,8 @@ impl Attempts {
             }
         }
 
-        // A complete retry that succeeds resolves its first attempt. Other requests may have raised suspicions while
-        // the retry was in flight, so clear the suspicions again.
+        // A complete retry that succeeds resolves its first attempt. `matching` cleared the suspicions when that retry
+        // arrived. Other requests may have raised new ones since, so clear those too.
         if ending == Ending::Succeeded {
             for first in self.entries.iter_mut().filter(|entry| entry.complete_retry_ids.contains(&id)) {
                 first.is_resolved = true;

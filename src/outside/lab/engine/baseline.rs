@@ -51,16 +51,17 @@ impl State {
 
     /// Whether the client left out a write that it had sent in an earlier run, as if it remembered the result.
     pub(super) fn has_skipped_write(&self) -> bool {
-        let calls = self.live.calls();
-        if !self.current.expects_writes {
+        if !self.current.should_repeat_earlier_writes {
             return false;
         }
-        if calls == 0 {
+        // If the client sent no write at all, no baseline is needed to see that one is missing.
+        let call_count = self.live.calls();
+        if call_count == 0 {
             return true;
         }
 
         let (Some(baseline), Some(evidence)) = (&self.current.earlier_baseline, &self.evidence) else { return false };
-        let sent_kinds: HashSet<Fingerprint> = (0..calls).map(|call| evidence.ledger.kind_of_call(call)).collect();
+        let sent_kinds: HashSet<Fingerprint> = (0..call_count).map(|call| evidence.ledger.kind_of_call(call)).collect();
         // For example, the baseline had an order and an email, and this run has only the order. That is suspect only
         // if everything succeeded, because a failed order would explain the missing email.
         let has_only_successes = evidence.ledger.is_fully_acknowledged() && !self.has_client_failed();

@@ -1,18 +1,13 @@
 //! A *call* is a write request in the form that the engine takes, whether HTTP or MCP carried it.
 //!
-//! | Term | Meaning | Example |
-//! |---|---|---|
-//! | route | The method and URL, or the name of an MCP tool | `POST /orders?notify=1` |
-//! | payload | The body or the tool's arguments, as JSON | `{"order_id": 42}` |
-//! | `task_field` | From `--key`: the header or field that names the task | `order_id` |
-//! | task name | The value of that field, which all attempts at one task share | `42` |
-//! | procedure | What the request asks for, in a protocol that has only one route | AWS's *action* `SendMessage` |
+//! Suppose that a client sends `POST /orders` with `{"order_id": 42}`, and with the header `Idempotency-Key: k1`. The
+//! call then holds two views of that request:
 //!
-//! A [`KeyRule`] says in which headers or fields the service reads an idempotency key. `--key order_id` normally leaves
-//! that rule alone, and only tells tasks apart. `--key Idempotency-Key` also makes that header the place of the key,
-//! because the lab knows the name.
+//! - Its [`Identity`], by which the lab groups the attempts at one task.
+//! - What the user sees in the run's trace: the key `k1`, and `{"tool": "POST /orders", "body": {"order_id": 42}}`.
 //!
-//! The *trace* is the run's list of events, which the lab shows and can save to a file.
+//! The user can also name a *task field*, as with `--key order_id`. Its value, 42, is the *task name*, which all
+//! attempts at the task share. If a request has no idempotency key, the trace shows the task name in place of the key.
 
 mod body;
 
@@ -39,16 +34,18 @@ const SHOWN_BYTES_MAX: usize = 4 * 1024;
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
     /// What the trace shows as the key: the idempotency key, or else the task name.
-    pub key: Option<String>,
+    /// A mock service also deduplicates by this value.
+    pub shown_key: Option<String>,
     pub key_kind: KeyKind,
     /// The arguments, as the trace shows them.
     pub args: Args,
     /// The features by which the request is assigned to a task, such as its route, payload and caller.
     pub identity: Identity,
-    /// The idempotency key as the client sent it, even in a place that the service ignores. `None` for the mock payment
-    /// API, which calls `Engine::record_key` instead.
+    /// The idempotency key and where the client put it, even if the service ignores that place. The report lists these
+    /// places. The mock payment API reports its keys separately, and leaves this `None`.
     pub found_key: Option<FoundKey>,
-    /// A hash of the procedure. A request for another procedure is never a retry.
+    /// A hash of the *procedure*: what the request asks for, if its protocol uses one URL for everything. Examples are
+    /// a JSON-RPC method and AWS's action `SendMessage`. A request for another procedure is never a retry.
     pub procedure: Option<Fingerprint>,
     /// The values of the headers that hold a credential. If the arguments repeat one of these values, it is masked.
     pub credentials: Vec<String>,
@@ -57,7 +54,7 @@ pub(crate) struct Call {
     pub url_write: Option<UrlWrite>,
 }
 
-/// What the value in [`Call::key`] is.
+/// What the value in [`Call::shown_key`] is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum KeyKind {
     /// An idempotency key in a place where the service reads it.
@@ -74,13 +71,16 @@ impl Call {
         Self::new(tool, "arguments", arguments, headers, task_field, &KeyRule::for_service(task_field))
     }
 
-    /// An HTTP request to a real service, or to the mock of `--any-path`.
+    /// An HTTP request to a real service, or to the mock of `--any-path`. `rule` says in which headers or fields the
+    /// service reads an idempotency key.
     pub(crate) fn http(head: &Parts, body: &Bytes, task_field: Option<&str>, rule: &KeyRule) -> Self {
         let route = format!("{} {}", head.method, head.uri.path_and_query().map_or("/", |path| path.as_str()));
         let payload = read_payload(body, &head.headers, task_field);
         Self::new(&route, "body", payload, &head.headers, task_field, rule)
     }
 
+    /// `route` is a method and URL, such as `POST /orders?notify=1`, or the name of an MCP tool. `payload` is the body
+    /// or the tool's arguments, which the trace shows under `payload_label`.
     fn new(
         route: &str,
         payload_label: &str,
@@ -102,12 +102,14 @@ impl Call {
         // A timestamp changes with each attempt. `Identity` needs the current time to recognise one in the payload.
         let now_unix_s = SystemTime::UNIX_EPOCH.elapsed().ok().map(|since| since.as_secs());
         let identity = Identity::new_at(&normalized_route(route, sent_key), &payload, now_unix_s)
+            // `Identity` finds a JSON-RPC or GraphQL procedure in the payload by itself, but not an action.
             .with_action(aws_or_soap_action)
             .with_caller(evidence::caller(header_pairs(headers)))
             .with_key(sent_key)
             .with_name(task_name.as_deref());
 
-        // Choose what the trace shows as the key. A misplaced key prevents no duplicate, so it counts as absent here.
+        // Choose what the trace shows as the key. A key is *misplaced* if it is somewhere that the service ignores.
+        // Such a key prevents no duplicate, so the trace does not show it as one.
         let (shown_key, key_kind) = match found_key.as_ref().and_then(FoundKey::value_unless_misplaced) {
             Some(key) => (Some(key), KeyKind::Idempotency),
             None if task_field.is_some_and(secrets::is_secret) => (task_name.as_deref(), KeyKind::SecretTaskName),
@@ -115,7 +117,7 @@ impl Call {
         };
 
         Self {
-            key: shown_key.map(truncate_key),
+            shown_key: shown_key.map(truncate_key),
             key_kind,
             identity,
             procedure: procedure.map(Fingerprint::of),

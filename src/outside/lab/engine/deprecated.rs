@@ -43,7 +43,7 @@ pub(super) mod aliases {
 }
 
 /// Sets up a run for [`Engine::work_elsewhere`]. "Elsewhere" is the old word for the upstream, a real service. In this
-/// mode there is no evidence ledger, so `live` judges the service by its own heuristics.
+/// mode there is no evidence ledger, so the simulator, `live`, judges the service by its own heuristics.
 pub(super) fn with_heuristics(live: Live, is_counted: bool) -> Live {
     live.served_elsewhere(is_counted)
 }
@@ -106,11 +106,13 @@ impl Engine {
         self.run_clock().await;
     }
 
+    /// If `doubts_ledger` is true, the verdict becomes unknown.
     #[deprecated(note = "use `warn` or `warn_unknown`")]
     pub fn mind(&self, note: &str, doubts_ledger: bool) {
         self.lock().live.mind(note, doubts_ledger);
     }
 
+    /// If `doubts_ledger` is true, the verdict becomes unknown.
     #[deprecated(note = "use `record_error` or `record_fatal_error`")]
     pub fn note_trouble(&self, trouble: String, doubts_ledger: bool) {
         if doubts_ledger { self.record_fatal_error(trouble) } else { self.record_error(trouble) }

@@ -1,4 +1,5 @@
-//! Warnings and errors that belong to a run rather than to one response.
+//! Warnings and errors that belong to a run rather than to one response. They are written to the trace through `live`,
+//! the simulator that injects the faults.
 
 use std::time::Duration;
 
@@ -40,7 +41,7 @@ impl Engine {
         self.lock().record_error(error);
     }
 
-    /// Records an error that also makes the verdict unknown.
+    /// Records an error that also makes the verdict unknown. It does not end the run.
     pub fn record_fatal_error(&self, error: String) {
         self.lock().record_fatal_error(error);
     }
@@ -119,7 +120,7 @@ impl State {
         if latency.as_ms() == 0 {
             return None;
         }
-        let consequence = match self.current.abandoned_within_latency {
+        let consequence = match self.current.call_abandoned_before_response_was_due {
             Some(_) => ", and the client stopped waiting within that round trip",
             None => "",
         };

@@ -31,6 +31,7 @@ impl Engine {
         let Some(end_time) = self.drain(run) else { return };
         self.update_run(run, |state| {
             state.conclude(end_time, self.options());
+            // No request can be delivered any more, so free the callbacks that hold them for forwarding.
             state.current.forwarders.clear();
         });
     }
@@ -85,6 +86,7 @@ impl Engine {
         let lag = self.lock().upstream.as_ref().map_or(Duration::ZERO, |upstream| upstream.lag);
         let quiet_period_max = base_period.max(lag * 2);
 
+        // Each change of the count restarts the quiet period, so `settle_limit` allows for several periods.
         let time_to_settle = settle_limit(quiet_period_max);
         time_to_settle + IN_FLIGHT_TIMEOUT
     }
@@ -133,7 +135,7 @@ impl Engine {
     fn await_responses(&self, run: u32) -> bool {
         let limit = self.lock().upstream.as_ref().map_or(Duration::ZERO, |upstream| upstream.in_flight_timeout);
         let in_flight =
-            || self.inspect_run(|current, live, _| if current == run { live.upstream_in_flight() } else { 0 });
+            || self.inspect_run(|current_run, live, _| if current_run == run { live.upstream_in_flight() } else { 0 });
         let has_responded = self.wait_until(|| limit, || in_flight() == 0);
         if !has_responded {
             let error =
@@ -180,9 +182,9 @@ impl State {
         let Some(due) = self.live.last_request_due() else { return };
         let remedy = if due > deadline { "Raise the scenario's horizon" } else { "Let the lab wait" };
         let has_default_time_scale = (self.setup.time_scale - 1.0).abs() < f64::EPSILON;
-        let verb = if has_default_time_scale { "pass" } else { "lower" };
+        let shorten_delay = if has_default_time_scale { "pass --time-scale" } else { "lower --time-scale" };
         self.live.warn(&format!(
-            "A delayed request was never delivered, so its effect is unknown. {remedy}, or {verb} --time-scale."
+            "A delayed request was never delivered, so its effect is unknown. {remedy}, or {shorten_delay}."
         ));
         self.live.mark_unknown();
     }

@@ -1,6 +1,10 @@
 //! How many effects a run should have. The user states that with `--expect`, or a run without a fault shows it.
 //!
-//! The `Ledger` needs this number for the verdict. `live`, the simulator, needs it to mark duplicates in the trace.
+//! The `Ledger`, the lab's record of requests and effects, needs this number for the verdict.
+//!
+//! The simulator, `live`, needs the number to mark duplicates in the trace. A reworded retry looks like a new task, so
+//! its effect would not be marked. The simulator therefore gets a *task limit*. If the client intends one effect, the
+//! limit is 1. The effect of what seems to be a second task is then marked as a duplicate.
 
 use std::num::NonZeroU32;
 
@@ -40,16 +44,14 @@ impl State {
         self.live.limit_tasks(self.task_limit());
     }
 
-    /// Call this before each write request, because the effects so far can remove the `task_limit`.
+    /// Recomputes the task limit, which also depends on the effects so far. Call this before each write request.
     pub(super) fn refresh_duplicate_marking(&mut self) {
         let Some(evidence) = &mut self.evidence else { return };
         evidence.sync_mock_effects(&self.live);
         self.live.limit_tasks(self.task_limit());
     }
 
-    /// How many tasks may have an effect before the trace marks a duplicate. With a limit of 1, it marks the effect of
-    /// a second task as a duplicate. Each intended task has one effect, so the limit is the expected number of effects.
-    /// `None` if a mark would be a guess.
+    /// The expected number of effects, or `None` if a limit could make the trace mark a correct effect as a duplicate.
     fn task_limit(&self) -> Option<usize> {
         let ledger = &self.evidence.as_ref()?.ledger;
         let limit = match ledger.expectation()? {
@@ -58,14 +60,21 @@ impl State {
             Expectation::FromFailedFaultFreeRun(_) => return None,
         };
 
-        // Without `--count`, the effects of a real service are only inferred from its responses.
+        // `--count` tells the lab how to read a real service's number of effects. Without it, the lab only guesses the
+        // effects from the responses.
         let lacks_count = self.upstream.as_ref().is_some_and(|link| link.counting != Counting::Total);
         if lacks_count {
             return None;
         }
 
-        // Suppose that the client has the tasks A and B. The effects are A, then a reworded retry of A that looks like
-        // a second task, and then B. A limit of 2 would mark B as the duplicate, so set none after such a retry.
-        if limit > 1 && ledger.has_latest_reworded_retry_duplicated() { None } else { Some(limit) }
+        // With only one task, every effect after the first is a duplicate, so the limit cannot mark the wrong one.
+        if limit <= 1 {
+            return Some(limit);
+        }
+
+        // Suppose that the client has two tasks, A and B. A takes effect, and so does a reworded retry of A. These
+        // look like two tasks, and use up the limit. The correct effect of B would now be marked as the duplicate.
+        let has_retry_counted_as_task = ledger.has_latest_reworded_retry_duplicated();
+        if has_retry_counted_as_task { None } else { Some(limit) }
     }
 }

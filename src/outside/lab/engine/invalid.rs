@@ -78,8 +78,8 @@ impl Engine {
         let mut state = self.lock();
         state.current.invalid.add(1, &mask_text(why));
 
-        // The size limits are the lab's own, so a write beyond them may be correct. Behind the proxy, any invalid
-        // request may be a write that the real service would have accepted.
+        // The size limits are the lab's own, so a write beyond them may be correct. And if the lab is a proxy for a
+        // real service, any invalid request may be a write that the service would have accepted.
         let is_proxy = state.upstream.is_some();
         let may_be_correct_write = kind == InvalidKind::WriteOverLimit || is_proxy;
         let Some(ledger) = state.ledger() else { return };

@@ -48,8 +48,7 @@ pub(crate) struct Judgement {
     pub shortfall: Option<Shortfall>,
     /// If this run had no fault, what it shows about the client, such as which requests write.
     pub baseline_for_later_runs: Baseline,
-    /// Whether the client reported something other than "completed", and no run without a fault has shown yet whether
-    /// it can complete at all.
+    /// Whether to run the client again without a fault, to see if it can complete at all.
     pub needs_fault_free_run: bool,
     /// Whether any request passed through because it did not match `--match`.
     pub has_unmatched_request: bool,
@@ -68,7 +67,7 @@ pub(crate) struct Judgement {
     /// Whether any request repeated a task or followed a failure.
     pub may_have_retry: bool,
     /// How the retries differed from their first attempts. `None` if no retry over HTTP was seen.
-    pub retry_body: Option<RetryDifference>,
+    pub retry_difference: Option<RetryDifference>,
     /// Whether a retry went to another path.
     pub has_path_change: bool,
     /// Whether a retry was so unlike its first attempt that the ledger may have missed it, or taken it for a new task.
@@ -94,7 +93,7 @@ pub(crate) struct Judgement {
     /// Whether the client's last request was answered with an error.
     pub last_response_was_error: bool,
     /// Whether the client gave up on its last request before the scenario's latency allowed any response.
-    pub has_ended_within_latency: bool,
+    pub gave_up_before_response_was_due: bool,
     /// Whether the client gave up at the first error, which the lab had injected.
     pub has_stopped_at_injected_error: bool,
 }
@@ -103,6 +102,7 @@ impl Engine {
     /// Judges the run so far. `None` only in the deprecated mode that keeps no `Ledger`.
     pub(crate) fn judgement(&self) -> Option<Judgement> {
         let mut state = self.lock();
+        // `evidence` holds the ledger, and `live` is the simulator that injects the faults.
         let State { evidence, live, setup, current, .. } = &mut *state;
         let ledger_facts = evidence.as_mut()?.facts(live, &current.attempts, setup, self.options());
         Some(state.judge(ledger_facts, self.options()))

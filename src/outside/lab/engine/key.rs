@@ -162,7 +162,8 @@ impl FoundKey {
 /// Whether the value of `--key` names a business record or a credential, rather than a place for an idempotency key.
 fn names_task_or_caller(name: &str) -> bool {
     let words = words::split(name);
-    // The noun of `customer_order_id` is `order`. In `name` alone, it is `name` itself.
+    // The noun of `customer_order_id` is `order`. If every word is an identifier word, as in `--key name`, the last
+    // word is the noun.
     let noun = words.iter().rfind(|word| !words::list_contains(IDENTIFIER_WORDS, word)).or(words.last());
     fields::identifies_caller(name) || noun.is_some_and(|noun| words::list_contains(TASK_NOUNS, noun))
 }

@@ -4,8 +4,12 @@
 //! with a placeholder. That changes no verdict:
 //!
 //! - Tasks are identified from the original request.
-//! - The mock checks that a repeated key comes with the same arguments. It sees only the masks, but two masks are equal
-//!   exactly if their secrets are.
+//! - A mock service checks that a repeated key comes with the same arguments. It sees only the placeholders, but two
+//!   placeholders are equal exactly if their secrets are.
+//!
+//! The lab has two mocks. The mock payment API returns a charge's arguments to the client, who must see the real
+//! values. So its original arguments are kept here, outside the trace. The other mock (`--any-path`) stands in for any
+//! API. It never returns the arguments, and needs no originals.
 
 use std::collections::HashMap;
 
@@ -35,23 +39,26 @@ impl Secrets {
     /// Masks a call to a real service or to the mock of `--any-path`.
     pub(super) fn mask_call(&mut self, call: &mut Call) {
         let mut args = call.args.to_value();
-        // Attempts with one key must be masked alike, even if a value becomes known as a secret between two of them.
-        // Otherwise the mock would take an identical retry for a changed request.
-        let key_fingerprint = call.key.as_ref().map(Fingerprint::of);
-        let has_secret = self.masker.mask_and_remember(key_fingerprint, |visitor| {
-            match &mut call.key {
-                // With `--key Authorization`, a credential names the task and is shown as its key, so mask all of it.
-                Some(key) if call.key_kind == KeyKind::SecretTaskName => visitor.mask_whole(key),
-                Some(key) => visitor.mask_idempotency_key(key),
+        // The masker remembers each secret, and also masks it in later calls. If it learned a secret between two
+        // attempts, an identical retry could be masked differently, and look like a changed request. So the masker gets
+        // the key, and uses only the remembered secrets that it had at the first call with that key.
+        let key_fingerprint = call.shown_key.as_ref().map(Fingerprint::of);
+        // The masker runs this closure once to collect the secrets, and again to replace them.
+        let has_secret = self.masker.mask_and_remember(key_fingerprint, |pass| {
+            match &mut call.shown_key {
+                // The user can choose a header that identifies a task, and the trace shows its value as the key. With
+                // `--key Authorization`, that whole value is a credential.
+                Some(key) if call.key_kind == KeyKind::SecretTaskName => pass.mask_whole(key),
+                Some(key) => pass.mask_idempotency_key(key),
                 None => {}
             }
-            visitor.mask_json(&mut args);
+            pass.mask_json(&mut args);
             // The trace has no headers, but the arguments may repeat a credential from one.
-            call.credentials.iter().for_each(|credential| visitor.collect_header_credential(credential));
+            call.credentials.iter().for_each(|credential| pass.collect_header_credential(credential));
         });
         if has_secret {
             // A placeholder may be longer than the secret that it replaces.
-            call.key = call.key.as_deref().map(truncate_key);
+            call.shown_key = call.shown_key.as_deref().map(truncate_key);
             call.args = with_ledger_fields(args, &call.args);
         }
     }
@@ -63,7 +70,7 @@ impl Secrets {
             return Ok(());
         }
         let mut args = call.args.to_value();
-        let has_secret = self.masker.mask(|visitor| visitor.mask_json(&mut args));
+        let has_secret = self.masker.mask(|pass| pass.mask_json(&mut args));
         if !has_secret {
             return Ok(());
         }

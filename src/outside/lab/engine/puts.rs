@@ -52,7 +52,7 @@ impl State {
         (identical_overwrite_count(&self.live) > 0).then(|| OVERWRITE_ASSUMED.to_owned())
     }
 
-    /// Whether a PUT with a query had an effect twice.
+    /// Whether a PUT with a query had an effect twice. The report then explains why the mock counted the repeat.
     pub(super) fn has_repeated_put_with_query(&self) -> bool {
         let mut seen = HashSet::new();
         let mut puts = self.live.charges().iter().filter_map(|entry| self.current.puts_with_query.get(&entry.call));

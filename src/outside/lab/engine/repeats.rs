@@ -1,14 +1,14 @@
 //! Finds the write requests (*calls*) of a failed run that repeated an earlier one. The report explains the duplicate
 //! by one of them, and does not list them as tasks of their own.
 //!
-//! A repeat shows in one of two ways:
+//! Two parts of the lab each assign the effects to tasks, and each can reveal a repeat:
 //!
-//! - The run's events, which `live` holds, show two effects for one task.
-//! - A *changed retry* differs so much from its first attempt that it looks like a new task. For example, two tasks
+//! - The simulator, `live`, does so as the effects happen. Its events may show two effects for one task.
+//! - The [`Ledger`] is the lab's record of all calls, from which the verdict is decided. It also finds *changed
+//!   retries*, which differ so much from their first attempts that they look like new tasks. For example, two tasks
 //!   seem to have taken effect, although the user stated with `--expect 1` that there is only one.
 //!
-//! The type [`Ledger`] finds the changed retries. It is not the service's ledger, but the lab's own record of the
-//! calls, grouped into tasks.
+//! The simulator numbers the calls from 1, and the ledger from 0. `call_index` converts to the ledger's numbering.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,8 +24,8 @@ use crate::evidence::{Assessment, ChangedRetry, Doubt, Ledger, NameComparison};
 pub(crate) struct RepeatedEffect {
     pub first: Entry,
     pub second: Entry,
-    /// Whether the two requests have the same task name, such as their `order_id` under `--key order_id`. `None` if
-    /// either request has no task name, or has an idempotency key.
+    /// Whether the two requests agree in the field that identifies a task, such as `order_id` if the user passed `--key
+    /// order_id`. `None` if either request lacks that field, or has an idempotency key.
     pub name_comparison: Option<NameComparison>,
     pub has_same_caller: bool,
 }
@@ -62,9 +62,9 @@ impl Repeats {
         let mut calls: BTreeSet<usize> = changed_retries.iter().map(|retry| retry.retry_call).collect();
         calls.extend(in_events.iter().map(|[_, second]| call_index(second.call)));
 
-        // Prefer a changed retry as the example, because the events can pair the wrong calls. Under `--expect 2`, the
-        // events allow only two tasks, and add any further effect to the latest task. So after the orders A and B, they
-        // show a changed retry of A as a duplicate of B.
+        // Prefer a changed retry as the example, because the simulator can pair the wrong calls. Suppose that the user
+        // expects two effects, and the client sends order A, order B and a changed retry of A. The simulator assigns
+        // any surplus effect to the latest task, so it shows that retry as a duplicate of B.
         let pair = changed_retries.first().and_then(|retry| effects_of(*retry, live)).or(in_events.first().copied());
         let example = pair.map(|[first, second]| {
             let both_calls = [call_index(first.call), call_index(second.call)];
@@ -86,14 +86,16 @@ fn repeats_in_events(live: &Live) -> Vec<[&Entry; 2]> {
     let mut pairs = Vec::new();
     for entry in live.charges() {
         let first = *first_by_task.entry(entry.task.index()).or_insert(entry);
+        let is_later_effect = first.charge != entry.charge;
         let is_other_delivery = first.call != entry.call || was_redelivered(live, entry.call);
-        if first.charge != entry.charge && is_other_delivery {
+        if is_later_effect && is_other_delivery {
             pairs.push([first, entry]);
         }
     }
     pairs
 }
 
+/// Whether the call's fault is one that delivers a request more than once.
 fn was_redelivered(live: &Live, call: u32) -> bool {
     let fault = live.trace().scenario().fault.plan.call(call);
     fault.is_some_and(|fault| matches!(fault.request, RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. }))

@@ -34,7 +34,7 @@ use self::repetition::has_doubled_path_segments;
 use self::request::Pairing;
 pub(super) use self::request::{SentRequest, TaskCount, TaskHints};
 
-/// How a retry relates to the first attempt. A later variant matters more.
+/// How a retry relates to the first attempt. The variants go from least to most serious.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum RetryDifference {
     /// The retry differs at most in its multipart boundary, compression, order of fields and idempotency key.
@@ -49,7 +49,8 @@ pub(crate) enum RetryDifference {
 pub(super) enum Comparison {
     /// A retry that has lost nothing, so it is `Same` or `Changed`, and never `Defective`.
     Complete(RetryDifference),
-    /// The request lacks something. It is either a defective retry or another task.
+    /// The request lacks something. It is either a defective retry or another task. `attempts::suspicions` decides
+    /// which when the run is judged.
     Incomplete(RetryDefect, Certainty),
 }
 
@@ -59,7 +60,6 @@ impl SentRequest {
     pub(super) fn compare(&self, later: &Self, hints: &TaskHints<'_>) -> Option<Comparison> {
         let pairing = self.pair_with(later, hints)?;
         let [first_query, later_query] = [self, later].map(|request| Node::of_query(request.query()));
-        // Only a JSON merge patch gives `null` a meaning of its own, and a query is never one.
         let query = Differences::between(&first_query, &later_query, NullMeaning::Absent);
         let body = compare_bodies(self, later);
 

@@ -118,7 +118,7 @@ impl State {
         }
 
         // Unless the user has named the write with `--match`, the one effect that the mock counted may be a login.
-        let may_be_login = assessment.verdict == Some(Verdict::ExactlyOnce) && options.any_path_writes.is_empty();
+        let may_be_login = assessment.verdict == Some(Verdict::ExactlyOnce) && !options.has_any_path_match();
         if may_be_login { Some(Shortfall::WriteNotIdentified) } else { None }
     }
 
@@ -140,9 +140,11 @@ impl State {
         let Some(first_faulted_call) = live.faulted_calls().next() else {
             // A fault can also be planned for, say, the second lookup. It has hit if the client sent at least two.
             let has_hit_lookup = plan.lookups.iter().any(|fault| fault.lookup.get() as usize <= live.lookups());
+            if plan.is_empty() || has_hit_lookup {
+                return None;
+            }
             // A run without any call gets a more specific message elsewhere.
-            let is_not_injected = live.calls() > 0 && !plan.is_empty() && !has_hit_lookup;
-            return is_not_injected.then_some(Shortfall::NotInjected);
+            return if live.calls() == 0 { None } else { Some(Shortfall::NotInjected) };
         };
 
         let Some(evidence) = &self.evidence else { return None };

@@ -37,7 +37,7 @@ use crate::evidence::{Counting, Fingerprint, Ledger};
 use crate::lab::config::faults::{LostResponseSubstitute, substitute, with_overlapping_copies};
 use crate::lab::config::options::Options;
 
-/// The settings and counters that last from run to run, and the current run in `live`, `evidence` and `current`.
+/// `live`, `evidence` and `current` hold the current run. The other fields outlast it.
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct State {
     pub setup: Arc<Setup>,
@@ -76,8 +76,8 @@ pub(super) struct State {
 pub(super) enum Streaming {
     Unused,
     Used,
-    /// The mock answers with plain JSON from now on. A stream has already sent its headers when a fault breaks the
-    /// connection. With JSON, the lab can also test a connection that breaks before the headers.
+    /// The lab has switched the mock to plain JSON, in order to test a connection that breaks before the response's
+    /// headers. A stream has already sent its headers by then.
     Stopped,
 }
 
@@ -108,10 +108,11 @@ pub(super) struct RunState {
     // For judging whether the fault tested anything.
     /// What the same client did without a fault, if that is known.
     pub earlier_baseline: Option<Baseline>,
-    /// Whether the client sent a write in an earlier run, and so should send one in this run too.
-    pub expects_writes: bool,
+    /// Set if the lab starts the client's command again after a run that had a write. The same command should send its
+    /// writes again.
+    pub should_repeat_earlier_writes: bool,
     /// The kinds of request, such as `POST /login`, that were taken for writes although `--match` did not name them.
-    pub assumed_write_kinds: HashSet<Fingerprint>,
+    pub request_kinds_taken_for_writes: HashSet<Fingerprint>,
     /// How long the client waited for each delayed call whose response it received.
     pub outlasted_delays: BTreeMap<u32, SimDuration>,
     /// Whether every delayed request had reached the service when the client reported.
@@ -136,7 +137,7 @@ pub(super) struct RunState {
     /// The calls whose client stopped waiting before a response.
     pub abandoned_calls: BTreeSet<u32>,
     /// The latest call whose client gave up before the scenario's latency allowed any response.
-    pub abandoned_within_latency: Option<u32>,
+    pub call_abandoned_before_response_was_due: Option<u32>,
     /// The latest call that was answered with an error.
     pub last_error_call: Option<u32>,
     pub diagnostics: Diagnostics,
@@ -179,7 +180,8 @@ impl State {
             // `lag` estimates how long an effect takes to appear in the count. The larger it is, the longer the lab
             // waits at the end of a run. A long gap between two counts inflates the estimate, so cap it for the next
             // run.
-            upstream.lag = upstream.lag.min(UNANSWERED_QUIET_PERIOD);
+            let longest_default_wait = UNANSWERED_QUIET_PERIOD;
+            upstream.lag = upstream.lag.min(longest_default_wait);
         }
         self.evidence = self.evidence.take().map(|evidence| Evidence::new(evidence.ledger.next_run()));
         self.live = self.simulator_for_next_run();

@@ -18,7 +18,7 @@ pub(in crate::lab) struct Suite {
     pub original_setup: Option<Arc<Setup>>,
     /// The state of the run when its result was last read.
     pub position_at_last_read: Option<Position>,
-    /// Whether any earlier run had a request or was read.
+    /// Whether any earlier run had a request, or had its result read.
     pub has_tested: bool,
     /// The first failure among the runs whose result no test has read.
     pub earlier_unread_failure: Option<String>,

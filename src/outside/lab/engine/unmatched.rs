@@ -17,7 +17,7 @@ pub(super) struct Unmatched {
 impl Engine {
     /// For a PUT, PATCH or DELETE that passes through because the user gave no `--match`. It must also be counted by
     /// `record_unmatched`.
-    pub(crate) fn record_unmatched_write(&self) {
+    pub(crate) fn record_unmatched_put_patch_or_delete(&self) {
         let writes = &mut self.lock().current.unmatched.writes;
         *writes = writes.saturating_add(1);
     }
@@ -29,7 +29,7 @@ impl Engine {
 
     /// A warning if there were requests, but none matched `--match`.
     pub fn unmatched_warning(&self) -> Option<String> {
-        self.lock().unmatched_warning()
+        self.lock().nothing_matched_warning()
     }
 }
 
@@ -47,8 +47,9 @@ impl State {
         Some(format!("{requests} with PUT, PATCH or DELETE passed through untested. Select writes with --match."))
     }
 
-    pub(super) fn unmatched_warning(&self) -> Option<String> {
+    pub(super) fn nothing_matched_warning(&self) -> Option<String> {
         let unmatched = self.current.unmatched.requests;
+        // Each matched request becomes a call in `live`, the simulator that injects the faults.
         let has_matched_request = self.live.calls() > 0;
         if unmatched == 0 || has_matched_request {
             return None;

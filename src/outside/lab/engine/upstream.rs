@@ -2,6 +2,8 @@
 //!
 //! The *upstream* is that service, and a *count* is its total number of effects, as `--count` reads it. A *call* is one
 //! write request of the client. A *delivery* is one forwarding of it, and a fault can cause none or several.
+//!
+//! A simulator, `state.live`, injects the faults and keeps the trace.
 
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
@@ -132,8 +134,8 @@ impl Engine {
         });
     }
 
-    /// Records that the lab's own counting held up a response for `delay`. If no fault hit the call, and its client
-    /// still gave up or resent it, the lab has interfered with the test.
+    /// Call this if the lab's own counting held up a response for `delay`. If no fault hit the call, and its client
+    /// still gave up or resent it, this records that the lab has interfered with the test.
     pub(crate) fn record_slow_count(&self, Dispatch { run, call, .. }: Dispatch, delay: Duration) {
         self.update_run(run, |state| {
             let is_abandoned = state.current.abandoned_calls.contains(&call);

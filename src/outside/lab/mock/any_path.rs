@@ -29,14 +29,14 @@ pub(super) struct AnyPath {
 impl AnyPath {
     /// `None` unless the user passed `--any-path`.
     pub(super) fn new(engine: &Engine) -> Option<Self> {
-        engine.options().any_path.as_ref()?;
-        Some(Self { engine: engine.clone(), buffer: RequestBuffer::default() })
+        let is_enabled = engine.options().any_path.is_some();
+        is_enabled.then(|| Self { engine: engine.clone(), buffer: RequestBuffer::default() })
     }
 
     /// An error resets the connection.
     pub(super) async fn handle(&self, request: Request<Incoming>) -> io::Result<Reply> {
         let (head, body) = request.into_parts();
-        // The engine compares attempts, to find a retry that has lost a part of the first request.
+        // The engine compares attempts, to find a retry that has lost something, such as its body.
         let mut attempt = self.engine.begin_attempt(&head);
         let reply = self.respond(&head, body, &mut attempt).await;
         attempt.end(reply)
@@ -115,7 +115,7 @@ impl AnyPath {
         if !has_match_option && matches!(head.method, Method::PUT | Method::DELETE) {
             // A PUT or DELETE changes data, but is not tested by default. It also gets a warning of its own, because
             // the user may have meant to test it.
-            self.engine.record_unmatched_write();
+            self.engine.record_unmatched_put_patch_or_delete();
         }
         self.engine.record_unmatched();
     }
@@ -124,15 +124,15 @@ impl AnyPath {
         let options = self.engine.options();
         let has_match_option = !self.match_patterns().is_empty();
         let key_rule = KeyRule::of(options, &self.engine.setup().scenario.contract);
-        let mut call = Call::http(head, body, options.key.as_deref(), &key_rule);
+        let mut call = Call::http(head, body, options.task_field(), &key_rule);
         // With `--match`, the user has declared that this request writes. Otherwise that is a guess from its method.
         call.identity = call.identity.with_declared_write(has_match_option);
         // Lets the engine recognise a repeated PUT that only overwrites, and so adds no effect.
         call.url_write = Some(UrlWrite::of(head, body));
-        // With `--key order_id`, `call.key` may hold an order id instead of an idempotency key. The vendor does not
+        // With `--key order_id`, `shown_key` may hold an order id instead of an idempotency key. The vendor does not
         // deduplicate by order id, so the mock must not either.
         if call.key_kind != KeyKind::Idempotency {
-            call.key = None;
+            call.shown_key = None;
         }
         call
     }

@@ -83,7 +83,7 @@ impl ApiResponse {
     }
 }
 
-/// A request for one charge, such as `ch_1`.
+/// A request for one charge, such as `ch_1`. The id of a Stripe payment intent, such as `pi_1`, is not accepted.
 pub fn retrieve(id: &str) -> Result<ApiRequest, ApiError> {
     let id = charge_id_excluding_payment_intents(id).ok_or_else(ApiError::no_such_charge)?;
     Ok(ApiRequest::Look { query: Query::Charge(id), limit: None })

@@ -19,9 +19,6 @@ use crate::lab::engine::{CallEnd, CallError, CallHooks, CallResult, ChargeRespon
 
 /// The arguments in which a request can name its card.
 const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_method_data"];
-/// [`Identity`] has a special rule for a field of this name: if two requests differ only there, the second request may
-/// still be a retry. Card tokens need that rule, because a token works only once.
-const CHANGEABLE_PAYER_FIELD: &str = "card_token";
 
 /// Who pays for a charge.
 #[derive(Debug)]
@@ -51,7 +48,7 @@ pub(super) fn charge_call(
     idempotency_key: Option<String>,
     args: Args,
 ) -> Call {
-    let task_field = engine.options().key.as_deref();
+    let task_field = engine.options().task_field();
     let name = task_field.and_then(|field| task_name(field, headers, idempotency_key.as_deref(), &args));
     let customer = if let Payer::Customer(customer) = payer { Some(customer.as_str()) } else { None };
     let identity = Identity::new("charge", &comparable_payload(&args, payer))
@@ -59,7 +56,7 @@ pub(super) fn charge_call(
         .with_name(name.as_deref())
         .with_customer(customer);
     Call {
-        key: idempotency_key,
+        shown_key: idempotency_key,
         args,
         identity,
         key_kind: KeyKind::Idempotency,
@@ -71,21 +68,25 @@ pub(super) fn charge_call(
 }
 
 /// The arguments, in the form in which a retry is compared with its first attempt.
+///
+/// A client that retries its whole checkout may create a new Stripe payment intent, customer and card token. Their new
+/// ids must not rule out a retry. So the intent's id is dropped. The payer's id cannot simply be dropped, because a new
+/// one may also mean that another person pays.
+///
+/// [`Identity`] already has a suitable rule for a field called `card_token`: two requests that differ only there are
+/// not identical, but the second may be a retry. So the payer's id moves to that field, even if it is not a card's.
+/// For example, `{"customer": "cus_2", "amountCents": 500}` becomes `{"card_token": "cus_2", "amountCents": 500}`.
 fn comparable_payload(args: &Args, payer: &Payer) -> Value {
-    // A client that retries its whole checkout may create a new Stripe payment intent, customer and card token. Their
-    // new ids must not make the retry look like another task, so take the ids out of the ordinary arguments.
     let mut payload = args.map().clone();
     payload.remove("payment_intent");
+
     let customer_id = payload.remove("customer").unwrap_or_default();
     let card: Value = CARD_FIELDS.iter().filter_map(|field| payload.remove(*field)).collect();
-
-    // A new customer id or card token can also mean that another person pays. So keep the value that identifies the
-    // payer, but in the field that a retry is allowed to change.
     let payer_id = match payer {
         Payer::NoCustomer => card,
         Payer::Customer(_) | Payer::CustomerWithoutEmail => customer_id,
     };
-    payload.insert(CHANGEABLE_PAYER_FIELD.to_owned(), payer_id);
+    payload.insert("card_token".to_owned(), payer_id);
     payload.into()
 }
 
@@ -109,6 +110,7 @@ impl Engine {
             Ok(CallEnd::Responded { response, charge }) => Ok(Some((response, charge))),
             Ok(CallEnd::ResetConnection) => Ok(None),
             Err(CallError::Full(run_is_full)) => Err(run_is_full),
+            // To the client, a gateway's 502 is a response like any other server error.
             Err(CallError::Gateway(_)) => Ok(Some((Response::Error { replayed: false }, None))),
         }
     }

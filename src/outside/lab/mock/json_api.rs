@@ -27,7 +27,10 @@ const FORM_FIELDS: [&str; 2] = ["amountCents=", "customer="];
 /// Returns `None` if the connection is to be reset.
 pub(super) async fn handle(engine: &Engine, request: &BufferedRequest) -> Option<BufferedResponse> {
     let result = match parse(engine, request) {
-        Ok(parsed) => parsed.execute(engine, request.headers(), CallHooks::default()).await?,
+        Ok(parsed) => {
+            let result_unless_reset = parsed.execute(engine, request.headers(), CallHooks::default()).await;
+            result_unless_reset?
+        }
         Err(error) => {
             let purpose = if request.uri().path() == "/charges" { Purpose::Charge } else { Purpose::Other };
             api::record_rejected_post(engine, request.method(), &error, purpose);
@@ -122,6 +125,7 @@ fn parse_report(body: &[u8]) -> Result<ApiRequest, ApiError> {
 }
 
 fn success(result: &ApiResponse) -> BufferedResponse {
+    // `Made` has no charge if a crash stored the key without its effect. Nothing was created in that case.
     let status = if let ApiResponse::Made(Some(_charge), _) = result { StatusCode::CREATED } else { StatusCode::OK };
     let mut response = http::json(status, &api::response_body(result));
     if result.is_replay() {

@@ -1,7 +1,8 @@
 //! The part of Stripe's API that a card checkout needs. `docs/reference/mock-api.md` lists the endpoints.
 //!
-//! A request that authorises a card goes through the engine, so faults and the contract apply and the ledger records
-//! the charge ([`payments`]). Reads of payments are lookups ([`reads`]). All other state is kept in an [`Account`].
+//! A *payment* is a request that charges a card, or reserves an amount on it. It goes through the engine, so faults and
+//! the contract apply and the ledger records the charge ([`payments`]). Reads of payments are lookups ([`reads`]). All
+//! other state is kept in an [`Account`].
 //!
 //! `customers`, `intents` and `settlement` (captures and refunds) handle the other writes. `caller` and `params` read a
 //! request, `cards` lists the special test cards, and `objects` and `error` describe the response.
@@ -109,7 +110,7 @@ impl Stripe {
         // A platform can act for several merchants, by the header `Stripe-Account`. The same request for two merchants
         // is not a repeat, so the merchant becomes a part of both the key and the parameters.
         let key = key.map(|key| caller.scoped_key(key));
-        caller.add_account_id_to(&mut params);
+        caller.add_merchant_to(&mut params);
 
         let key_to_store = if contract.stores_keys() { key.as_deref() } else { None };
         match self.replay_or_apply_post(path, &params, key_to_store, &caller)? {
@@ -141,7 +142,8 @@ impl Stripe {
         let outcome = apply_post(&mut account, path, params);
         match &outcome {
             Ok(PostOutcome::Respond(response)) => account.record_write(key, path, params, response.clone()),
-            // The engine replays payments, so the account stores no response. It only watches for misuse of the key.
+            // The engine replays payments, so the account stores no response. It remembers the key only to notice
+            // misuse, such as a refund with the same key.
             Ok(PostOutcome::Pay(_)) => account.record_payment_key(key, caller),
             Err(error) => {
                 // Stripe stores a card's decline under its key, but not a validation error.
@@ -190,7 +192,6 @@ fn purpose(request: &BufferedRequest, failure: &StripeError) -> Purpose {
     }
 }
 
-/// Whether a POST authorises a card.
 fn is_payment(path: &[&str], params: &Params) -> bool {
     match path {
         ["charges"] | ["payment_intents", _, "confirm"] => true,

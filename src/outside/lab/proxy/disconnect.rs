@@ -16,7 +16,8 @@ use crate::http::client::Stream;
 /// Held by a request handler. hyper drops the handler when the client disconnects, which signals [`Disconnect`].
 #[derive(Debug, Default)]
 pub(crate) struct ClientConnection {
-    is_complete: watch::Sender<bool>,
+    /// Becomes true when the request ends normally. If it is dropped while still false, the client has disconnected.
+    completion: watch::Sender<bool>,
 }
 
 impl ClientConnection {
@@ -26,14 +27,14 @@ impl ClientConnection {
     /// simulated network, so the client's disconnect must not affect it. Therefore only the first signal can fire, and
     /// only if the client was still connected when that signal was made.
     pub(crate) fn disconnect_signal_factory(&self) -> impl Fn() -> Disconnect + Send + use<> {
-        let receiver = self.is_complete.subscribe();
+        let receiver = self.completion.subscribe();
         let is_first = AtomicBool::new(true);
         move || {
             // `has_changed` fails once the `ClientConnection` has been dropped.
             let is_connected = receiver.has_changed().is_ok();
             let was_first = is_first.swap(false, Ordering::Relaxed);
             if was_first && is_connected {
-                Disconnect { is_complete: Some(receiver.clone()) }
+                Disconnect { completion: Some(receiver.clone()) }
             } else {
                 Disconnect::never()
             }
@@ -42,7 +43,7 @@ impl ClientConnection {
 
     /// Ends the request normally.
     pub(crate) fn complete(self) {
-        self.is_complete.send_replace(true);
+        self.completion.send_replace(true);
     }
 }
 
@@ -50,17 +51,17 @@ impl ClientConnection {
 #[derive(Clone, Debug)]
 pub(crate) struct Disconnect {
     /// `None` for a signal that never fires.
-    is_complete: Option<watch::Receiver<bool>>,
+    completion: Option<watch::Receiver<bool>>,
 }
 
 impl Disconnect {
     pub(crate) const fn never() -> Self {
-        Self { is_complete: None }
+        Self { completion: None }
     }
 
     /// Completes when the client disconnects. Never completes if the request ends normally.
     pub(crate) async fn wait(self) {
-        if let Some(mut receiver) = self.is_complete {
+        if let Some(mut receiver) = self.completion {
             let was_dropped_early = receiver.wait_for(|is_complete| *is_complete).await.is_err();
             if was_dropped_early {
                 return;
@@ -107,8 +108,10 @@ impl AsyncWrite for RelayStream {
         Pin::new(&mut self.stream).poll_write(context, bytes)
     }
 
-    /// Closes the sending half if the client has gone. A disconnect wakes hyper's task, which then always flushes. And
-    /// hyper flushes only after writing all of a buffered request, so closing here cuts nothing off.
+    /// Closes the sending half if the client has gone.
+    ///
+    /// This is done in `poll_flush`, because a disconnect wakes hyper's task, which then always flushes. And hyper
+    /// flushes only after writing all of a buffered request, so closing here cuts nothing off.
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         ready!(Pin::new(&mut self.stream).poll_flush(context))?;
         if self.phase == Phase::RequestStarted && self.disconnect.as_mut().poll(context).is_ready() {

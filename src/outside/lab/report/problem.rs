@@ -164,7 +164,7 @@ impl Problem {
             let has_response = judgement.is_fully_acknowledged || judgement.last_response_was_error;
             return Some(if has_response { Self::StillRunning } else { Self::CutOff });
         }
-        if judgement.has_ended_within_latency {
+        if judgement.gave_up_before_response_was_due {
             return Some(Self::TimeoutBelowLatency);
         }
 

@@ -24,7 +24,7 @@ impl RequestFacts {
         Self {
             key_places: judgement.key_places.describe(judgement.protocol),
             repeated_ids: judgement.repeated_ids.iter().map(|place| place.describe(Protocol::Http)).collect(),
-            retry_body: judgement.retry_body.clone(),
+            retry_body: judgement.retry_difference.clone(),
         }
     }
 

@@ -6,7 +6,7 @@ use hyper::header::{AUTHORIZATION, PROXY_AUTHORIZATION};
 use crate::lab::engine::retry::SentRequest;
 
 /// The limits on the requests that are kept for comparison.
-pub(super) const KEPT_MAX: usize = 64;
+pub(super) const KEPT_REQUESTS_MAX: usize = 64;
 const KEPT_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// How a request ended for its client.
@@ -72,8 +72,8 @@ impl Entry {
 
 /// Forgets the requests that no comparison needs any more. `entries` has the oldest first.
 pub(super) fn prune(entries: &mut Vec<Entry>) {
-    // Keep the requests that await a retry. Also keep all from the first one whose client still waits: that one may
-    // yet fail, and any later request may be its retry.
+    // Keep the requests that await a retry. Also keep the oldest unanswered request, and every request after it. The
+    // unanswered request may yet fail, and any later request may be its retry.
     let mut follows_waiting = false;
     entries.retain(|entry| {
         follows_waiting |= entry.ending.is_none();
@@ -93,5 +93,5 @@ fn is_over_limit(entries: &[Entry]) -> bool {
         return false;
     }
     let body_sizes = entries.iter().map(|entry| entry.request.body.len());
-    entries.len() > KEPT_MAX || body_sizes.sum::<usize>() > KEPT_BYTES_MAX
+    entries.len() > KEPT_REQUESTS_MAX || body_sizes.sum::<usize>() > KEPT_BYTES_MAX
 }

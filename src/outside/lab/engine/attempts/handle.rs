@@ -1,4 +1,5 @@
-//! The handle through which an endpoint reports one HTTP request, so that retries can be compared with first attempts.
+//! The lab compares each retry with its first attempt, to find a retry that has lost something, such as its body. An
+//! endpoint (a mock or the proxy) reports each HTTP request for that comparison through an [`Attempt`].
 //!
 //! The endpoint calls [`Engine::begin_attempt`] when the headers arrive, [`Attempt::set_body`] when it has read the
 //! body, and [`Attempt::end`] with its reply. If the client disconnects in between, the handle is just dropped.
@@ -45,12 +46,13 @@ impl Engine {
         Attempt { engine: self.clone(), run: self.run_number(), stage, status: None }
     }
 
-    /// Records a request that the proxy streams through without reading its body.
-    pub(crate) fn record_streamed_request(&self, head: &Parts) {
+    /// Checks whether a request is a retry that went to the wrong path. This is the only check for a request that the
+    /// proxy streams through, because the proxy does not read its body.
+    pub(crate) fn check_for_retry_on_wrong_path(&self, head: &Parts) {
         self.update_attempts(self.run_number(), |attempts, hints| attempts.check_path_change(head, hints));
     }
 
-    /// Does nothing if `run` is no longer the current run.
+    /// Applies `change` to the requests that `run` has recorded. Returns `None` if another run has started since.
     fn update_attempts<T>(&self, run: u32, change: impl FnOnce(&mut Attempts, &TaskHints<'_>) -> T) -> Option<T> {
         let state = &mut *self.lock();
         let tasks = state.task_count();
@@ -67,8 +69,11 @@ impl Attempt {
         }
     }
 
-    /// Records the whole body. Only a write is followed as a first attempt. But any request may be a retry, because a
-    /// retry that has lost its body may no longer match `--match`.
+    /// Records the whole body, and checks whether this request retries a write that has failed.
+    ///
+    /// Call this even if the request does not look like a write. The lab may recognise writes by a text in their body,
+    /// and a retry that has lost its body lacks that text. `is_write` decides whether the lab expects a retry if this
+    /// request fails in turn.
     pub(crate) fn set_body(&mut self, body: &Bytes, is_write: bool) {
         let Stage::Receiving { mut request, .. } = std::mem::replace(&mut self.stage, Stage::Ignored) else { return };
         request.body = body.clone();
@@ -98,21 +103,25 @@ impl Drop for Attempt {
     fn drop(&mut self) {
         let status = self.status.map(|status| status.as_u16());
         match &self.stage {
-            // The body stopped early: the client left, or the lab could not read the rest. With any other response,
-            // such as 413, the lab has refused the body because of its own limits.
-            Stage::Receiving { request, bytes } if matches!(status, None | Some(400 | 408)) => {
-                self.update(|attempts, _| attempts.check_unfinished_body(request, *bytes));
-            }
             Stage::Received { id } => {
                 self.update(|attempts, hints| attempts.end(*id, Ending::of_status(status), hints));
             }
-            Stage::Receiving { .. } | Stage::Ignored => {}
+            // The request ended before the lab had read its whole body.
+            Stage::Receiving { request, bytes } => {
+                // The client is responsible if it left (`None`), or if its body was broken (400) or too slow (408).
+                // Another status, such as 413, means that the lab stopped reading because of its own limits.
+                let is_client_responsible = matches!(status, None | Some(400 | 408));
+                if is_client_responsible {
+                    self.update(|attempts, _| attempts.check_unfinished_body(request, *bytes));
+                }
+            }
+            Stage::Ignored => {}
         }
     }
 }
 
 impl State {
-    /// How many tasks the client has, according to `--expect` or to a run without a fault.
+    /// How many tasks the client has. The user can state that, as with `--expect 2`, or a run without a fault shows it.
     fn task_count(&self) -> TaskCount {
         match self.evidence.as_ref().and_then(|evidence| evidence.ledger.expectation()) {
             Some(Expectation::Stated(1) | Expectation::FaultFree(1)) => TaskCount::One,

@@ -1,12 +1,15 @@
 //! Decides which failed write a request retries, and records whether that retry is complete or suspect.
 //!
-//! A retry is *complete* if it has everything that the first attempt had. Several writes may have failed, say the
-//! orders A and B. A complete retry of A lacks the fields of B, but must not be suspected of being B's defective retry.
+//! A retry is *complete* if it has everything that the first attempt had. A request is *suspect* if it looks like a
+//! retry, but lacks something.
+//!
+//! Several writes may have failed, say the orders A and B. A complete retry of A lacks the fields of B, but must not be
+//! suspected of being B's defective retry.
 //!
 //! Requests are passed as indices into `entries`: `first` is a failed write, and `later` its possible retry.
 
 use super::Attempts;
-use super::entry::{Ending, Entry, KEPT_MAX};
+use super::entry::{Ending, Entry, KEPT_REQUESTS_MAX};
 use super::suspicions::Suspicion;
 use crate::lab::engine::retry::{Certainty, Comparison, DefectKind, RetryDefect, RetryDifference, TaskHints};
 
@@ -68,7 +71,7 @@ impl Attempts {
         // which `Attempts::end` can resolve the write later.
         let Entry { id: retry_id, ending: retry_ending, .. } = self.entries[later];
         let first = &mut self.entries[first];
-        if first.complete_retry_ids.len() == KEPT_MAX {
+        if first.complete_retry_ids.len() == KEPT_REQUESTS_MAX {
             first.complete_retry_ids.remove(0);
         }
         first.complete_retry_ids.push(retry_id);
@@ -81,8 +84,8 @@ impl Attempts {
 
     fn suspect(&mut self, first: usize, later: usize, defect: RetryDefect, certainty: Certainty) {
         let [first, retry] = [first, later].map(|index| &self.entries[index]);
-        // After a 401, a client may try another way to log in, with other fields and values. So missing fields raise no
-        // suspicion here if the certainty of a retry is at its lowest level, `Possible`.
+        // After a 401, a client may try another way to log in, with other fields and values. So ignore missing fields
+        // if this request is only possibly a retry.
         let may_be_login = first.ending == Some(Ending::NeedsCredentials) && defect.kind() == DefectKind::Fields;
         if may_be_login && certainty == Certainty::Possible {
             return;

@@ -4,11 +4,12 @@
 //! retry, or a correct request for another task. The lower the [`Certainty`] that it is a retry, the more proof is
 //! needed:
 //!
-//! | Certainty | The suspicion fails the run |
-//! |---|---|
-//! | `Certain` | Always |
-//! | `AlmostCertain` | If the order is never resent in full |
-//! | `Likely` or `Possible` | If the order is never resent in full, and the run's effects support the suspicion |
+//! | Certainty | Example | The suspicion fails the run |
+//! |---|---|---|
+//! | `Certain` | The same idempotency key | Always |
+//! | `AlmostCertain` | The same item | If the order is never resent in full |
+//! | `Likely` | The same item, but the client has several tasks | As above, and only if the effects support it |
+//! | `Possible` | Another item | As for `Likely` |
 //!
 //! For example, the effects support the suspicion if the failed order had no effect, and yet the run has as many
 //! effects as expected. The request with only `{item}` has then probably taken the order's place.
@@ -87,11 +88,6 @@ impl Suspicions {
         }
     }
 
-    /// The calls that count as defective retries: the call of each `conclusive` suspicion, and of the `reported` one.
-    pub(in crate::lab::engine) fn defective_retry_calls(&self, effects: RunEffects<'_>) -> HashSet<usize> {
-        self.conclusive().chain(self.reported(effects)).filter_map(|suspicion| suspicion.retry_call).collect()
-    }
-
     /// The suspicions that fail the run whatever its effects are.
     fn conclusive(&self) -> impl Iterator<Item = &Suspicion> {
         self.0.iter().filter(|suspicion| suspicion.certainty >= Certainty::AlmostCertain)
@@ -100,6 +96,13 @@ impl Suspicions {
     /// The suspicion that the report names. `None` if no suspicion fails the run.
     pub(super) fn reported(&self, effects: RunEffects<'_>) -> Option<&Suspicion> {
         self.conclusive().next().or_else(|| self.0.iter().find(|suspicion| effects.support(suspicion)))
+    }
+
+    /// The calls that the report treats as defective retries, and so does not list as tasks of their own.
+    pub(in crate::lab::engine) fn defective_retry_calls(&self, effects: RunEffects<'_>) -> HashSet<usize> {
+        // The reported suspicion need not be conclusive. Include it anyway, or the report could describe one request
+        // both as a retry and as a separate task.
+        self.conclusive().chain(self.reported(effects)).filter_map(|suspicion| suspicion.retry_call).collect()
     }
 }
 
@@ -118,28 +121,27 @@ impl RunEffects<'_> {
     /// Whether the effects suggest that the suspected request was a retry.
     fn support(self, suspicion: &Suspicion) -> bool {
         match self.verdict {
-            // Suppose that the failed order had no effect. The run can then have the expected number of effects only
-            // because another request took the order's place, and the suspected request is the obvious one.
-            Some(Verdict::ExactlyOnce) => self.may_have_failed_without_effect(suspicion),
+            // The run has the expected number of effects. If a request failed without an effect, another request must
+            // have taken its place. The suspected request is the obvious candidate.
+            Some(Verdict::ExactlyOnce) => {
+                // An abandoned task is a weaker sign of such a failure, because that task may be unrelated. It is not
+                // enough for a retry that is merely `Possible`.
+                let is_likely_retry = suspicion.certainty == Certainty::Likely;
+                self.run_has_failure_without_effect() || (self.has_abandoned_task && is_likely_retry)
+            }
             // Of all defects, only a dropped idempotency key can cause a duplicate.
             Some(Verdict::Duplicate) => suspicion.defect.kind() == DefectKind::Key,
             Some(Verdict::Missing) | None => false,
         }
     }
 
-    /// Guesses whether the failed request had no effect. A suspicion does not record what became of that request, so
-    /// any of three signs, anywhere in the run, is enough.
-    fn may_have_failed_without_effect(self, suspicion: &Suspicion) -> bool {
-        // 1. The lab injected no fault, so the service itself failed the request. Assume that it wrote nothing.
-        let has_service_failed_by_itself = self.live.faulted_calls().next().is_none();
-
-        // 2. A call that got a fault had no effect.
+    fn run_has_failure_without_effect(self) -> bool {
+        // Every suspicion starts with a failed request. If the lab injected no fault, the service itself failed that
+        // request. Assume that the service wrote nothing.
+        if self.live.faulted_calls().next().is_none() {
+            return true;
+        }
         let calls_with_effect: HashSet<u32> = self.live.charges().iter().map(|entry| entry.call).collect();
-        let has_fault_prevented_effect = self.live.faulted_calls().any(|call| !calls_with_effect.contains(&call));
-
-        // 3. The client abandoned a task. That task may be unrelated, so this sign counts only for a `Likely` retry.
-        let has_likely_retry_and_abandoned_task = self.has_abandoned_task && suspicion.certainty == Certainty::Likely;
-
-        has_service_failed_by_itself || has_fault_prevented_effect || has_likely_retry_and_abandoned_task
+        self.live.faulted_calls().any(|call| !calls_with_effect.contains(&call))
     }
 }

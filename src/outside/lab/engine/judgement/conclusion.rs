@@ -1,9 +1,10 @@
-//! A run of the lab has ended, and the user may save its trace. This file keeps that trace from contradicting the lab's
-//! verdict.
+//! A run of the lab has ended, and the user may save its trace. This file makes sure that the trace of a failed run
+//! does not read as a pass.
 //!
-//! For example, a reworded retry makes a third order under `--expect 2`. The `Ledger`, which counts the effects, finds
-//! a duplicate. But a saved trace is read without the ledger, and its events may show three separate tasks. So a
-//! warning is added here, through `live`, the simulator that owns the trace.
+//! For example, a client intends two orders (`--expect 2`), and a reworded retry makes a third. The `Ledger`, which
+//! counts the effects, finds a duplicate. But a saved trace is read without the ledger, and its events may show three
+//! separate tasks with one effect each. So the trace gets a warning, and its own verdict is marked as unknown. Both
+//! changes go through `live`, the simulator that owns the trace.
 
 use retryscope_core::model::Time;
 use retryscope_core::sim::live::Live;
@@ -23,8 +24,8 @@ impl State {
         if self.live.trace().has_ended() {
             return;
         }
-        // If `--match "POST /order"` fitted none of the requests, nothing was tested.
-        if let Some(warning) = self.unmatched_warning() {
+        // The user selects the requests to test with `--match`. If no request matched, nothing was tested.
+        if let Some(warning) = self.nothing_matched_warning() {
             self.live.warn(&warning);
             self.live.mark_unknown();
         }
@@ -66,13 +67,13 @@ impl LedgerFacts {
             live.warn(REPEAT_EXPECTED);
         }
 
-        // A defective retry lacks something that its first attempt had, such as its body. It fails the run. The effects
-        // help to tell such a retry from a correct request for another task.
+        // A defective retry lacks something that its first attempt had, such as its body. It fails the run even if the
+        // number of effects is right, and no event shows the defect.
         let has_defective_retry =
             matches!(attempts.retry_difference(self.effects(live)), Some(RetryDifference::Defective(_)));
 
-        // If the events do not show why the run failed, the trace must not read as a pass. The same holds if there
-        // is a doubt: a reason why the verdict is unknown, such as effects that were not counted.
+        // Mark the trace as unknown if its events hide why the run did not pass. A very long run drops events, which
+        // may include the duplicate. The ledger's doubts are not events either.
         let hides_duplicate = is_duplicate && (!events_show_duplicate || live.dropped_events() > 0);
         let hides_defect = has_defective_retry && *verdict == Some(Verdict::ExactlyOnce);
         if !doubts.is_empty() || hides_duplicate || hides_defect {

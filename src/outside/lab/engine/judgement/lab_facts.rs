@@ -1,9 +1,9 @@
 //! The user has run a client under `retryscope lab`, and the *ledger* has counted each task's effects. This file adds
 //! what the lab saw of the client's requests. [`Judgement`] documents each of the resulting fields.
 //!
-//! For example, an order gets an injected error, and the client retries with an empty body: a *defective retry*. If the
-//! ledger finds the right number of effects, it says `ExactlyOnce`. This step makes that verdict `None`, or unknown. It
-//! also stores the defect in `retry_body`, for which the report fails the run.
+//! For example, an order gets an injected error, and the client retries with an empty body: a *defective retry*. The
+//! ledger counts one effect, and says `ExactlyOnce`. But that effect is not the order that the client intended. So this
+//! step withdraws the verdict, and records the defect. The report later fails the run because of the defect.
 
 use retryscope_core::trace::Verdict;
 
@@ -18,25 +18,26 @@ impl State {
     pub(super) fn judge(&self, ledger: LedgerFacts, options: &Options) -> Judgement {
         let run = &self.current;
         let protocol = if run.has_tool_call { Protocol::Mcp } else { Protocol::Http };
-        // A request that lacks a field may be a defective retry or another task. The effects help to tell which.
-        let retry_body = run.attempts.retry_difference(ledger.effects(&self.live));
-        let has_defective_retry = matches!(retry_body, Some(RetryDifference::Defective(_)));
+        let retry_difference = run.attempts.retry_difference(ledger.effects(&self.live));
+        let has_defective_retry = matches!(retry_difference, Some(RetryDifference::Defective(_)));
         let has_path_change = run.attempts.path_change.is_some();
 
         // The ledger may not recognise a retry that is defective, or that went to another path. The client then seems
         // to send a second kind of request, or never to retry. Neither is true, so neither is reported.
         let has_unrecognised_retry = has_defective_retry || has_path_change;
-        let has_several_request_kinds = !has_unrecognised_retry && run.assumed_write_kinds.len() > 1;
+        let has_several_request_kinds = !has_unrecognised_retry && run.request_kinds_taken_for_writes.len() > 1;
         let has_stopped_at_injected_error = !has_unrecognised_retry && self.stopped_at_injected_http_error();
 
         // A *shortfall* is a reason why the run tested too little, such as a fault that only hit a login.
         let shortfall = match self.shortfall(&ledger.assessment, options) {
-            // The ledger took the defective retry for a write that met no fault. But its first attempt did meet one.
+            // `MissedWrite` says that no fault hit a task that took effect. After a defective retry, that is
+            // misleading: the fault hit the first attempt, and the ledger mistook the retry for a separate task.
             Some(Shortfall::MissedWrite { .. }) if has_defective_retry => None,
             shortfall => shortfall,
         };
 
-        // A defective retry already fails the run, so `--at-most-once` need not add a reason.
+        // `--at-most-once` has further rules, such as that the client's report must be true. A defective retry already
+        // fails the run, so those rules need no check then.
         let violation = if options.at_most_once && !has_defective_retry {
             self.at_most_once_violation(&ledger.assessment, shortfall, options)
         } else {
@@ -49,7 +50,7 @@ impl State {
             assessment.verdict = None;
         }
 
-        // A *baseline* is what the client did in a run without a fault. It shows whether the client works at all.
+        // If the client failed, a run without a fault (a *baseline*) can show whether the client works at all.
         let needs_fault_free_run = self.has_client_failed() && run.earlier_baseline.is_none();
 
         let is_last_call = |number: u32| number as usize == self.live.calls();
@@ -60,7 +61,7 @@ impl State {
             needs_fault_free_run,
             shortfall,
             protocol,
-            retry_body,
+            retry_difference,
             has_path_change,
             has_unrecognised_retry,
             has_several_request_kinds,
@@ -88,7 +89,7 @@ impl State {
             repeated_ids: run.attempts.repeated_ids.clone(),
             key_refusal: run.key_refusal,
             last_response_was_error: run.last_error_call.is_some_and(is_last_call),
-            has_ended_within_latency: run.abandoned_within_latency.is_some_and(is_last_call),
+            gave_up_before_response_was_due: run.call_abandoned_before_response_was_due.is_some_and(is_last_call),
         };
         self.update_warnings(&mut judgement, options);
         judgement

@@ -1,7 +1,7 @@
 //! The user has run a client under `retryscope lab`. How many effects did it have, and which tasks went untested?
 //!
-//! The [`Ledger`] answers that. It groups the client's write requests (*calls*) into tasks, and counts their effects.
-//! Suppose that the lab loses one response, and `--count` reads the number of orders:
+//! The [`Ledger`], which the lab reconstructs, answers that. It groups the client's write requests (*calls*) into
+//! tasks, and counts their effects. Suppose that the lab loses one response, and `--count` reads the number of orders:
 //!
 //! | Call | Request | What happens | The ledger finds |
 //! |---|---|---|---|
@@ -87,9 +87,7 @@ impl Evidence {
         // The ledger can mistake two kinds of retry for a new task. The first is a reworded repeat, such as "Invoice
         // for March" after "March invoice".
         let repeats = Repeats::find(&self.ledger, &assessment, live);
-        // The second is a *defective retry*, which lacks something: `{item}` after a failed `{item, address}`. The
-        // shorter request could also be a correct second order. But if the failed order had no effect, and the run
-        // still has the expected number of effects, then the shorter request took its place and was a retry.
+        // The second is a *defective retry*, which lacks something: `{item}` after a failed `{item, address}`.
         let effects = RunEffects { verdict: assessment.verdict, has_abandoned_task, live };
         let defective_retries = attempts.suspicions.defective_retry_calls(effects);
 

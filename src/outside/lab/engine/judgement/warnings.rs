@@ -37,6 +37,7 @@ impl State {
     pub(super) fn update_warnings(&self, judgement: &mut Judgement, options: &Options) {
         // The ledger may take a retry on another path for a task of its own, and warn that no fault touched it.
         if judgement.has_path_change {
+            // Warnings are plain strings, so build the same text again in order to find it.
             let untested = untested_warning(&judgement.untested_tasks, &self.setup, options);
             judgement.warnings.retain(|warning| Some(warning) != untested.as_ref());
         }
@@ -54,7 +55,7 @@ impl State {
         }
         warnings.extend(self.overwrite_warning());
         warnings.extend(self.current.attempts.path_change.as_ref().map(PathChange::warning));
-        if let Some(RetryDifference::Defective(defect)) = &judgement.retry_body {
+        if let Some(RetryDifference::Defective(defect)) = &judgement.retry_difference {
             warnings.push(format!("{}.", capital(&defect.reason())));
         }
         judgement.warnings.extend(warnings);
@@ -163,13 +164,13 @@ fn untested_warning(untested_tasks: &[String], setup: &Setup, options: &Options)
     // True if the user passed `--every` or `--probability`, which inject the fault repeatedly.
     let is_fault_recurring = setup.when != FaultSchedule::AsPlanned;
     let remedy = if is_fault_recurring {
-        "Inject the fault more often, or use a scenario,"
+        "Inject the fault more often, or use a scenario, to reach each task."
     } else if options.has_explicit_match {
-        "Use --every or a scenario"
+        "Use --every or a scenario to reach each task."
     } else {
-        "Use --every, --match or a scenario"
+        "Use --every, --match or a scenario to reach each task."
     };
-    Some(format!("No fault touched {tasks}: {shown}. {remedy} to reach each task."))
+    Some(format!("No fault touched {tasks}: {shown}. {remedy}"))
 }
 
 /// Keys expire in real time, so a shortened delay can hide an expired key.

@@ -40,7 +40,7 @@ pub(super) fn compare_bodies(first: &SentRequest, retry: &SentRequest) -> BodyCo
         Err(DecodeError::Corrupt) if is_cut_short(&first.body, &retry.body) => {
             return DefectDetail::lost_body(Sizes::of(&first.body, &retry.body)).into();
         }
-        Err(DecodeError::Corrupt) => return DefectDetail::Decoding(CONTENT_ENCODING.to_string()).into(),
+        Err(DecodeError::Corrupt) => return DefectDetail::BodyContradictsHeader(CONTENT_ENCODING.to_string()).into(),
         Err(DecodeError::UnknownCoding | DecodeError::TooLarge) => retry.body.clone(),
     };
 
@@ -75,7 +75,7 @@ fn whole_body_defect(
         return Some(if is_compressed_again {
             DefectDetail::EncodedTwice
         } else {
-            DefectDetail::Decoding(CONTENT_ENCODING.to_string())
+            DefectDetail::BodyContradictsHeader(CONTENT_ENCODING.to_string())
         });
     }
 
@@ -86,7 +86,7 @@ fn whole_body_defect(
     let has_other_type = first.media_type().zip(retry.media_type()).is_some_and(|(first, retry)| first != retry);
     // If the two bodies are identical, only `Content-Type` can be wrong: it names another boundary or media type.
     if retry_decoded == first_decoded && (is_unfinished_multipart || has_other_type) {
-        return Some(DefectDetail::Decoding(CONTENT_TYPE.to_string()));
+        return Some(DefectDetail::BodyContradictsHeader(CONTENT_TYPE.to_string()));
     }
     is_unfinished_multipart.then_some(lost_body)
 }
@@ -117,7 +117,7 @@ fn compare_contents(
         && !is_json(retry_decoded)
         && is_json(first_decoded);
     if is_garbled_json {
-        return DefectDetail::Decoding(CONTENT_TYPE.to_string()).into();
+        return DefectDetail::BodyContradictsHeader(CONTENT_TYPE.to_string()).into();
     }
 
     let first_tree = Node::of_body(first.headers(), first_decoded);
@@ -137,7 +137,7 @@ fn compare_contents(
     }
 
     // If the whole body was cut short, the differences between its fields are only a consequence. A cut can also look
-    // like a changed value, as when `order=1234` becomes `order=12`.
+    // like a changed ID, as when `order=1234` becomes `order=12`.
     let has_lost_something =
         differences.has_changed_identifying_field || !differences.missing.is_empty() || differences.defective.is_some();
     if has_lost_something && is_cut_short(first_decoded, retry_decoded) {
@@ -147,7 +147,7 @@ fn compare_contents(
     let defect = match &differences.defective {
         Some(field) if field.name == WHOLE_BODY => Some(DefectDetail::lost_body(sizes)),
         // The loss is within a field, so the report names that field.
-        Some(field) => Some(DefectDetail::LostContent { body: sizes, field: Some(field.clone()) }),
+        Some(field) => Some(DefectDetail::LostContent { body_sizes: sizes, field: Some(field.clone()) }),
         None if differences.missing.is_empty() => None,
         None => Some(DefectDetail::MissingFields(differences.missing.clone())),
     };

@@ -20,6 +20,7 @@ pub(crate) struct RetryDefect {
 pub(crate) enum DefectKind {
     /// The body, a file or a value is empty or cut short.
     Content,
+    /// The body was serialised or compressed twice.
     EncodedTwice,
     /// The idempotency key is missing.
     Key,
@@ -44,14 +45,14 @@ pub(crate) enum DefectKind {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum DefectDetail {
     LostContent {
-        body: Sizes,
+        body_sizes: Sizes,
         /// The field that lost content. `None` if the body as a whole did.
         field: Option<DefectiveField>,
     },
     EncodedTwice,
     Key(KeyPlace),
-    /// The header that does not describe the body.
-    Decoding(String),
+    /// Holds the header's name.
+    BodyContradictsHeader(String),
     MissingFields(Vec<String>),
     Query(Vec<String>),
     Header(String),
@@ -62,6 +63,7 @@ pub(super) enum DefectDetail {
     RepeatedParameter(String),
 }
 
+/// A size in both attempts: in items for a list, and otherwise in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Sizes {
     pub first: usize,
@@ -81,7 +83,7 @@ impl Sizes {
 impl DefectDetail {
     /// The body as a whole is empty or cut short.
     pub(super) const fn lost_body(sizes: Sizes) -> Self {
-        Self::LostContent { body: sizes, field: None }
+        Self::LostContent { body_sizes: sizes, field: None }
     }
 
     /// Whether two correct requests for different tasks can differ in this way.
@@ -94,7 +96,7 @@ impl DefectDetail {
             Self::LostContent { .. } => DefectKind::Content,
             Self::EncodedTwice => DefectKind::EncodedTwice,
             Self::Key(_) => DefectKind::Key,
-            Self::Decoding(_) => DefectKind::Decoding,
+            Self::BodyContradictsHeader(_) => DefectKind::Decoding,
             Self::MissingFields(_) => DefectKind::Fields,
             Self::Query(_) => DefectKind::Query,
             Self::Header(_) => DefectKind::Header,
@@ -117,15 +119,17 @@ impl RetryDefect {
     pub(crate) fn reason(&self) -> String {
         let list = |names: &[String]| names.iter().map(|name| masked(name)).collect::<Vec<_>>().join(", ");
         let what = match &self.detail {
-            DefectDetail::LostContent { body, field } => {
+            DefectDetail::LostContent { body_sizes, field } => {
                 let field = field.as_ref().map(|field| format!(", and {}", field.describe())).unwrap_or_default();
-                format!("lost its body: it had {}{field}", body.describe("byte"))
+                format!("lost its body: it had {}{field}", body_sizes.describe("byte"))
             }
             DefectDetail::EncodedTwice => "had a body that was serialised or compressed twice".to_owned(),
             DefectDetail::Key(place) => {
                 format!("dropped the idempotency key that was in {}", place.describe(Protocol::Http))
             }
-            DefectDetail::Decoding(header) => format!("had a body that cannot be decoded as its {header} header says"),
+            DefectDetail::BodyContradictsHeader(header) => {
+                format!("had a body that cannot be decoded as its {header} header says")
+            }
             DefectDetail::MissingFields(names) => format!("lost {} from its body", list(names)),
             DefectDetail::Query(names) => format!("lost {} from its query", list(names)),
             DefectDetail::Header(name) => format!("lost its {} header", masked(name)),

@@ -164,6 +164,7 @@ impl Differences {
         if unquoted(retry).is_some_and(|inner| inner == first) {
             return self.add_defect(field, FieldDefect::EncodedTwice);
         }
+        // The whole text is repeated (`ann` becomes `ann, ann`), or one entry is (`ann, bob` becomes `ann, bob, bob`).
         if repeats_content(first, retry) || repeats_entries(first, retry) {
             return self.add_repetition(field);
         }
@@ -181,7 +182,8 @@ impl Differences {
         if must_stay_whole && (is_cut_short(first, retry) || is_base64_cut_short(first, retry)) {
             return self.add_defect(field, FieldDefect::CutText(sizes));
         }
-        // A much shorter text that is not part of the first may belong to another task, so it is a change as well.
+        // A much shorter text that is not part of the first may belong to another task. So record both a defect and a
+        // change.
         if must_stay_whole && first.len() >= CONTENT_BYTES_MIN && is_much_smaller(sizes) {
             self.add_defect(field, FieldDefect::CutText(sizes));
         }
@@ -196,7 +198,8 @@ impl Differences {
         if is_cut_short(first, retry) {
             return self.add_defect(field, FieldDefect::CutFile(sizes));
         }
-        // A smaller file that is not part of the first may belong to another task, so it is a change as well.
+        // A smaller file that is not part of the first may belong to another task. So record both a defect and a
+        // change.
         if is_much_smaller(sizes) || has_only_deletions(first, retry) {
             self.add_defect(field, FieldDefect::CutFile(sizes));
         }

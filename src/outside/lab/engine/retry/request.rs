@@ -126,6 +126,7 @@ impl SentRequest {
             Pairing::SameKeyOnAnotherPath => true,
             // `/api/api/orders` pairs as the same path, but is still a change.
             Pairing::SamePathAndTask | Pairing::NoKeyOnSamePath => has_doubled_path_segments(self.path(), later.path()),
+            // A new key suggests another task, and not a retry.
             Pairing::NewKeyOnSamePath => false,
         };
         has_moved.then(|| PathChange::new(&self.route(), later.path()))
@@ -205,7 +206,7 @@ impl SentRequest {
     /// Whether `later` sends another part of a resumable upload.
     fn is_resumed_by_range_header(&self, later: &Self) -> bool {
         // A real resumption keeps the total size. If the total falls from 500 to 400 bytes, the first attempt has
-        // consumed 100 bytes of a stream, and this is a retry that sends what is left.
+        // consumed 100 bytes of a stream. `later` sends what is left, so it is a defective retry and not a resumption.
         if let (Some(first), Some(retry)) = (self.announced_total(), later.announced_total())
             && first != retry
         {
@@ -248,7 +249,7 @@ impl SentRequest {
     fn features(&self, hints: &TaskHints<'_>) -> &Features {
         self.features.get_or_init(|| {
             let rule = KeyRule::of(hints.options, hints.contract);
-            let call = Call::http(&self.head, &self.body, hints.options.key.as_deref(), &rule);
+            let call = Call::http(&self.head, &self.body, hints.options.task_field(), &rule);
             Features { identity: call.identity, key: call.found_key, procedure: call.procedure }
         })
     }

@@ -3,28 +3,37 @@
 //!
 //! A *waiter* is the client that waits for that response.
 //!
-//! Sending a part of a response takes two steps. First, the response is stored in the waiter's `partial_response`. Then
-//! the simulated connection is reset. The engine reacts to that reset by sending the stored response, with a body that
-//! ends early. If nothing is stored, the engine resets the client's real connection.
+//! The simulator has no partial responses. To the simulator, a reset and half a response are both a broken connection.
+//! So each waiter has a field `on_break`, which says what the real client gets. `State::respond` acts on that field
+//! when the simulator reports the broken connection.
 
 use hyper::StatusCode;
 use retryscope_core::internal::live::{fail_at_gateway, lost_response};
 
 use super::State;
-use super::waiter::PartialResponse;
+use super::waiter::OnBreak;
 use crate::lab::config::faults::LostResponseSubstitute;
-use crate::lab::engine::{CallError, LossMode};
+use crate::lab::engine::{CallError, CallHooks, LossMode};
 
 const BROKEN_RESPONSE: &str =
     "The service sent a broken response: its connection ended within the body. The lab passed on the part that it got.";
 
 impl State {
+    /// Records that a real service broke off its own response. The lab's proxy holds the bytes that did arrive, and the
+    /// client should get them. The caller must then break the simulated connection.
+    pub(in crate::lab::engine) fn record_broken_upstream_response(&mut self, call: u32) {
+        if let Some(waiter) = self.current.waiters.get_mut(&call) {
+            waiter.on_break = OnBreak::RelayUpstreamBytes;
+        }
+        self.live.warn(BROKEN_RESPONSE);
+    }
+
     /// Lets a client experience the loss of its response. Some faults send a *substitute*, such as a gateway's 502. For
     /// the other faults, the option `--lost` chooses between silence and a reset.
     pub(super) fn show_loss_to_client(&mut self, call: u32) {
-        // The real service may have sent half a response, which is stored already. The fault loses that half too.
+        // Undo `record_broken_upstream_response`, if it was called. The fault loses a broken response too.
         if let Some(waiter) = self.current.waiters.get_mut(&call) {
-            waiter.partial_response = None;
+            waiter.on_break = OnBreak::Reset;
         }
 
         let substitute = self.current.waiters.get(&call).and_then(|waiter| waiter.substitute);
@@ -33,15 +42,15 @@ impl State {
             Some(LostResponseSubstitute::BrokenResponse) => self.break_response(call),
             // The connection stays open until the client times out.
             None if self.setup.lost == LossMode::Hold => {}
-            None => self.end_connection(call),
+            None => self.break_connection(call),
         }
     }
 
-    /// Ends the client's connection.
-    fn end_connection(&mut self, call: u32) {
-        match self.hooks(call).and_then(|hooks| hooks.cut.take()) {
-            // An MCP client can reconnect to its event stream. End only the stream, and leave the call open.
-            Some(cut_resumable_stream) => cut_resumable_stream(),
+    fn break_connection(&mut self, call: u32) {
+        match self.hooks(call).and_then(CallHooks::take_stream_closer) {
+            // This MCP client can reconnect to its event stream. Close only the stream, and leave the call open.
+            Some(close_stream) => close_stream(),
+            // Break the simulated connection. The real client then gets what `on_break` says.
             None => self.live.reset_connection(call),
         }
     }
@@ -61,19 +70,9 @@ impl State {
         if let Some(waiter) = self.current.waiters.get_mut(&call)
             && let Some(breaker) = &waiter.breaker
         {
-            // Store the whole response. The tripped breaker cuts it short while it is being sent.
             breaker.trip();
-            waiter.partial_response = lost_response(&self.live, call).map(PartialResponse::CutByFault);
+            waiter.on_break = lost_response(&self.live, call).map_or(OnBreak::Reset, OnBreak::SendStartOf);
         }
-        self.end_connection(call);
-    }
-
-    /// Records that the real service broke off its own response. The caller then breaks the simulated connection, which
-    /// sends the client the part that did arrive.
-    pub(in crate::lab::engine) fn record_broken_upstream_response(&mut self, call: u32) {
-        if let Some(waiter) = self.current.waiters.get_mut(&call) {
-            waiter.partial_response = Some(PartialResponse::CutByUpstream);
-        }
-        self.live.warn(BROKEN_RESPONSE);
+        self.break_connection(call);
     }
 }

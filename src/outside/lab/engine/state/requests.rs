@@ -33,8 +33,8 @@ impl State {
         hooks: CallHooks,
         responder: Responder,
     ) -> Result<Ticket, Full> {
-        // A fault such as `gateway-502` sends the client a substitute for its lost response. The simulator may use
-        // up that fault, so the waiter has to copy the substitute first.
+        // Some faults send the client a substitute for its lost response, such as a 502 page. Look that up before
+        // `send_to_simulator`, because the simulator forgets a pending fault once it has given it to a call.
         let waiter = Waiter::new(responder, hooks, self.live.now(), self.next_substitute());
 
         self.mask_and_check_limits(&mut call)?;
@@ -44,7 +44,8 @@ impl State {
         self.aim_fault(&call);
         self.assign_task(&call);
         let number = self.send_to_simulator(call, &waiter.hooks)?;
-        // `attempts` already has the HTTP request, to compare it with its retries. Link that request to this call.
+        // The HTTP endpoint has stored the raw request in `attempts`, to compare it with later retries. The call had no
+        // number at that time, so add the number now.
         self.current.attempts.assign_call(call_index(number));
 
         Ok(self.store_waiter(number, waiter))
@@ -64,7 +65,7 @@ impl State {
         }
 
         // The simulator holds a limited number of calls and keys.
-        if !self.live.accepts(call.key.as_deref()) {
+        if !self.live.accepts(call.shown_key.as_deref()) {
             self.record_refused_write();
             return Err(Full);
         }
@@ -83,12 +84,13 @@ impl State {
             self.current.key_places.add(key);
         }
 
-        // Without `--count` or `--match`, the lab takes both `POST /login` and `POST /orders` for writes, and so sees
-        // one effect too many. Collect these kinds of request, so that the report can warn if there are several.
-        let needs_match_option = self.write_detection() == WriteDetection::OnlyMatchOption;
-        let is_selected_by_match_option = call.identity.is_declared_write();
-        if needs_match_option && !is_selected_by_match_option {
-            self.current.assumed_write_kinds.insert(call.identity.kind());
+        // The lab may have no way to tell that `POST /orders` writes and `POST /login` does not, unless the user
+        // declares the write with `--match "POST /orders"`. It then counts an effect for both. Collect these kinds of
+        // request, so that the report can warn if there are several.
+        let is_only_assumed_to_write =
+            self.write_detection() == WriteDetection::OnlyMatchOption && !call.identity.is_declared_write();
+        if is_only_assumed_to_write {
+            self.current.request_kinds_taken_for_writes.insert(call.identity.kind());
         }
     }
 
@@ -120,7 +122,7 @@ impl State {
 
         // This hook sends an MCP client a progress notification when its request reaches the service.
         let wants_progress = hooks.has_arrival_hook();
-        let number = self.live.request(AgentId::default(), call.key.as_deref(), call.args, wants_progress)?;
+        let number = self.live.request(AgentId::default(), call.shown_key.as_deref(), call.args, wants_progress)?;
 
         // `PUT /files/a?append=1` may add to the file, so the mock counts the repeat of any PUT with a query as a
         // second effect. Remember the request, so that the report can explain such a duplicate.
@@ -135,8 +137,8 @@ impl State {
         // The endpoint that submitted the call reads this ID, in order to cancel or resume the call.
         _ = waiter.hooks.ticket.set(ticket);
         // A delayed request must reach the service even after its client has left. So this hook outlives the waiter.
-        if let Some(forward_to_real_service) = waiter.hooks.work.take() {
-            self.current.forwarders.insert(number, forward_to_real_service);
+        if let Some(forwarder) = waiter.hooks.take_forwarder() {
+            self.current.forwarders.insert(number, forwarder);
         }
         self.current.waiters.insert(number, waiter);
         ticket
@@ -153,7 +155,8 @@ impl State {
         }
     }
 
-    /// The lab mocks a payment API, unless the user has passed `--upstream` or `--any-path`.
+    /// The lab mocks a payment API, unless it forwards to a real service (`--upstream`), or mocks an API that accepts
+    /// every request (`--any-path`).
     const fn is_payment_mock(&self) -> bool {
         self.upstream.is_none() && !self.is_any_path
     }

@@ -1,12 +1,18 @@
 //! Passes what the simulator (`live`) emits to the real clients and to the real service.
 //!
-//! A *call* is one write request, and its *waiter* is the client that waits for the response.
+//! The lab injects faults by sending each write request, or *call*, through a simulated network. Meanwhile, the real
+//! client is stored as the call's *waiter*. For example, a client sends `POST /orders` through the lab's proxy:
+//!
+//! 1. The simulator decides when the request arrives. It then emits `Work`, and the proxy forwards the real request.
+//! 2. The service's response goes into the simulator, which emits `Answer`, or `Lost` if a fault loses the response.
+//! 3. Once no further copy of the request can arrive, the simulator emits `Over`.
 
 use retryscope_core::model::Time;
 use retryscope_core::sim::live::Outgoing;
 use retryscope_core::trace::{Refusal, Response};
 
 use super::State;
+use super::waiter::OnBreak;
 use crate::lab::engine::delays::is_delayed;
 use crate::lab::engine::{CallHooks, Dispatch, LossMode, call_index};
 
@@ -18,7 +24,7 @@ impl State {
                 Outgoing::Answer { call, answer, .. } => self.respond(call, answer),
                 Outgoing::Found { lookup, found, .. } => {
                     let Some(client) = self.current.lookup_responders.remove(&lookup) else { continue };
-                    // A lookup searches the ledger. `found` is `None` if the service answered the lookup with an error.
+                    // A lookup searches the mock's charges. `found` is `None` if the mock answered with an error.
                     let response = found.map(|matches| {
                         let first_page = matches.first.into_iter().filter_map(|id| self.charge(id)).collect();
                         (matches.count, first_page)
@@ -38,7 +44,6 @@ impl State {
                     self.live.reset_lookup_connection(lookup);
                     self.current.lookup_responders.remove(&lookup);
                 }
-                // A proxy forwards the request to the real service once per delivery, until the call is over.
                 Outgoing::Work { call, request } => {
                     if let Some(forward) = self.current.forwarders.get(&call) {
                         forward(Dispatch { run: self.run, call, request });
@@ -54,9 +59,18 @@ impl State {
         let Some(waiter) = self.current.waiters.remove(&call) else { return };
         self.record_seen_by_client(call, simulated, waiter.sent_at);
 
-        // `response` differs from `simulated` only if the simulated connection broke. The client then gets a partial
-        // response, or none. Dropping the waiter without a response resets the client's connection.
-        let Some(response) = waiter.response_for(simulated) else { return };
+        let response = match simulated {
+            Response::Broken { .. } => match waiter.on_break {
+                // Dropping the waiter without a response resets the client's connection.
+                OnBreak::Reset => return,
+                // The HTTP layer has been told to cut this response short.
+                OnBreak::SendStartOf(whole_response) => whole_response,
+                // The real service broke off its response. This value only wakes the proxy, which then sends the
+                // client the bytes that it got from the service.
+                OnBreak::RelayUpstreamBytes => Response::Broken { refused: false },
+            },
+            intact => intact,
+        };
 
         // If no call follows, the report says that the client stopped after an error response. `Broken` is a failed
         // connection, and not a response.
@@ -85,9 +99,7 @@ impl State {
     /// Records that a response has reached a client that was still connected.
     fn record_seen_by_client(&mut self, call: u32, simulated: Response, sent_at: Time) {
         match simulated {
-            // The fault may have hit a request that writes nothing, such as a login. `aim` then injects the fault
-            // again, into a later write. But `aim` first waits for a success, which shows that the client is past the
-            // login.
+            // `aim` chooses which request gets the fault, and needs to know when the client has had a success.
             Response::Success { .. } => self.current.aim.record_success(),
             // A refused idempotency key may explain a failed run.
             Response::Refused(

@@ -1,5 +1,6 @@
-//! A client has sent a write request, or *call*, such as `POST /orders`. A fault may delay or lose the response, so the
-//! lab keeps the client as a [`Waiter`]. This file has that type, and the ways in which the wait ends.
+//! A client has sent a write request, or *call*, such as `POST /orders`. The call goes through a simulated network,
+//! where a fault may delay or lose the response. Meanwhile, the lab keeps the real client as a [`Waiter`]. This file
+//! has that type, and the ways in which the wait ends.
 
 use retryscope_core::model::Time;
 use retryscope_core::trace::Response;
@@ -19,18 +20,20 @@ pub(super) struct Waiter {
     pub substitute: Option<LostResponseSubstitute>,
     /// Cuts the response's body short, for the fault `broken-response`. `None` outside an HTTP handler, as over stdio.
     pub breaker: Option<Breaker>,
-    /// The response to send in part before the connection breaks.
-    pub partial_response: Option<PartialResponse>,
+    pub on_break: OnBreak,
 }
 
 pub(super) type Responder = oneshot::Sender<Result<ChargeResponse, CallError>>;
 
+/// What the real client gets if its connection breaks in the simulated network.
 #[derive(Clone, Copy)]
-pub(super) enum PartialResponse {
-    /// The service sent this response, and the `breaker` cuts it short.
-    CutByFault(Response),
-    /// The real service broke off its own response. The proxy holds the part that arrived.
-    CutByUpstream,
+pub(super) enum OnBreak {
+    /// A connection reset, without any response.
+    Reset,
+    /// The beginning of this response. The waiter's `breaker` cuts the body short while it is being sent.
+    SendStartOf(Response),
+    /// The bytes that a real service sent to the lab's proxy before it broke off its own response.
+    RelayUpstreamBytes,
 }
 
 impl Waiter {
@@ -40,18 +43,7 @@ impl Waiter {
         sent_at: Time,
         substitute: Option<LostResponseSubstitute>,
     ) -> Self {
-        Self { responder, hooks, sent_at, substitute, breaker: Breaker::current(), partial_response: None }
-    }
-
-    /// What to send to the real client for the simulator's response. `None` if its connection must be reset.
-    pub(super) fn response_for(&self, simulated: Response) -> Option<Response> {
-        let Response::Broken { .. } = simulated else { return Some(simulated) };
-        // The simulated connection broke. The client gets nothing, unless there is a partial response to send first.
-        match self.partial_response? {
-            PartialResponse::CutByFault(response) => Some(response),
-            // The proxy holds the real bytes, and sends them if it gets any response from the engine.
-            PartialResponse::CutByUpstream => Some(Response::Broken { refused: false }),
-        }
+        Self { responder, hooks, sent_at, substitute, breaker: Breaker::current(), on_break: OnBreak::Reset }
     }
 }
 
@@ -69,16 +61,16 @@ impl State {
 
     /// Call this when a client stops waiting. If it waited for less than a round trip, no response could have arrived,
     /// and the report blames its short timeout.
-    pub(in crate::lab::engine) fn record_if_abandoned_within_latency(&mut self, call: u32) {
+    pub(in crate::lab::engine) fn record_if_abandoned_before_response_was_due(&mut self, call: u32) {
         let Some(waiter) = self.current.waiters.get(&call) else { return };
         let round_trip_ms = 2 * self.setup.scenario.network.latency.as_ms();
         if self.live.now().since(waiter.sent_at).as_ms() < round_trip_ms {
-            self.current.abandoned_within_latency = Some(call);
+            self.current.call_abandoned_before_response_was_due = Some(call);
         }
     }
 
     pub(in crate::lab::engine) fn disconnect(&mut self, call: u32) {
-        self.record_if_abandoned_within_latency(call);
+        self.record_if_abandoned_before_response_was_due(call);
         if self.current.waiters.remove(&call).is_some() {
             self.current.abandoned_calls.insert(call);
         }

@@ -109,8 +109,8 @@ fn parse_post(server: &McpServer, request: &BufferedRequest) -> Result<(Arc<Sess
         return Ok((single_use_session, message));
     }
 
-    // Refuse a version that the mock does not know. The stateless version is allowed too: a client may try 2026-07-28
-    // first, then fall back to `initialize`, and leave the header set.
+    // Refuse a version that the mock does not know. Only `initialize` gets here with the stateless version, which is
+    // allowed: a client may try 2026-07-28 first, then fall back to `initialize`, and leave the header set.
     if let Some(version) = headers.get(VERSION_HEADER).map(|version| String::from_utf8_lossy(version.as_bytes()))
         && version != stateless::VERSION
         && !HANDSHAKE_VERSIONS.contains(&&*version)
@@ -162,12 +162,12 @@ fn choose_format(engine: &Engine, headers: &HeaderMap) -> ResponseFormat {
     if engine.options().mcp.http_errors {
         return ResponseFormat::Json;
     }
-    // A stream is the usual format.
+    // A stream is the usual format, and the engine records that one was used. But the engine may decline, for example
+    // because the fault `broken-response` is meant to cut a JSON body short.
     if engine.try_begin_stream() {
         return ResponseFormat::EventStream;
     }
-    // The engine prefers JSON in this run, for example because the fault `broken-response` is meant to cut a JSON body
-    // short. A client that does not accept JSON still has to get a stream.
+    // A client that does not accept JSON still has to get a stream.
     if accepts(headers, "application/json") { ResponseFormat::Json } else { ResponseFormat::EventStream }
 }
 
@@ -223,9 +223,10 @@ fn respond_with_stream(server: McpServer, session: Arc<Session>, call: ToolCall,
 
     let stream = Arc::new(ResponseStream::new(&call.in_flight, client.clone()));
     tokio::spawn(async move {
+        let on_lost_response = None;
         let outcome = tokio::select! {
             biased;
-            outcome = server.execute(call, &headers, progress_sender(&stream), None) => outcome,
+            outcome = server.execute(call, &headers, progress_sender(&stream), on_lost_response) => outcome,
             () = client.closed() => CallOutcome::Cancelled,
         };
         match outcome {

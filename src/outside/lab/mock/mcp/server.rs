@@ -79,7 +79,7 @@ impl McpServer {
             return self.dispatch_in_session(session, id, message);
         }
         match self.dispatch_stateless(session, id, message) {
-            NextStep::Respond(response) => NextStep::Respond(stateless::with_result_fields(response)),
+            NextStep::Respond(response) => NextStep::Respond(stateless::with_result_type_and_server_info(response)),
             other => other,
         }
     }
@@ -184,8 +184,8 @@ impl McpServer {
         let on_arrival = call
             .progress_token
             .map(|token| Box::new(move || send_progress(progress(&token))) as Box<dyn FnOnce() + Send>);
-        // The engine stores its own id for the call here. The session needs that id to cancel or resume the call.
-        let call_id_slot = Arc::clone(&call.in_flight.ticket);
+        // The engine fills in this id, which the session needs in order to cancel or resume the call.
+        let call_id_slot = Arc::clone(&call.in_flight.engine_call_id);
         let hooks = CallHooks::for_mock(call_id_slot, on_arrival, on_lost_response);
 
         let run_number = self.engine.run_number();
@@ -204,7 +204,7 @@ impl McpServer {
             Ok(response) => tools::success(&call.id, response),
             Err(error) => failed_call_response(&call.id, error, self.engine.setup().errors),
         };
-        let message = if call.is_stateless { stateless::with_result_fields(message) } else { message };
+        let message = if call.is_stateless { stateless::with_result_type_and_server_info(message) } else { message };
         CallOutcome::Response { message, reported_error: result.err() }
     }
 }

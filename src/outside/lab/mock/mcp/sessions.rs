@@ -1,7 +1,7 @@
 //! The mock MCP server's sessions, their in-flight calls and their resumable streams.
 //!
-//! Each event of a resumable stream has the id `STREAM-INDEX`. For example, a session's second stream starts with event
-//! `2-0`. If it then breaks, the client sends `Last-Event-ID: 2-0`, and gets the events from `2-1` on.
+//! Each event of a resumable stream has the id `{stream}-{index}`. For example, a session's second stream starts with
+//! event `2-0`. If it then breaks, the client sends `Last-Event-ID: 2-0`, and gets the events from `2-1` on.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::hash::{BuildHasher as _, RandomState};
@@ -62,8 +62,8 @@ pub(super) struct Session {
 /// A call is in flight until this is dropped.
 #[derive(Debug, Default)]
 pub(super) struct InFlightCall {
-    /// The engine's id for the call. Set when the engine accepts the call.
-    pub(super) ticket: Arc<OnceLock<Ticket>>,
+    /// Set when the engine accepts the call.
+    pub(super) engine_call_id: Arc<OnceLock<Ticket>>,
     pub(super) cancelled: Notify,
 }
 
@@ -102,8 +102,8 @@ impl Session {
         let Some(call) = self.calls_by_request_id.lock().remove(&id.to_string()).and_then(|call| call.upgrade()) else {
             return;
         };
-        if let Some(ticket) = call.ticket.get() {
-            engine.cancel(*ticket);
+        if let Some(engine_call_id) = call.engine_call_id.get() {
+            engine.cancel(*engine_call_id);
         }
         call.cancelled.notify_one();
     }
@@ -137,8 +137,9 @@ impl Session {
         state.client = call.is_some().then_some(client);
         drop(state);
 
-        if let Some(ticket) = call.and_then(|call| call.ticket.get().copied()) {
-            engine.resend_response(ticket);
+        // A response that a fault has lost never reached `history`, so the engine must resend it.
+        if let Some(engine_call_id) = call.and_then(|call| call.engine_call_id.get().copied()) {
+            engine.resend_response(engine_call_id);
         }
         Some(())
     }

@@ -68,6 +68,7 @@ fn require_mirror_header(
     Err(message.error(ErrorCode::HeaderMismatch, &format!("the {name} header is missing or differs from the body")))
 }
 
+/// Only `mcp-name` may be encoded in base64, as is needed for a name that is not ASCII.
 fn decoded_header(headers: &HeaderMap, name: &str) -> Option<String> {
     let value = headers.get(name)?.to_str().ok()?;
     match value.strip_prefix("=?base64?").and_then(|rest| rest.strip_suffix("?=")) {
@@ -93,7 +94,7 @@ pub(super) fn with_caching_disabled(mut result: Value) -> Value {
 }
 
 /// Adds the fields that every result has in this revision.
-pub(super) fn with_result_fields(mut response: Value) -> Value {
+pub(super) fn with_result_type_and_server_info(mut response: Value) -> Value {
     if let Some(result) = response.get_mut("result") {
         result["resultType"] = "complete".into();
         result["_meta"]["io.modelcontextprotocol/serverInfo"] = server_info();

@@ -37,6 +37,7 @@ impl Pipes {
         session.end();
     }
 
+    /// A [`Line`] is a `Result`: the text, or the error response for a line that could not be read.
     async fn next_line(&mut self, session: &Session) -> Option<Line> {
         tokio::select! {
             // Handle the lines that have already arrived, even if the session has ended.
@@ -56,6 +57,7 @@ async fn execute(server: McpServer, session: Arc<Session>, call: ToolCall, clien
         CallOutcome::Response { message, .. } => _ = client.send(message.to_string()).await,
         // Stdio has no connection for each call, so only the whole session can break.
         CallOutcome::Lost => session.end(),
+        // The client has cancelled the call, or the lab has started a new run. Neither case gets a response.
         CallOutcome::Cancelled | CallOutcome::Superseded => {}
     }
 }

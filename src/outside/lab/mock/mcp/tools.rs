@@ -54,10 +54,10 @@ pub(super) fn definitions(contract: &Contract, annotations: Annotations) -> Vec<
 
 /// Whether repeating a call is safe at any time, even concurrently or after a crash.
 fn is_idempotent(contract: &Contract) -> bool {
-    let is_serialized = contract.in_progress != InProgress::BothRun || contract.processing == SimDuration::ZERO;
+    let copies_cannot_overlap = contract.in_progress != InProgress::BothRun || contract.processing == SimDuration::ZERO;
     // A key that is recorded after the effect is lost in a crash between the two.
     let is_durable = contract.retention == Retention::Forever && contract.recorded != KeyRecording::After;
-    contract.keys == Keys::Required && is_durable && is_serialized
+    contract.keys == Keys::Required && is_durable && copies_cannot_overlap
 }
 
 /// Parses a call of a known tool. A missing key is left to the service, so that its refusal appears in the trace.
@@ -78,6 +78,7 @@ pub(super) fn parse(tool: &str, mut arguments: Map<String, Value>) -> Result<Api
             Ok(ApiRequest::Charge { key, args: Args::new(arguments).map_err(ApiError::bad)? })
         }
         "list_charges" => {
+            // `api::list` also serves HTTP, and takes the limit as the text of a query parameter.
             let limit = arguments.get("limit").map(Value::to_string);
             api::list(text("customer").map_or(Query::All, Query::Customer), limit.as_deref(), LIST_MAX)
         }

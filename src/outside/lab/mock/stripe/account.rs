@@ -81,18 +81,18 @@ impl Account {
     /// The stored response for a key. As at Stripe, one key cannot be used for two different requests.
     pub(super) fn stored_response(
         &self,
-        key: Option<&str>,
+        idempotency_key: Option<&str>,
         path: &[&str],
         params: &Params,
     ) -> Result<Option<BufferedResponse>, ApiError> {
-        let Some(key) = key else { return Ok(None) };
+        let Some(idempotency_key) = idempotency_key else { return Ok(None) };
         let key_reused = || ApiError::from_service(Response::Refused(Refusal::KeyReused));
-        if let Some(stored) = self.responses_by_key.get(key) {
+        if let Some(stored) = self.responses_by_key.get(idempotency_key) {
             let is_same_request = stored.request == Fingerprint::of((path, params));
             return if is_same_request { Ok(Some(stored.response.clone())) } else { Err(key_reused()) };
         }
         // The engine compares one payment with another, but would not see a refund that reuses a payment's key.
-        if !is_payment(path, params) && self.is_payment_key(key) {
+        if !is_payment(path, params) && self.is_payment_key(idempotency_key) {
             return Err(key_reused());
         }
         Ok(None)
@@ -101,35 +101,37 @@ impl Account {
     /// Counts a completed write against the size limit, and stores its response if it has a key.
     pub(super) fn record_write(
         &mut self,
-        key: Option<&str>,
+        idempotency_key: Option<&str>,
         path: &[&str],
         params: &Params,
         response: BufferedResponse,
     ) {
         self.stored_bytes += response.body().size_hint().lower() + json!(params.fields).to_string().len() as u64;
         // A payment's key stays with the engine. A response stored here would be replayed in place of the engine's.
-        if let Some(key) = key
-            && !self.is_payment_key(key)
+        if let Some(idempotency_key) = idempotency_key
+            && !self.is_payment_key(idempotency_key)
         {
-            self.responses_by_key
-                .insert(key.to_owned(), StoredResponse { request: Fingerprint::of((path, params)), response });
+            self.responses_by_key.insert(
+                idempotency_key.to_owned(),
+                StoredResponse { request: Fingerprint::of((path, params)), response },
+            );
         }
     }
 
-    /// Remembers a payment's key. If another API key reuses it, the verdict becomes unknown.
-    pub(super) fn record_payment_key(&mut self, key: Option<&str>, caller: &Caller<'_>) {
-        let Some(key) = key.map(Fingerprint::of) else { return };
-        if let Some(first_api_key) = self.api_key_by_payment_key.get(&key) {
+    /// Remembers a payment's idempotency key. If it comes again with another API key, the verdict becomes unknown.
+    pub(super) fn record_payment_key(&mut self, idempotency_key: Option<&str>, caller: &Caller<'_>) {
+        let Some(idempotency_key) = idempotency_key.map(Fingerprint::of) else { return };
+        if let Some(first_api_key) = self.api_key_by_payment_key.get(&idempotency_key) {
             if *first_api_key != caller.api_key {
                 self.engine.warn_unknown(TWO_API_KEYS);
             }
         } else if self.api_key_by_payment_key.len() < KEYS_MAX {
-            self.api_key_by_payment_key.insert(key, caller.api_key);
+            self.api_key_by_payment_key.insert(idempotency_key, caller.api_key);
         }
     }
 
-    fn is_payment_key(&self, key: &str) -> bool {
-        self.api_key_by_payment_key.contains_key(&Fingerprint::of(key))
+    fn is_payment_key(&self, idempotency_key: &str) -> bool {
+        self.api_key_by_payment_key.contains_key(&Fingerprint::of(idempotency_key))
     }
 }
 

@@ -21,6 +21,7 @@ impl Account {
     pub(super) fn create_customer(&mut self, params: &Params) -> Value {
         let mut customer: Value = PROFILE_FIELDS.into_iter().map(|name| (name, params.get(name).clone())).collect();
         customer["default_source"] = cards::named_in(params).into();
+        // `insert` adds the common fields, such as an id and the `metadata` in `params`, and returns the whole object.
         self.customers.insert(customer, params)
     }
 
@@ -75,14 +76,14 @@ impl Account {
         self.customers.get(customer_id).ok()?["default_source"].as_str()
     }
 
-    /// A customer that was not created in this run is assumed to have a default card.
+    /// Whether the payment has a card to charge. A customer that was not created in this run is assumed to have one.
     pub(super) fn has_card(&self, params: &Params) -> bool {
         self.card_to_charge(params).is_some()
             || params.text("customer").is_some_and(|id| self.customers.get(id).is_err())
     }
 
-    /// A client that retries its whole checkout creates a second customer object for the same person. So a customer
-    /// created in this run is identified by email address, not by id.
+    /// Who pays. A client that retries its whole checkout creates a second customer object for the same person. So a
+    /// customer created in this run is identified by email address, not by id.
     pub(super) fn payer(&self, params: &Params) -> Payer {
         let Some(id) = params.text("customer") else { return Payer::NoCustomer };
         let Ok(customer) = self.customers.get(id) else { return Payer::Customer(id.to_owned()) };

@@ -1,7 +1,7 @@
 //! Renders charges and payment intents as Stripe's JSON objects.
 //!
 //! A [`Charge`] in the ledger holds the parameters of its request. Its [`Settlement`] says how much has been captured
-//! and refunded. Its `object` argument says which endpoint made the charge:
+//! and refunded. The charge's `object` argument says which endpoint made it:
 //!
 //! - `"charge"`: `POST /v1/charges`.
 //! - [`CONFIRMED_ON_CREATION`]: `POST /v1/payment_intents` with `confirm=true`.

@@ -129,10 +129,8 @@ impl Stripe {
         else {
             return Err(StripeError::ConnectionReset);
         };
-        if matches!(result, Response::Error { .. })
-            && has_key
-            && self.engine.setup().scenario.contract == Contract::default()
-        {
+        let stripe_would_store_error = has_key && matches!(result, Response::Error { .. });
+        if stripe_would_store_error && self.engine.setup().scenario.contract == Contract::default() {
             self.engine.warn(ERROR_NOT_STORED);
         }
 
@@ -142,7 +140,7 @@ impl Stripe {
             (Response::Refused(Refusal::Status { .. }), Some(id)) => {
                 let error = StripeError::unexpected_state("confirm", self.account().current_intent(&id)?);
                 // The engine has already recorded this refusal. The caller would record an `Err` again, so return a
-                // response. Every error except `ConnectionReset` has one.
+                // response. This error always has one, so the fallback is never used.
                 return error.response().ok_or(StripeError::ConnectionReset);
             }
             _ => return Err(StripeError::Service(ApiError::from_service(result))),

@@ -50,6 +50,7 @@ impl<'a> Paging<'a> {
         Ok(Self { resource, limit, after: params.text("starting_after") })
     }
 
+    /// The charge that the cursor names. `pi_3`, an intent that was paid on creation, stands for its charge `ch_3`.
     fn charge_cursor(&self) -> Result<Option<ChargeId>, ApiError> {
         let unknown = |id| ApiError::param("starting_after", format!("No such object: {}.", quote(id)));
         self.after.map(|id| charge_id(id).ok_or_else(|| unknown(id))).transpose()
