@@ -39,15 +39,22 @@ const DETAIL_WORDS: &str = "customer user account tenant recipient email amount 
 const IDENTIFIER_WORDS: &str = "id uid uuid ref reference number no name";
 
 /// What a span attribute says about a call's task, judged by its name.
+///
+/// | Kind | Equal values | Different values |
+/// |---|---|---|
+/// | `Object` | Suggest a retry | Rule out a retry |
+/// | `MadeUpId` | Suggest a retry | Leave a retry possible |
+/// | `Detail` | Say little | Rule out a retry |
+/// | `Identifier` | Say little | Leave a retry possible |
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum LabelKind {
-    /// The subject of a task, such as `order.id`. Equal values suggest a retry, and different values rule one out.
+    /// The subject of a task, such as `order.id`.
     Object,
-    /// The caller's own ID, such as `client_order_id`. Equal values suggest a retry, but a retry may have a new value.
-    CallerGenerated,
-    /// Something that many tasks share, such as `customer`. Different values rule out a retry.
+    /// An ID that the caller made up, such as `client_order_id`.
+    MadeUpId,
+    /// Something that many tasks share, such as `customer`.
     Detail,
-    /// Any other ID. It may name the task or the attempt, so a call with a different value is only a possible retry.
+    /// Any other ID. It may name the task or the attempt.
     Identifier,
 }
 
@@ -129,7 +136,7 @@ impl Arguments {
     pub(crate) fn from_attributes(tool_or_route: &str, attributes: Map<String, Value>) -> Self {
         let labels = attributes.iter().filter_map(|(name, value)| {
             let kind = match LabelKind::from_attribute_name(name)? {
-                LabelKind::Object if caller_ids::is_named_as_made_up(name, tool_or_route) => LabelKind::CallerGenerated,
+                LabelKind::Object if caller_ids::is_named_as_made_up(name, tool_or_route) => LabelKind::MadeUpId,
                 kind => kind,
             };
             Some(Label {
@@ -246,6 +253,7 @@ pub(crate) fn is_retry_setting(name: &str) -> bool {
 }
 
 /// Whether a field is named after one execution of a job, as `run_id` is. A UUID in it may change if the job restarts.
+/// Words for an execution's result or environment, such as `status` and `host`, count too.
 pub(super) fn names_job_execution(name: &str) -> bool {
     words::split(name)
         .iter()

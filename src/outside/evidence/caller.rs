@@ -10,8 +10,8 @@ use serde_json::{Map, Value};
 use super::payload::Fingerprint;
 use super::{fields, words};
 
-/// Parameters of Digest (RFC 7616) and Hawk that change with each request. Common names, such as `nonce`, are left out,
-/// because [`fields::is_volatile`] already recognises them.
+/// A *proof* is a value that changes with each signed request. These are the proofs of Digest (RFC 7616) and Hawk.
+/// Common names, such as `nonce`, are left out, because [`fields::is_volatile`] already recognises them.
 const PROOF_PARAMETERS: &str = "response cnonce nc mac hash sig";
 /// The length of a 128-bit digest in Base64.
 const DIGEST_CHARS_MIN: usize = 22;
@@ -65,9 +65,9 @@ fn signer(credential: &str) -> Option<Fingerprint> {
 
     // `SCHEME name=value, ...` (RFC 9110, section 11.4). A token may end in Base64 padding.
     if parameters.trim_end_matches('=').contains('=') {
-        let names_proof = |parameter: &str| is_proof(parameter.split('=').next().unwrap_or_default());
+        let is_proof_parameter = |parameter: &str| is_proof(parameter.split('=').next().unwrap_or_default());
         let mut stable_parameters: Vec<&str> =
-            parameters.split([',', ';']).map(str::trim).filter(|part| !names_proof(part)).collect();
+            parameters.split([',', ';']).map(str::trim).filter(|part| !is_proof_parameter(part)).collect();
         stable_parameters.sort_unstable();
         return Some(Fingerprint::of((scheme, stable_parameters)));
     }
@@ -94,23 +94,23 @@ mod tests {
 
     #[test]
     fn a_new_signature_is_the_same_caller_and_a_new_signer_is_not() {
-        // `@` is the signer and `#` the signature.
         let caller_of = |form: &str, signer, signature: &str| {
-            caller([("authorization", form.replace('@', signer).replace('#', &signature.repeat(32)).as_str())])
+            caller([("authorization", form.replace("SIGNER", signer).replace("PROOF", &signature.repeat(32)).as_str())])
         };
         for form in [
-            r##"OAuth oauth_consumer_key="shop", oauth_token="@", oauth_nonce="#", oauth_signature="#""##,
-            r##"Hawk id="@", ts="#", nonce="#", mac="#""##,
-            r##"Digest username="@", nc=#, cnonce="#", response="#""##,
-            r##"Signature keyId="@",algorithm="hmac-sha256",signature="#=""##,
-            "SharedKey @:#=",
-            "hmac @:#:#:1700000000",
+            r#"OAuth oauth_consumer_key="shop", oauth_token="SIGNER", oauth_nonce="PROOF", oauth_signature="PROOF""#,
+            r#"Hawk id="SIGNER", ts="PROOF", nonce="PROOF", mac="PROOF""#,
+            r#"Digest username="SIGNER", nc=PROOF, cnonce="PROOF", response="PROOF""#,
+            r#"Signature keyId="SIGNER",algorithm="hmac-sha256",signature="PROOF=""#,
+            "SharedKey SIGNER:PROOF=",
+            "hmac SIGNER:PROOF:PROOF:1700000000",
         ] {
             assert_eq!(caller_of(form, "ann", "a"), caller_of(form, "ann", "b"), "{form}");
             assert_ne!(caller_of(form, "ann", "a"), caller_of(form, "bob", "a"), "{form}");
         }
-        assert_eq!(caller_of("HMAC-SHA256 #", "", "a"), caller_of("HMAC-SHA256 #", "", "b"));
-        for token in ["Bearer #", "Bearer app:#", "Basic #==", "Token #", "Token token=#", "#"] {
+        assert_eq!(caller_of("HMAC-SHA256 PROOF", "", "a"), caller_of("HMAC-SHA256 PROOF", "", "b"));
+        for token in ["Bearer PROOF", "Bearer app:PROOF", "Basic PROOF==", "Token PROOF", "Token token=PROOF", "PROOF"]
+        {
             assert_ne!(caller_of(token, "", "a"), caller_of(token, "", "b"), "{token}");
         }
     }

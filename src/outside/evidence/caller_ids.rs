@@ -3,7 +3,9 @@
 //! Such an ID works like an idempotency key, so a new one does not prove a new operation. A different ID of an
 //! existing object does prove one: `create_refund` with another `order_id` refunds another order.
 //!
-//! | The first row that fits the field | Example | Made up? |
+//! The first row that fits a field decides:
+//!
+//! | The field | Example | Made up? |
 //! |---|---|---|
 //! | Is for deduplication | `MessageDeduplicationId` | Yes |
 //! | May name an existing object | `client_order_id` in `cancel_order` | No |
@@ -48,6 +50,7 @@ pub(super) fn without_made_up_ids(payload: &Value, call_name: &str) -> Option<Va
 
 /// Whether a field's name alone says that the caller makes up the value.
 pub(super) fn is_named_as_made_up(field: &str, call_name: &str) -> bool {
+    // An empty value never looks random, so only the name decides.
     let unknown_value = "";
     CallName::new(call_name).is_made_up_id(field, unknown_value)
 }

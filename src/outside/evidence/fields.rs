@@ -60,7 +60,7 @@ pub fn is_free_text(name: &str) -> bool {
     role(name) == Role::FreeText
 }
 
-/// Whether a field holds a single-use card token, which changes in a retry and between payers.
+/// Whether a field holds a single-use card token. A new token may mean a retry, but it may also mean another payer.
 pub(super) fn is_card_token(name: &str) -> bool {
     normalized(name) == "cardtoken"
 }

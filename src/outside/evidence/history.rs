@@ -6,6 +6,8 @@
 //! For example, call 0 times out, call 1 has the same key and times out too, and call 2 is a rewording without the key.
 //! All three are one task. Only calls 0 and 1 certainly belong together, so the task has two *parts*.
 //!
+//! Most retries are in the same *scope* as their first attempt: one conversation, or else one OpenTelemetry trace.
+//!
 //! [`group`] applies the most reliable rules first, in time that is linear in the number of calls.
 
 mod across_scopes;
@@ -16,7 +18,7 @@ mod union_find;
 use std::collections::HashMap;
 
 pub(crate) use self::across_scopes::RETRY_WINDOW_NS;
-use self::order::Pass;
+use self::order::SearchPass;
 use self::union_find::UnionFind;
 use super::arguments::{Arguments, LabelKind};
 use super::payload::Fingerprints;
@@ -133,12 +135,12 @@ pub(crate) fn group(calls: &[LoggedCall<'_>]) -> Vec<Membership> {
 
     // Of the remaining calls, a retry has the same payload, or is the next compatible call after a failure.
     history.link_by_payload_within_scope();
-    history.link_by_order_within_scope(Pass::CertainLinks);
+    history.link_by_order_within_scope(SearchPass::CertainLinks);
     history.link_by_payload_across_scopes();
 
     // The weakest rules come last, so that they cannot take a call that has a better match.
     history.link_despite_new_ids();
-    history.link_by_order_within_scope(Pass::AllLinks);
+    history.link_by_order_within_scope(SearchPass::AllLinks);
     history.link_by_order_across_scopes();
 
     let membership = |call| Membership {
@@ -175,14 +177,13 @@ impl LoggedCall<'_> {
     /// The payload without volatile fields and free text, such as `timestamp` and `note`.
     ///
     /// If no payload was logged, the attributes (*labels*) stand in for it. One label must then name the object, as
-    /// `order.id` (`Object`) or `client_order_id` (`CallerGenerated`) does.
+    /// `order.id` (`Object`) or `client_order_id` (`MadeUpId`) does.
     fn content(&self) -> Option<Fingerprint> {
         if let Some(payload) = self.payload() {
             return Some(payload.essential);
         }
         let labels = &self.arguments?.labels;
-        let names_object =
-            labels.iter().any(|label| matches!(label.kind, LabelKind::Object | LabelKind::CallerGenerated));
+        let names_object = labels.iter().any(|label| matches!(label.kind, LabelKind::Object | LabelKind::MadeUpId));
         names_object.then(|| Fingerprint::of(labels))
     }
 
@@ -246,9 +247,9 @@ impl History<'_> {
         for (index, call) in self.calls.iter().enumerate() {
             let Some(key) = call.key.filter(|key| uses[key] > 1) else { continue };
             // One attempt may be logged by its client and another by its server, so a key is looked up for each side.
-            let services = [("client", call.client), ("server", call.server)];
-            for service in services.into_iter().filter(|(_, service)| service.is_some()) {
-                let lookup = Fingerprint::of((service, call.route, call.name, key));
+            let sides = [("client", call.client), ("server", call.server)];
+            for side in sides.into_iter().filter(|(_, service)| service.is_some()) {
+                let lookup = Fingerprint::of((side, call.route, call.name, key));
                 // `insert` returns the previous call with this key. Prefer one that also has the same content.
                 let earlier_with_same_content =
                     latest_by_key_and_content.insert(Fingerprint::of((lookup, call.content())), index);

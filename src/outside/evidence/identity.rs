@@ -16,7 +16,8 @@
 //! | `outline.content` | ignored, except `card_token` | kept | ignored | kept |
 //! | `outline.without_run_ids` | ignored, except `card_token` | kept | ignored | ignored |
 //!
-//! The last two fingerprints also cover the route.
+//! The last two fingerprints also cover the route. They keep `card_token`, because a job that runs again reuses its
+//! token, whereas another payer has a different token.
 
 use serde_json::Value;
 
@@ -35,7 +36,7 @@ pub struct Identity {
     pub(super) key: Option<Fingerprint>,
     pub(super) name: Option<TaskName>,
     pub(super) payload: Fingerprints,
-    /// The `outline` fingerprints of the table above. It also has `shape`, a hash of the payload's field names.
+    /// The `outline` fingerprints of the table above, and also `outline.shape`, a hash of the payload's field names.
     pub(super) outline: Outline,
     /// Whether the user has declared this request a write, as with `lab --match "POST /orders"`.
     pub(super) is_declared_write: bool,
@@ -139,6 +140,13 @@ impl Identity {
         matches!(self.name, Some(TaskName::Field(_)))
     }
 
+    pub(super) const fn name_from_user(&self) -> Option<Fingerprint> {
+        match self.name {
+            Some(TaskName::Field(name)) => Some(name),
+            Some(TaskName::Customer(_)) | None => None,
+        }
+    }
+
     /// The value by which a service may deduplicate: the idempotency key, or else the field that the user named.
     pub(super) const fn deduplication_key(&self) -> Option<Fingerprint> {
         match (self.key, self.name) {
@@ -164,8 +172,8 @@ impl Identity {
         Fingerprint::of((caller, self.name, content))
     }
 
-    /// Caller, key and payload, whatever the route. `None` without a key or a name.
-    pub(super) fn keyed_payload(&self) -> Option<Fingerprint> {
+    /// The route is left out. `None` without a [`Self::deduplication_key`].
+    pub(super) fn caller_key_and_payload(&self) -> Option<Fingerprint> {
         Some(Fingerprint::of((self.caller, self.deduplication_key()?, self.payload.stable)))
     }
 

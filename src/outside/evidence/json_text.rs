@@ -52,10 +52,10 @@ pub(crate) fn read(json: &str, depth: usize) -> Value {
     }
 }
 
-/// Writes a value that was [`read`] from `original`, compactly and with its members sorted. A number that has not been
-/// replaced since keeps its spelling. `original` is empty for a value that was added.
+/// Writes a body for display, after its secrets have been masked. Unlike an edit, this does not keep the layout: the
+/// result is compact, and its members are sorted. But each unchanged number keeps its spelling.
 ///
-/// This is for showing a body after its secrets are masked, so it need not keep the original layout.
+/// `original` is the text from which `value` was [`read`]. It is empty for a value that was added.
 pub(crate) fn write_like(value: &Value, original: &str) -> String {
     match value {
         Value::Object(fields) => {

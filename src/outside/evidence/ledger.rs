@@ -106,6 +106,7 @@ pub struct Ledger {
     deliveries: Vec<Delivery>,
     /// The number of deliveries that have started and not finished.
     in_flight: usize,
+    /// The service's latest count, and the deliveries that may have raised it.
     attribution: Attribution,
 
     /// The objects, such as order 1, that each task has received.
@@ -215,6 +216,10 @@ impl Ledger {
         self.counting == Counting::Total
     }
 
+    fn is_service_mock(&self) -> bool {
+        self.counting == Counting::PerCall
+    }
+
     fn infers_effects_from_responses(&self) -> bool {
         self.counting == Counting::Responses
     }
@@ -270,6 +275,7 @@ impl Ledger {
     }
 }
 
+/// The *essential* payload leaves out fields such as `timestamp` and `note`, which may change between runs.
 fn fingerprint_across_runs(identity: &Identity) -> Fingerprint {
     Fingerprint::of((identity.caller, identity.deduplication_key(), identity.route_and_essential_payload()))
 }

@@ -21,7 +21,7 @@ const SECOND_NS: u64 = 1_000_000_000;
 /// How long after a failure a call in another trace may be its retry.
 pub(crate) const RETRY_WINDOW_NS: u64 = 300 * SECOND_NS;
 /// A call that is sent later than this after the failure is at most a [`Link::Possible`].
-const PROMPT_RETRY_NS: u64 = 60 * SECOND_NS;
+const QUICK_RETRY_NS: u64 = 60 * SECOND_NS;
 /// How many times longer than its successor a request must take to suggest that its client gave up.
 const SLOW_FACTOR: u64 = 5;
 /// No client is assumed to give up sooner than this.
@@ -31,6 +31,8 @@ impl History<'_> {
     pub(super) fn link_by_order_across_scopes(&mut self) {
         let mut routes: HashMap<Fingerprint, Vec<usize>> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
+            // Two kinds of call are skipped. Some callers are known to retry only within one trace. And a call with a
+            // task name, such as an order number, has already been linked by that name.
             let may_be_retried_in_other_scope = call.origin != Origin::RetriesInSameScope;
             let is_linked_by_task_name = call.name.is_some();
             if may_be_retried_in_other_scope && !is_linked_by_task_name {
@@ -47,6 +49,7 @@ impl History<'_> {
                 if has_only_route(call) && is_near_outage(&outage_times, call.sent_at) {
                     continue;
                 }
+                // Only the next `CANDIDATES_MAX` calls are compared. This limit keeps the time linear.
                 let following = &calls_on_route[position + 1..];
                 let (compared, beyond_limit) = following.split_at(following.len().min(CANDIDATES_MAX));
                 self.link_to_following(index, compared);
@@ -122,12 +125,12 @@ impl History<'_> {
             (Origin::Job { has_failed, .. }, Origin::Job { .. }) => has_failed,
             _ => false,
         };
-        let is_prompt = later_call.sent_at.saturating_sub(earlier_call.ended_at) <= PROMPT_RETRY_NS;
+        let is_soon = later_call.sent_at.saturating_sub(earlier_call.ended_at) <= QUICK_RETRY_NS;
         let has_new_key = known_to_differ(earlier_call.key, later_call.key);
 
         // The calls must be alike, just as within one trace.
         let link = self.compare_as_retry(earlier, later)?;
-        Some(if is_new_trace_expected && is_prompt && !has_new_key { link } else { Link::Possible })
+        Some(if is_new_trace_expected && is_soon && !has_new_key { link } else { Link::Possible })
     }
 }
 

@@ -48,7 +48,7 @@ pub(super) fn compare_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) 
             // Another object (`payment.id`) or detail (`customer`) means another task.
             LabelKind::Object | LabelKind::Detail => return None,
             // An id of unknown meaning, or one that the caller makes up (`client_payment_id`), may change per attempt.
-            LabelKind::Identifier | LabelKind::CallerGenerated => link = Link::Possible,
+            LabelKind::Identifier | LabelKind::MadeUpId => link = Link::Possible,
         }
     }
     Some(link)

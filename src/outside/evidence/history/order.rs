@@ -8,7 +8,7 @@
 //! |---|---|---|
 //! | Has nothing that tells it apart, as in a log without payloads | `NextCall` | Yes |
 //! | Says "Order 17 is on its way" instead of "Order 17 has shipped" | `Reworded` | No |
-//! | Is alike, but goes to another host, say | `Possible` | No |
+//! | Is similar, but differs in a detail such as the host | `Possible` | No |
 //!
 //! The comparisons are limited. If a limit may have hidden a call's retry, its search is marked as incomplete.
 
@@ -25,10 +25,10 @@ pub(super) const CANDIDATES_MAX: usize = 32;
 /// How many of the latest failed calls are compared word by word, which is slow.
 const REWORDED_MAX: usize = 8;
 
-/// The search runs twice, and other rules match calls by their payloads in between. With a single pass, an uncertain
-/// link could take a call that the payload rules would match better.
+/// The search runs twice. The first pass makes only certain links. Other rules then match calls by their payloads, and
+/// the last pass makes the remaining links. Otherwise, an uncertain link could take a call that has a better match.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Pass {
+pub(super) enum SearchPass {
     CertainLinks,
     /// The last pass. It also tries reworded payloads, and marks the searches that remain incomplete.
     AllLinks,
@@ -43,7 +43,7 @@ struct Candidate {
 
 impl History<'_> {
     /// Links each failed call to its retry in the same scope.
-    pub(super) fn link_by_order_within_scope(&mut self, pass: Pass) {
+    pub(super) fn link_by_order_within_scope(&mut self, pass: SearchPass) {
         let mut failed_by_route_and_scope: HashMap<Fingerprint, VecDeque<usize>> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
             let route_and_scope = Fingerprint::of((call.route, call.scope));
@@ -53,7 +53,7 @@ impl History<'_> {
                 if let Some(Candidate { position, link }) = self.best_candidate(failed, index, pass) {
                     self.link(failed[position], index, link);
                     failed.remove(position);
-                } else if pass == Pass::AllLinks {
+                } else if pass == SearchPass::AllLinks {
                     self.note_incomplete_comparisons(failed, index);
                 }
             }
@@ -64,7 +64,7 @@ impl History<'_> {
                     && let Some(dropped) = failed.pop_front()
                 {
                     // The dropped call gets another chance, unless this is the last pass.
-                    let is_last_pass = pass == Pass::AllLinks;
+                    let is_last_pass = pass == SearchPass::AllLinks;
                     if is_last_pass {
                         self.is_search_incomplete[dropped] = true;
                     }
@@ -75,11 +75,12 @@ impl History<'_> {
     }
 
     /// The call in `failed` that `later` most likely retries.
-    fn best_candidate(&self, failed: &VecDeque<usize>, later: usize, pass: Pass) -> Option<Candidate> {
+    fn best_candidate(&self, failed: &VecDeque<usize>, later: usize, pass: SearchPass) -> Option<Candidate> {
         let later_call = &self.calls[later];
         let candidates = failed.iter().enumerate().filter_map(|(position, &earlier)| {
             let earlier_call = &self.calls[earlier];
-            let may_compare_words = pass == Pass::AllLinks && position >= first_compared_by_words(failed);
+            let may_compare_words =
+                pass == SearchPass::AllLinks && position >= first_position_compared_by_words(failed);
             // Another payload rules out a plain retry, but may still be the same request in other words.
             let link = if may_compare_words && has_other_payload(earlier_call, later_call) {
                 compare_as_rewording(earlier_call, later_call)?
@@ -88,7 +89,7 @@ impl History<'_> {
             };
             Some(Candidate { position, link })
         });
-        let allowed = candidates.filter(|candidate| pass == Pass::AllLinks || candidate.link.is_certain());
+        let allowed = candidates.filter(|candidate| pass == SearchPass::AllLinks || candidate.link.is_certain());
 
         // Prefer the strongest link, then the most equal attributes such as `order.id`, and then the earliest failure.
         allowed.min_by_key(|candidate| {
@@ -103,7 +104,7 @@ impl History<'_> {
         for (position, earlier) in failed.iter().enumerate() {
             let earlier_call = &self.calls[*earlier];
             let is_shortened = |call: &LoggedCall<'_>| call.arguments.is_some_and(Arguments::is_shortened);
-            let is_too_old = position < first_compared_by_words(failed);
+            let is_too_old = position < first_position_compared_by_words(failed);
             let is_too_long = is_shortened(earlier_call) || is_shortened(later_call);
             let may_be_reworded =
                 later_call.sent_at >= earlier_call.ended_at && has_other_payload(earlier_call, later_call);
@@ -112,7 +113,7 @@ impl History<'_> {
     }
 }
 
-fn first_compared_by_words(failed: &VecDeque<usize>) -> usize {
+fn first_position_compared_by_words(failed: &VecDeque<usize>) -> usize {
     failed.len().saturating_sub(REWORDED_MAX)
 }
 

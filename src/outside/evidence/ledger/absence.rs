@@ -14,11 +14,8 @@
 //! - The original orders a book, but its response is lost. The service deduplicates the retry, which has no effect.
 //! - The original gets a 500, and has no effect. The retry then orders the book.
 //!
-//! Most rules therefore ask whether a possible original or a possible retry of the task took effect. The [`Link`]
-//! argument says what the two tasks must have in common.
-//!
-//! A task may have a *name*. With `--key order_id`, for example, each task is named by the value of its `order_id`
-//! field. A name is a business ID, whereas "key" below always means the idempotency key.
+//! So the task without an effect can have either role. In both cases, the original has *failed*: its client received no
+//! success. A [`Link`] says what the original and the retry must have in common.
 
 mod success;
 
@@ -51,56 +48,73 @@ impl Judge<'_> {
             return Absence::Unknown(Doubt::Unsettled);
         }
 
-        // This task may be a retry that the service deduplicated by its key.
-        if self.links.possible_original_took_effect(task, Link::SameKeyAndPayload) {
-            return self.explain_same_key_and_payload(task);
+        if let Some(absence) = self.explain_as_deduplicated_retry(task) {
+            return absence;
         }
-        if self.links.possible_original_took_effect(task, Link::SameCallerAndKey) {
-            return Absence::Unknown(Doubt::PossibleRetry);
-        }
-
         if !ledger.succeeded_at_service(task) {
             return self.explain_task_without_success(task);
         }
-
-        // This task succeeded at the service, but its client may have timed out first. A delayed request can arrive
-        // after its own retry took effect, and its success is then only a replay.
-        if ledger.failed_for_client(task) {
-            if self.links.possible_retry_took_effect(task, Link::SameKeyAndPayload) {
-                return self.explain_same_key_and_payload(task);
-            }
-            if self.links.possible_retry_took_effect(task, Link::SameCallerAndKey) {
-                return Absence::Unknown(Doubt::PossibleRetry);
-            }
+        if let Some(absence) = self.explain_as_overtaken_original(task) {
+            return absence;
         }
         self.explain_success_without_effect(task)
     }
 
+    /// This task may be a retry. The original took effect, and the service then recognised the idempotency key.
+    fn explain_as_deduplicated_retry(&self, retry: usize) -> Option<Absence> {
+        if self.links.matches_failed_task_with_effect(retry, Link::SameKeyRouteAndPayload) {
+            return Some(self.explain_same_key_and_payload(retry));
+        }
+        // Under one key, "a book" may be followed by the retry "one book", or by a new order for "a lamp".
+        if self.links.matches_failed_task_with_effect(retry, Link::SameCallerAndKey) {
+            return Some(Absence::Unknown(Doubt::PossibleRetry));
+        }
+        None
+    }
+
+    /// This task may be an original that was delayed. The client timed out, and its retry took effect first. When the
+    /// original arrived at last, the service only replayed the retry's success.
+    fn explain_as_overtaken_original(&self, original: usize) -> Option<Absence> {
+        if !self.ledger.failed_for_client(original) {
+            return None;
+        }
+        if self.links.possible_retry_took_effect(original, Link::SameKeyRouteAndPayload) {
+            return Some(self.explain_same_key_and_payload(original));
+        }
+        if self.links.possible_retry_took_effect(original, Link::SameCallerAndKey) {
+            return Some(Absence::Unknown(Doubt::PossibleRetry));
+        }
+        None
+    }
+
     /// Another task with the same key and payload took effect. The lab normally lists such requests as two tasks only
     /// if their credentials differ. That may be a retry with a refreshed token, or another customer whose key collides.
-    ///
-    /// Tasks with this link also have the same name, if they have names at all. Only a shared name proves the retry.
     fn explain_same_key_and_payload(&self, task: usize) -> Absence {
+        // With `--key order_id`, the user gives each task a *name*: the value of its `order_id` field. The two tasks
+        // then match only if their names are equal too, and an equal name proves a retry.
         let is_named = self.ledger.identity(task).is_named_by_user();
         if is_named { Absence::Retried } else { Absence::Unknown(Doubt::PossibleRetry) }
     }
 
     fn explain_task_without_success(&self, task: usize) -> Absence {
+        // The task may be an original whose retry is easy to recognise.
         if self.was_resent_with_credentials_or_input(task) {
             return Absence::Retried;
         }
-        if self.links.possible_retry_took_effect(task, Link::SameKeyAndPayload) {
+        if self.links.possible_retry_took_effect(task, Link::SameKeyRouteAndPayload) {
             return self.explain_same_key_and_payload(task);
         }
+
         if self.has_uncounted_endpoint(task) {
             return Absence::LikelyRead;
         }
+
         // A retry may look quite different. For example, "a book" got a 500, and "one book" then took effect.
         if self.links.may_have_been_retried(task) {
             return Absence::Unknown(Doubt::PossibleRetry);
         }
         // This task may itself be the retry of an order that took effect under the same order number.
-        if self.links.possible_original_took_effect(task, Link::SameName) {
+        if self.links.matches_failed_task_with_effect(task, Link::SameName) {
             return Absence::Unknown(Doubt::PossibleRetry);
         }
         // A job may have run again, and sent a completed order with a new key or timestamp.
@@ -112,15 +126,19 @@ impl Judge<'_> {
 
     /// Whether a later request supplied the credentials or the input that the service asked for, and took effect.
     fn was_resent_with_credentials_or_input(&self, task: usize) -> bool {
+        if !self.was_asked_for_credentials_or_input(task) {
+            return false;
+        }
         let link = if self.ledger.tasks.all[task].client_saw_rejection() {
             // A client that has received a 401 may resend with a new token, so the caller may differ. The payload must
             // then be equal even in free text, such as a `note`.
             Link::SameRouteAndPayloadWithFreeText
         } else {
-            // The client saw no 401, so it had no reason to change its token. Another token means another customer.
-            Link::SameCallerAndPayload
+            // The 401 was lost on its way, or the service only asked for more input. Either way, the client had no
+            // reason to change its token, so another token means another customer.
+            Link::SameExceptFreeText
         };
-        self.was_asked_for_credentials_or_input(task) && self.links.possible_retry_took_effect(task, link)
+        self.links.possible_retry_took_effect(task, link)
     }
 
     /// The tasks that have no effect, and may have needed one.

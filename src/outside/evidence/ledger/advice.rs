@@ -2,14 +2,13 @@
 //!
 //! A *call* is one request, and a task is a group of calls that seem to be one operation. A task's *account* has its
 //! effects. A task is *acknowledged* once its client has received a success.
-//!
-//! A task may have a *name*. With `--key order_id`, for example, the name is the value of the `order_id` field.
 
 use super::Ledger;
 use crate::evidence::Fingerprint;
 use crate::evidence::tasks::Task;
 
-/// How the names of two calls without an idempotency key compare.
+/// How the *names* of two calls compare. With `--key order_id`, the user says that the field `order_id` identifies each
+/// operation. The value of that field is the call's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NameComparison {
     Same,
@@ -27,11 +26,11 @@ impl Ledger {
         self.task_indices().any(|task| self.failed_for_client(task) && !self.has_effect(task))
     }
 
-    /// Whether a missing effect can be blamed on a client that kept a completed task's key for its next task.
+    /// Suppose that the lab has found an effect missing. Is that because the client kept the idempotency key of a
+    /// completed operation for its next operation?
     pub(crate) fn has_reused_completed_key(&self) -> bool {
-        // Two identical orders under one key look like one task with two successes. A client that is simply run twice
-        // looks the same, and is harmless. So the key is blamed only if every task succeeded, which leaves no failure
-        // to explain the missing effect.
+        // Two identical orders under one key look like one task with two successes. That is only a weak sign. If any
+        // task failed, the failure could explain the missing effect instead, so every task must have succeeded.
         if self.is_fully_acknowledged() && self.tasks.has_repeated_success_under_key() {
             return true;
         }
@@ -63,8 +62,8 @@ impl Ledger {
 
     /// Whether more tasks took effect than were expected, so that some of them are repeats.
     pub(crate) fn has_surplus_task(&self) -> bool {
-        let effective = self.accounts.iter().filter(|account| account.effects > 0).count();
-        self.expectation.is_some_and(|expectation| effective > expectation.effects())
+        let tasks_with_effect = self.accounts.iter().filter(|account| account.effects > 0).count();
+        self.expectation.is_some_and(|expectation| tasks_with_effect > expectation.effects())
     }
 
     /// `None` if either call has no name, or has an idempotency key.
@@ -76,17 +75,11 @@ impl Ledger {
     /// A call's name, unless that call or its task's first call has an idempotency key.
     fn name_in_place_of_key(&self, call: usize) -> Option<Fingerprint> {
         let call = &self.tasks.calls[call];
-        let task_identity = self.identity(call.task);
-        let first_call_has_key = task_identity.key.is_some();
-        if first_call_has_key {
-            return None;
-        }
-
-        // The `deduplication_key` of a call is its idempotency key if it has one, and otherwise its task's name.
-        // The first call has no idempotency key, so here it is the name.
-        let name = task_identity.deduplication_key()?;
-        let call_has_only_name = call.deduplication_key == Some(name);
-        call_has_only_name.then_some(name)
+        let first_call = self.identity(call.task);
+        let name = first_call.name_from_user()?;
+        // A call is deduplicated by its name only if it has no idempotency key.
+        let is_deduplicated_by_name = call.deduplication_key == Some(name);
+        (is_deduplicated_by_name && first_call.key.is_none()).then_some(name)
     }
 
     pub(crate) fn have_same_caller(&self, calls: [usize; 2]) -> bool {

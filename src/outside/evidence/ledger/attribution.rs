@@ -11,9 +11,9 @@
 //! 2. When a batch ends, each remaining effect is credited to the candidate with the best [`Claim`]. Roughly, a task
 //!    that has no effect yet comes first, then a repeat, then a rejected request, and then a likely read.
 //!
-//! So the lamp is credited with the effect. That is a guess, because the effect could also be a second book. Each task
-//! has an *account* of its effects, and the lamp's account records the guess. Whether a guess matters is decided after
-//! the run.
+//! So the lamp is credited with the effect. Under either rule, that is a guess, because the effect could also be a
+//! second book. Each task has an *account* of its effects, and the lamp's account records the guess. Whether a guess
+//! matters is decided after the run.
 
 mod candidates;
 mod lone_request;
@@ -40,7 +40,8 @@ pub(super) struct Attribution {
     pub batch_has_several_tasks: bool,
     /// Whether the service has been seen to write after responding.
     pub service_writes_late: bool,
-    /// The endpoints, such as `PUT /orders/ID`, that were credited with an effect without any guess.
+    /// The endpoints, such as `PUT /orders/ID`, that were credited with an effect without any guess. The ledger's
+    /// `endpoints_with_credited_effect` includes the guesses as well.
     pub endpoints_with_certain_effect: HashSet<Fingerprint>,
 }
 
@@ -115,6 +116,7 @@ impl Ledger {
             // while the count rises. So the task must have run alone, or its endpoint must have been credited before.
             self.attribution.is_task_alone() || self.endpoint_has_credited_effect(task)
         } else {
+            // Any other success is credited at once only if its task has clearly taken effect again.
             self.is_clear_duplicate(id)
         }
     }

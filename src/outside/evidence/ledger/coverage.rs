@@ -1,13 +1,14 @@
 //! Judges requests that succeed without changing the service's count of effects.
 //!
-//! Suppose that `--count` lists orders, so `POST /login` and `POST /emails` never change it. The login is harmless, but
-//! an email that was sent twice and got 201 twice may be a duplicate. An uncounted `POST /backup/orders` may be an
-//! order that the service lost. The report lists all three, and the last two make the verdict unknown.
+//! Suppose that the lab counts the service's orders, and that these requests leave the count unchanged:
 //!
-//! An *endpoint* is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` are one.
+//! | Request | What may have gone wrong | Verdict |
+//! |---|---|---|
+//! | `POST /login` | Nothing, because it shows no sign of being a write | Not affected |
+//! | `POST /emails`, which got "201 Created" twice | The email may be a duplicate | Unknown |
+//! | `POST /backup/orders`, with an order's fields | It looks like an order, so it may be a lost order | Unknown |
 //!
-//! With `--key order_id`, the user says that the field `order_id` identifies each operation. The value of that field is
-//! the task's *name*.
+//! An *endpoint* is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` have the same endpoint.
 
 use std::collections::HashSet;
 
@@ -20,6 +21,7 @@ pub(super) struct Coverage {
     /// The features of the tasks that changed the count.
     counted_features: HashSet<Feature>,
     /// The endpoints that seem to write: their requests have an idempotency key or a name, or create objects.
+    /// A *name* is a value by which the user identifies an operation, such as the order number under `--key order_id`.
     apparent_writing_endpoints: HashSet<Fingerprint>,
 }
 
@@ -70,22 +72,29 @@ impl Coverage {
 }
 
 impl Judge<'_> {
-    /// Whether a task's endpoint succeeds without changing the count while other requests write, as a login does.
+    /// Whether a task goes to an endpoint that the count does not cover, such as `POST /login`.
     pub(super) fn has_uncounted_endpoint(&self, task: usize) -> bool {
         let ledger = self.ledger;
         if !ledger.has_count() || ledger.endpoint_has_credited_effect(task) {
             return false;
         }
-        // Other requests are known to write if they have changed the count. Names are a second sign: if other tasks
-        // have an order number and this task has none, the other tasks are taken for the writes.
-        let only_others_have_names = self.run_has_named_task && !ledger.identity(task).is_named_by_user();
-        let other_requests_write = !ledger.endpoints_with_credited_effect.is_empty() || only_others_have_names;
-        other_requests_write && self.successful_endpoints.contains(&ledger.endpoint(task))
+        // If the endpoint never succeeded, its failures already explain why the count did not change.
+        if !self.successful_endpoints.contains(&ledger.endpoint(task)) {
+            return false;
+        }
+        // Another endpoint has changed the count, so the count works, and leaves this endpoint out.
+        if !ledger.endpoints_with_credited_effect.is_empty() {
+            return true;
+        }
+        // Nothing has changed the count, so this task may be the very write that should have been counted. But if other
+        // tasks have names and this task has none, the named tasks are taken for the writes.
+        self.run_has_named_task && !ledger.identity(task).is_named_by_user()
     }
 
     /// A doubt if a task on an uncounted endpoint may be a write that was lost or repeated.
     pub(super) fn doubt_about_uncounted_endpoint(&self, task: usize) -> Option<Doubt> {
-        // A request that reuses an earlier task's key may have received that task's response.
+        // A request that reuses an earlier task's key may only have received a replay of that task's response.
+        // Its own write may then never have happened.
         let is_doubtful = self.ledger.tasks.earlier_task_has_same_key(task)
             || self.coverage.may_be_lost_or_repeated_write(self.ledger, task);
         is_doubtful.then_some(Doubt::UncountedWrite)
@@ -93,13 +102,17 @@ impl Judge<'_> {
 }
 
 fn features(ledger: &Ledger, task: usize) -> impl Iterator<Item = Feature> {
-    let outline = ledger.identity(task).outline;
-    let response = ledger.accounts[task].first_success.and_then(|id| ledger.deliveries[id].response.shape());
-    let resource = Some(Feature::Resource(outline.resource));
-    [resource, outline.shape.map(Feature::RequestShape), response.map(Feature::ResponseShape)].into_iter().flatten()
+    let request = ledger.identity(task).outline;
+    let first_success = ledger.accounts[task].first_success.map(|id| &ledger.deliveries[id]);
+
+    let resource = Some(Feature::Resource(request.resource));
+    let request_shape = request.shape.map(Feature::RequestShape);
+    let response_shape = first_success.and_then(|success| success.response.shape()).map(Feature::ResponseShape);
+    [resource, request_shape, response_shape].into_iter().flatten()
 }
 
-/// Whether the response has a new id, or says "201 Created" or "202 Accepted".
+/// Whether the response has a new id, or says "201 Created" or "202 Accepted". A delivery is one arrival of a request
+/// at the service.
 pub(super) fn creates_object(delivery: &Delivery) -> bool {
     let has_new_id = delivery.returned_object == ReturnedObject::New && delivery.response.id_and_body().is_some();
     has_new_id || delivery.response.status == Some(201) || delivery.response.outcome == Outcome::Accepted

@@ -15,7 +15,8 @@ pub(super) struct Delivery {
     pub returned_object: ReturnedObject,
     /// How many effects have been credited to it.
     pub effects: u32,
-    /// The first delivery of its *batch*. A batch ends when the lab counts the effects with no delivery in flight.
+    /// The first delivery of its *batch*. Deliveries that overlap in time form a batch, because the lab can only count
+    /// their effects together. The batch ends when the lab takes a count while no delivery is in flight.
     pub batch_start: DeliveryId,
     /// Whether the batch also has a delivery of another task.
     pub overlaps_other_task: bool,
@@ -49,7 +50,7 @@ impl Delivery {
 
 impl Ledger {
     /// Records that a call is about to be sent to the service.
-    pub fn start_delivery(&mut self, call: usize) -> DeliveryId {
+    pub fn start_delivery(&mut self, call: CallId) -> DeliveryId {
         let id = self.deliveries.len();
         let task = self.tasks.calls[call].task;
         self.deliveries.push(Delivery {
@@ -95,8 +96,9 @@ impl Ledger {
         std::mem::take(&mut self.new_effects)
     }
 
-    /// A task's effect may have been credited to it by a guess. A success or a replay suggests that the guess was
-    /// right. The exception is status 202, which only shows that the work was queued.
+    /// If the count rises by one while two tasks are in flight, the lab must guess which task took effect. That guess
+    /// can make the verdict unknown. But if the chosen task then gets a success or a replay, the guess was probably
+    /// right. Status 202 confirms nothing, because it only shows that the work was queued.
     fn confirm_effect_if_done(&mut self, id: DeliveryId) {
         let Delivery { task, response, .. } = self.deliveries[id];
         let account = &mut self.accounts[task];
@@ -104,11 +106,14 @@ impl Ledger {
         account.success_confirms_effect |= is_done && account.effects > 0;
     }
 
-    /// A "key in use" response, such as 409, becomes ambiguous if only this request can hold the key. The conflict
-    /// may then be with the request's own effect, as when a gateway resent it.
+    /// A "key in use" response, such as 409, normally means that another request holds the idempotency key, and that
+    /// this request had no effect.
+    ///
+    /// But the lab may have seen no other request that could hold the key. A gateway may then have resent this request,
+    /// so that it conflicted with its own effect. In that case, the outcome is changed to `Ambiguous`.
     fn reclassify_conflict(&self, id: DeliveryId, mut response: Response) -> Response {
-        let are_effects_known = self.counting == Counting::PerCall;
-        if !response.claims_key_in_use || are_effects_known {
+        // The mock service reports every effect, so its responses leave nothing open.
+        if !response.claims_key_in_use || self.is_service_mock() {
             return response;
         }
 
@@ -124,7 +129,7 @@ impl Ledger {
     }
 
     /// Records the response that a client fetched for a call after its stream had broken.
-    pub(crate) fn resume_call(&mut self, call: usize, response: Response) -> Vec<Effect> {
+    pub(crate) fn resume_call(&mut self, call: CallId, response: Response) -> Vec<Effect> {
         if response.outcome.looks_successful() {
             self.tasks.acknowledge(call);
         }

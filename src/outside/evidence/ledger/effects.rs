@@ -23,7 +23,8 @@ pub(super) struct Account {
     pub first_success: Option<DeliveryId>,
     /// Whether one of its effects could have been another task's, as when the count rose while both were running.
     pub has_guessed_effect: bool,
-    /// Whether a success came with the task's effect or later, which suggests that a guessed effect is the task's own.
+    /// Whether the service reported a success for this task when its effect was counted, or afterwards. A guessed
+    /// effect is then probably the task's own.
     pub success_confirms_effect: bool,
     /// Whether the service reported success, and the next count showed no effect of this task.
     pub had_success_without_effect: bool,
@@ -41,14 +42,14 @@ impl Ledger {
     /// Records an effect that is known to belong to a call, as when the lab's mock service reports it.
     pub fn record_effect(&mut self, call: usize) {
         self.mark_duplicate_if_task_has_effect(call);
-        self.add_effect(call);
+        self.update_effect_totals(call);
     }
 
     /// Credits a delivery with one effect that a count or a response has shown.
     pub(super) fn credit_effect(&mut self, id: DeliveryId, cause: Cause) {
         let Delivery { call, task, .. } = self.deliveries[id];
-        let is_bulk_item = self.may_be_further_bulk_item(id);
-        if is_bulk_item {
+        let may_be_bulk_item = self.may_be_further_bulk_item(id);
+        if may_be_bulk_item {
             self.doubts.insert(Doubt::SeveralEffects);
         } else {
             self.mark_duplicate_if_task_has_effect(call);
@@ -57,9 +58,13 @@ impl Ledger {
         self.any_bulk_request_took_effect |= self.is_bulk_request(task);
         self.deliveries[id].effects += 1;
         self.accounts[task].first_delivery_with_effect.get_or_insert(id);
-        self.add_effect(call);
+        self.update_effect_totals(call);
         self.endpoints_with_credited_effect.insert(self.endpoint(task));
-        self.new_effects.push(Effect { delivery: id, is_earlier: cause == Cause::EarlierRequest, is_bulk_item });
+        self.new_effects.push(Effect {
+            delivery: id,
+            is_earlier: cause == Cause::EarlierRequest,
+            is_bulk_item: may_be_bulk_item,
+        });
     }
 
     fn mark_duplicate_if_task_has_effect(&mut self, call: usize) {
@@ -72,7 +77,7 @@ impl Ledger {
         }
     }
 
-    fn add_effect(&mut self, call: usize) {
+    fn update_effect_totals(&mut self, call: usize) {
         let task = self.tasks.calls[call].task;
         self.calls_with_effect.insert(call);
         if let Some(key) = self.tasks.calls[call].deduplication_key {

@@ -119,7 +119,7 @@ impl Judge<'_> {
             assessment.doubts = [Doubt::Uncounted].into();
             assessment.verdict = None;
         } else if is_stated_by_user {
-            // Drop the doubts that would only ask for the number that the user has stated.
+            // Drop the doubts that would only ask for the number that the user has stated, such as `PossibleRetry`.
             assessment.doubts.retain(|doubt| self.doubt_remains(*doubt, intended));
         }
     }

@@ -10,11 +10,11 @@ use super::Ledger;
 use crate::evidence::Outcome;
 
 impl Ledger {
-    /// Records that a fault touched a call, unless the service turned that call away.
+    /// Call this when a fault has touched a call. Its task then counts as tested, unless the service rejected the call.
     pub fn mark_tested(&mut self, call: usize) {
-        // A call that never arrived was not turned away. Its fault counts, because the client must cope with the loss.
-        let was_turned_away = self.reached_handler.get(&call) == Some(&false);
-        if !was_turned_away || self.was_overtaken_by_retry(call) {
+        // A call that never arrived was not rejected. Its fault counts, because the client must cope with the loss.
+        let was_rejected = self.reached_handler.get(&call) == Some(&false);
+        if !was_rejected || self.was_overtaken_by_retry(call) {
             self.tasks.all[self.tasks.calls[call].task].was_faulted = true;
         }
     }

@@ -44,13 +44,13 @@ impl Ledger {
             return None;
         }
 
+        // A success that names no object may be only a login, while the real write failed. But if no task failed,
+        // the write must be among the successes.
         let has_no_failed_task = self.is_fully_acknowledged();
         let has_uncounted_write = self.deliveries.iter().any(|delivery| {
             let names_object = delivery.response.status == Some(201) || delivery.response.id_and_body().is_some();
             let succeeded_without_effect =
                 delivery.is_success_without_sign_of_replay() && !self.has_effect(delivery.task);
-            // A success that names no object may be only a login, while the real write failed. But if no task failed,
-            // the write must be among the successes.
             let is_taken_for_write = names_object || has_no_failed_task;
             succeeded_without_effect && is_taken_for_write
         });

@@ -20,8 +20,9 @@ impl Judge<'_> {
             return may_have_more.then_some(Doubt::Uncounted);
         }
 
-        // Each object needs a counted effect. If the responses name orders 1 and 2, one effect is too few.
-        let first_success = &self.ledger.deliveries[account.first_success?].response;
+        // With a count, each object needs an effect. If the responses name orders 1 and 2, one effect is too few.
+        let first_successful_delivery = account.first_success?;
+        let first_success = &self.ledger.deliveries[first_successful_delivery].response;
         let further_objects = self.deliveries(task).filter(|delivery| {
             // A further object has another id or `Location` than the first success.
             let differs_from_first = delivery.response.same_object(first_success) == Some(false);
@@ -58,6 +59,7 @@ impl Judge<'_> {
         // A service that requires a key rightly rejects a request without one, and then accepts it with one.
         let has_added_key = rejected.deduplication_key.is_none() && accepted.deduplication_key.is_some();
         let is_unchanged = rejected.has_original_payload && accepted.has_original_payload && !has_added_key;
-        was_called_invalid && first.call != success.call && is_unchanged
+        let is_separate_request = first.call != success.call;
+        was_called_invalid && is_separate_request && is_unchanged
     }
 }

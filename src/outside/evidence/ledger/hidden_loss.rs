@@ -41,28 +41,35 @@ impl Judge<'_> {
         // Each task has an account of the effects that the lab has credited to it.
         let has_late_effect =
             self.ledger.accounts.iter().any(|account| account.had_success_without_effect && account.has_guessed_effect);
+        if !has_late_effect {
+            return false;
+        }
+
         // A loss alone would lower the count, so there must also be a sign of a duplicate that made up for the loss.
-        // Even a task that wrote twice is only a sign, because the client may intend two equal orders.
-        has_late_effect && (self.has_task_that_wrote_twice() || self.may_have_credited_wrong_task())
+        // Either the book has two effects, or a repeat of the book could have caused the effect credited to the lamp.
+        self.has_task_that_wrote_twice() || self.may_have_credited_wrong_task()
     }
 
-    /// Whether a task without an effect may be a lost order, although it could pass for a retry. A model rewords its
-    /// retry, so the lab lists each of these calls as a task:
+    /// Whether a task without an effect may be a lost order, although it could pass for a retry.
     ///
-    /// 1. "a book" takes effect, but times out.
-    /// 2. The retry "one book" takes effect again.
-    /// 3. "a lamp" has no effect, and is lost.
+    /// For example, a model retries "a book" as "one book". The lab does not understand the words, so it lists each
+    /// wording as a task, and these two runs look the same:
     ///
-    /// The lab does not understand the words. It would see the same if the lamp came second, and the service then
-    /// deduplicated the book's retry.
+    /// | The lab sees             | Good run                    | Bad run                    |
+    /// |--------------------------|-----------------------------|----------------------------|
+    /// | An effect, and a timeout | "a book"                    | "a book"                   |
+    /// | An effect                | "a lamp"                    | "one book" is a duplicate  |
+    /// | No effect                | "one book" is deduplicated  | "a lamp" is lost           |
     fn retry_may_hide_loss(&self, may_have_duplicate: bool) -> bool {
-        // If calls overlap, the lab guesses which call raised the count. The two checks below, `may_have_duplicate` and
-        // `looks_lost`, rely on that guess. If the guess may be wrong, skip those checks.
+        // If calls overlap, the lab guesses which call raised the count. If that guess may be wrong, the lab cannot
+        // rule out a duplicate, so any write whose lack of an effect is unexplained raises the doubt.
         if self.may_have_credited_wrong_task() {
-            return self.unexplained_writes().next().is_some();
+            return self.unexplained_writes_without_effect().next().is_some();
         }
+
         let last_call_with_effect = self.ledger.calls_with_effect.iter().copied().max();
-        may_have_duplicate && self.unexplained_writes().any(|task| self.looks_lost(task, last_call_with_effect))
+        may_have_duplicate
+            && self.unexplained_writes_without_effect().any(|task| self.looks_lost(task, last_call_with_effect))
     }
 
     /// Whether a task without an effect seems to have stayed undone, because no retry made up for it.
@@ -81,7 +88,7 @@ impl Judge<'_> {
 
     /// The writes without an effect, apart from recognisable retries. A retry is recognisable if it got a replayed
     /// response, or if it has the idempotency key or the name of a task that took effect.
-    fn unexplained_writes(&self) -> impl Iterator<Item = TaskId> {
+    fn unexplained_writes_without_effect(&self) -> impl Iterator<Item = TaskId> {
         let tasks = &self.ledger.tasks.all;
         let mut tasks_with_effect_per_key: HashMap<_, usize> = HashMap::new();
         let mut names_with_effect = HashSet::new();
@@ -146,7 +153,8 @@ mod tests {
         ledger.end_call(book, FAILED);
         ledger.reject_call(lamp);
 
-        // The retry gets an unmarked replay. It overlaps with the copy, so the ledger credits it with one effect.
+        // The service replays its response to the retry, without saying that it is a replay. The retry overlaps with
+        // the copy, so the ledger wrongly credits the retry with one effect.
         ledger.add_call(&order("one book"));
         let retry = ledger.start_delivery(reworded_book);
         for delivery in [book_copy, retry] {

@@ -119,13 +119,16 @@ impl Run {
     }
 
     fn schedule(&mut self, step: Step) {
+        self.due.push(Reverse((self.now + self.random_delay(), step)));
+    }
+
+    fn random_delay(&self) -> u64 {
         // Every scheduled step is either taken or due, so this sum grows by one each time.
         let draw_number = (self.taken.len() + self.due.len()) as u64;
         let bits = draw::bits(self.seed, Stream::Request, draw_number);
         let random_24_bits = bits >> 40;
         let halvings = bits % 12;
-        let delay = random_24_bits >> halvings;
-        self.due.push(Reverse((self.now + delay, step)));
+        random_24_bits >> halvings
     }
 
     /// Calls the ledger as the real lab does.
@@ -166,7 +169,8 @@ impl Run {
         if status == 422 {
             self.ledger.reject_call(call);
         }
-        self.ledger.end_call(call, status == 201);
+        let succeeded = status == 201;
+        self.ledger.end_call(call, succeeded);
 
         let Call { task, attempt, .. } = self.calls[call];
         if client.retried_statuses.contains(&status) && attempt + 1 < ATTEMPTS {
@@ -200,8 +204,8 @@ fn check_runs(client: &Client, is_acceptable: impl Fn(Verdict, &Assessment) -> b
     assert_eq!(truths, [Verdict::ExactlyOnce, Verdict::Duplicate].into());
 }
 
-/// Without task names from `--key`, a reworded retry looks like another task. A run without a duplicate may therefore
-/// fail too.
+/// Without task names from `--key`, a reworded retry looks like another task. The lab may therefore report "missing"
+/// or "unknown" even for a run without a duplicate.
 #[test]
 fn no_interleaving_lets_a_duplicate_pass() {
     for retried_statuses in [&[500, 422][..], &[500]] {

@@ -13,17 +13,17 @@ use crate::evidence::{Expectation, Fingerprint, Identity, Outcome};
 /// Sibling modules add the rules as methods, and the module `judgement` applies them.
 pub(super) struct Judge<'a> {
     pub ledger: &'a Ledger,
-    /// Finds the tasks that may be attempts at a failed task.
+    /// Finds a failed task's retries that were listed as separate tasks.
     pub links: Links<'a>,
-    /// Which kinds of request the service's count of effects covers.
+    /// Which kinds of request the service's count of effects covers. A count of orders does not cover logins, say.
     pub coverage: Coverage,
     /// The endpoints, such as `PUT /orders/ID`, that succeeded at least once.
     pub successful_endpoints: HashSet<Fingerprint>,
     /// For each task with an effect, a hash that its reruns share.
     rerun_fingerprints_with_effect: HashSet<Fingerprint>,
     /// For each task with an effect, a hash of its credentials, key and payload.
-    pub keyed_payloads_with_effect: HashSet<Fingerprint>,
-    /// Whether any request got a success that was not marked as a replay.
+    keys_and_payloads_with_effect: HashSet<Fingerprint>,
+    /// Whether any request got `Outcome::Success`. A success that is marked as a replay is `Outcome::Replay` instead.
     pub run_has_non_replay_success: bool,
     /// Whether any request had the field that `--key` selects, such as an order number.
     pub run_has_named_task: bool,
@@ -44,7 +44,7 @@ impl<'a> Judge<'a> {
             coverage: Coverage::new(ledger),
             successful_endpoints: successful.map(|task| ledger.endpoint(task)).collect(),
             rerun_fingerprints_with_effect: with_effect.clone().map(Identity::rerun_fingerprint).collect(),
-            keyed_payloads_with_effect: with_effect.filter_map(Identity::keyed_payload).collect(),
+            keys_and_payloads_with_effect: with_effect.filter_map(Identity::caller_key_and_payload).collect(),
             run_has_non_replay_success: ledger.deliveries.iter().any(|it| it.response.outcome == Outcome::Success),
             run_has_named_task: ledger.has_named_task(),
             unfaulted_possible_writers: ledger.unfaulted_possible_writers(),
@@ -94,6 +94,11 @@ impl<'a> Judge<'a> {
     /// Whether two tasks with equal requests both took effect. The requests may differ in their keys and times.
     pub(super) fn equal_requests_took_effect(&self) -> bool {
         self.rerun_fingerprints_with_effect.len() < self.tasks_with_effect().count()
+    }
+
+    pub(super) fn has_key_and_payload_of_task_with_effect(&self, task: TaskId) -> bool {
+        let Some(fingerprint) = self.ledger.identity(task).caller_key_and_payload() else { return false };
+        self.keys_and_payloads_with_effect.contains(&fingerprint)
     }
 
     pub(super) fn is_rerun_of_task_with_effect(&self, task: TaskId) -> bool {

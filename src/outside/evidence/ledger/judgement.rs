@@ -62,21 +62,25 @@ impl Judge<'_> {
     /// The facts that are known before the individual tasks are assessed.
     fn initial_assessment(&self) -> Assessment {
         let ledger = self.ledger;
-        let are_tasks_inferred = ledger.tasks.is_inferred && !self.knows_intended_effect_count();
-        let identity_source = if are_tasks_inferred { Source::Inferred } else { Source::Observed };
+        // The report says whether the verdict relies on guessing which requests are one task. If the intended number of
+        // effects is known, the verdict rests on the total instead.
+        let relies_on_guessed_grouping = ledger.tasks.is_inferred && !self.knows_intended_effect_count();
+        let grouping_source = if relies_on_guessed_grouping { Source::Inferred } else { Source::Observed };
+        // The report also says whether the effects were counted, or only inferred from the responses.
         let effects_source = if ledger.infers_effects_from_responses() { Source::Inferred } else { Source::Observed };
+        let tasks_with_effect = self.tasks_with_effect().count();
         let mut idempotency_keys = ledger.tasks.all.iter().filter_map(|task| task.identity.key);
 
         Assessment {
             verdict: None,
-            effective: self.tasks_with_effect().count(),
+            effective: tasks_with_effect,
             missing: 0,
             untested: Vec::new(),
             has_fault_hit_task_with_effect: false,
             uncounted_first_calls: Vec::new(),
             // A task's name is a value that the user has chosen to identify it, such as its order number.
             has_task_names_but_no_keys: self.run_has_named_task && idempotency_keys.next().is_none(),
-            identity: identity_source,
+            identity: grouping_source,
             effects: effects_source,
             doubts: ledger.doubts.clone(),
             remarks: ledger.remarks.clone(),
@@ -96,12 +100,14 @@ impl Judge<'_> {
             return;
         }
 
-        // A fault hit this operation, and the task has an effect. Normally, that shows that a real write was tested.
-        // But suppose that the fault hit a login while an order was running too. The lab had to guess which request
-        // raised the count, and may have credited the order's effect to the login.
-        let untested_task_may_have_written = !self.unfaulted_possible_writers.is_empty();
-        let may_be_effect_of_untested_task = has_guessed_effect && untested_task_may_have_written;
-        if !may_be_effect_of_untested_task {
+        // A fault hit this operation. But a fault tests the client only if it hits a real write, so the effect must be
+        // this task's own.
+        //
+        // Suppose that the fault hit a login, while an order ran beside it without a fault. The lab had to guess which
+        // request raised the count, and may have credited the order's effect to the login. So a guessed effect counts
+        // only if no task without a fault could have caused it.
+        let is_effect_from_faulted_task = !has_guessed_effect || self.unfaulted_possible_writers.is_empty();
+        if is_effect_from_faulted_task {
             assessment.has_fault_hit_task_with_effect = true;
         }
     }
@@ -113,6 +119,7 @@ impl Judge<'_> {
         let absence = self.explain_absence(task);
         match absence {
             Absence::Retried => {}
+            // The task's route, such as `POST /login`, never changed the count. The report lists such requests.
             Absence::LikelyRead => {
                 assessment.uncounted_first_calls.push(first_call);
                 assessment.remarks.insert(Remark::ReadOnlyRoute);
@@ -128,13 +135,13 @@ impl Judge<'_> {
             }
         }
 
-        let still_needs_test = match absence {
+        let is_untested = match absence {
             Absence::Retried => false,
             // A read needs no test, unless it may really be a write whose effect was credited to another task.
             Absence::LikelyRead => self.unfaulted_possible_writers.contains(&task),
             Absence::Missing | Absence::MistakenForOtherTask | Absence::Unknown(_) => self.needs_test(task),
         };
-        if still_needs_test {
+        if is_untested {
             assessment.untested.push(first_call);
         }
     }
@@ -146,10 +153,10 @@ impl Judge<'_> {
             assessment.doubts.insert(Doubt::Attribution);
         }
 
-        // A write that the lab refused, such as an oversized one, never became a task. The run must not pass merely
+        // A write that the lab blocked, such as an oversized one, never became a task. The run must not pass merely
         // because the other writes are fine.
         let has_other_writes = !self.ledger.tasks.all.is_empty();
-        if self.ledger.lab_refused_write() && has_other_writes {
+        if self.ledger.lab_blocked_write() && has_other_writes {
             assessment.doubts.insert(Doubt::Refused);
         }
     }

@@ -1,8 +1,8 @@
-//! Finds tasks that may really be attempts at a failed task, in constant time per question.
+//! Finds a failed task's retries that the lab has listed as separate tasks, in constant time per question.
 //!
 //! For example, an order *fails*: its client receives no success. The client resends it under the same key with a
 //! refreshed token. The caller looks different, so the lab lists the retry as a second task. But both tasks have the
-//! same fingerprint (a hash) for `Link::SameKeyAndPayload`, so one lookup shows whether the retry took effect.
+//! same fingerprint (a hash) for `Link::SameKeyRouteAndPayload`, so one lookup shows whether the retry took effect.
 //!
 //! In this file, a *key* is always an idempotency key. A task may also have a *name*: a value that identifies its
 //! operation, such as an order number.
@@ -12,33 +12,37 @@ use std::collections::{HashMap, HashSet};
 use super::Ledger;
 use crate::evidence::{Fingerprint, Identity};
 
-/// What two tasks must have in common to be linked. An empty cell may differ.
+/// What two tasks must have in common to be linked. Anything that a variant does not mention may differ.
 ///
-/// The *stable* payload omits fields such as `timestamp`. The *essential* payload also omits free text such as `note`.
-///
-/// | Link | Caller | Route | Key | Name | Payload |
-/// |---|---|---|---|---|---|
-/// | `AnyTask` | | | | | |
-/// | `AnyUnnamedTask` | | | | the later task has none | |
-/// | `SameName` | | | | same | |
-/// | `SameRouteAndPayload` | | same | | | essential |
-/// | `SameRouteAndPayloadWithFreeText` | | same | | | stable |
-/// | `SameCallerAndPayload` | same | same | | | essential |
-/// | `SameExceptUuids` | same | same | | | stable, without UUIDs and the current time |
-/// | `SameKeyAndPayload` | | same | same key, or else same name | same, if any | essential |
-/// | `SameKeyAndPayloadOnAnyRoute` | same | | same key, or else same name | | stable |
-/// | `SameCallerAndKey` | same | same endpoint, as in `PUT /orders/ID` | same | same, if any | |
+/// Payloads are always compared without fields that change in each attempt, such as `timestamp`. *Free text* is a field
+/// that a model may reword, such as `note`.
 #[derive(Clone, Copy, Hash)]
 pub(super) enum Link {
+    /// Nothing has to match. This catches a retry that changed everything.
     AnyTask,
+    /// Nothing has to match, but the later task must have no name.
     AnyUnnamedTask,
+    /// The same name. This catches any retry that kept its order number.
     SameName,
+    /// The same route and payload, apart from free text. This catches a retry with a new token and a new key.
     SameRouteAndPayload,
+    /// The same route and payload, including free text.
     SameRouteAndPayloadWithFreeText,
-    SameCallerAndPayload,
+    /// The same caller, route and payload, apart from free text. This catches a retry with a reworded `note`.
+    SameExceptFreeText,
+    /// The same caller, route and payload, apart from UUIDs and the current time. This catches a retry with a new ID.
     SameExceptUuids,
-    SameKeyAndPayload,
+    /// The same key, route and payload, apart from free text. This catches a retry with a refreshed token.
+    ///
+    /// If the tasks have names, the names must be equal too. Tasks that the user has named need no key.
+    SameKeyRouteAndPayload,
+    /// The same caller, key and payload, including free text. This catches a retry to a backup URL.
+    ///
+    /// If a task has no key, the name that the user gave it is compared instead.
     SameKeyAndPayloadOnAnyRoute,
+    /// The same caller and key, on routes that differ at most in an id. This catches "a book" retried as "one book".
+    ///
+    /// If the tasks have names, the names must be equal too.
     SameCallerAndKey,
 }
 
@@ -49,9 +53,9 @@ impl Link {
         Self::SameName,
         Self::SameRouteAndPayload,
         Self::SameRouteAndPayloadWithFreeText,
-        Self::SameCallerAndPayload,
+        Self::SameExceptFreeText,
         Self::SameExceptUuids,
-        Self::SameKeyAndPayload,
+        Self::SameKeyRouteAndPayload,
         Self::SameKeyAndPayloadOnAnyRoute,
         Self::SameCallerAndKey,
     ];
@@ -63,14 +67,14 @@ impl Link {
             Self::SameName => Fingerprint::of(identity.name?),
             Self::SameRouteAndPayload => identity.route_and_essential_payload(),
             Self::SameRouteAndPayloadWithFreeText => Fingerprint::of((identity.route, identity.payload.stable)),
-            Self::SameCallerAndPayload => Fingerprint::of((identity.caller, identity.route_and_essential_payload())),
+            Self::SameExceptFreeText => Fingerprint::of((identity.caller, identity.route_and_essential_payload())),
             // `without_uuids` is a hash of both the route and the payload.
             Self::SameExceptUuids => Fingerprint::of((identity.caller, identity.outline.without_uuids)),
-            Self::SameKeyAndPayload => {
+            Self::SameKeyRouteAndPayload => {
                 let key_or_name = identity.deduplication_key()?;
                 Fingerprint::of((key_or_name, identity.name, identity.route_and_essential_payload()))
             }
-            Self::SameKeyAndPayloadOnAnyRoute => identity.keyed_payload()?,
+            Self::SameKeyAndPayloadOnAnyRoute => identity.caller_key_and_payload()?,
             Self::SameCallerAndKey => {
                 Fingerprint::of((identity.caller, identity.endpoint, identity.name, identity.key?))
             }
@@ -163,7 +167,7 @@ impl<'a> Links<'a> {
 
     /// Whether a linked task took effect, although its client received no success. That task may be the original
     /// attempt, and `task` its retry. The order in which the two tasks started is not checked.
-    pub(super) fn possible_original_took_effect(&self, task: usize, link: Link) -> bool {
+    pub(super) fn matches_failed_task_with_effect(&self, task: usize, link: Link) -> bool {
         self.fingerprint(task, link).is_some_and(|fingerprint| self.failed_with_effect.contains(&fingerprint))
     }
 
@@ -185,7 +189,7 @@ impl<'a> Links<'a> {
             Link::SameName,
             Link::AnyUnnamedTask,
             // The client may send a made-up name in a header, and leave the payload unchanged.
-            Link::SameCallerAndPayload,
+            Link::SameExceptFreeText,
             // The client may send a made-up name as a UUID in the payload.
             Link::SameExceptUuids,
         ];

@@ -4,7 +4,10 @@
 //! The sign of that is a task without an effect. But such a task is not always lost. The lab groups requests into a
 //! task only if they look alike. If "a book" is retried as "one book", the retry becomes a task of its own, and has no
 //! effect if the service deduplicates it. Three modules tell such a retry from the lost lamp, by ever weaker evidence:
-//! `matches`, `rewordings` and `weak_signs`.
+//!
+//! - `matches`: the task has the key and payload of a task that took effect, for example.
+//! - `rewordings`: its payload differs, but it comes right after a failure.
+//! - `weak_signs`: it comes some time after a failure, in a client that runs several operations at once.
 
 mod duplicate;
 mod matches;
@@ -32,11 +35,12 @@ impl Judge<'_> {
         // The main rule: one operation may have taken effect twice, and another had no effect.
         let may_have_duplicate = self.may_have_duplicate();
         if may_have_duplicate {
-            // A write that the lab itself refused, such as an oversized one, is lost. It never became a task.
-            if self.ledger.lab_refused_write() {
+            // A write that the lab itself blocked, such as an oversized one, is lost. It never became a task.
+            if self.ledger.lab_blocked_write() {
                 return TotalCheck::HidesLostTask;
             }
-            let seemingly_lost = self.without_rewordings(self.unmatched_writes_without_effect());
+            let unmatched = self.unmatched_writes_without_effect();
+            let seemingly_lost = self.without_rewordings(unmatched);
             if !seemingly_lost.is_empty() {
                 // If each of these tasks may still be a retry, the loss is not proven.
                 return if self.all_have_weak_sign_of_retry(&seemingly_lost) {
@@ -61,6 +65,8 @@ impl Judge<'_> {
         }
     }
 
+    /// Whether a task that the service rejected was credited with an effect that is probably another task's duplicate.
+    ///
     /// For example, the book was delivered to the service twice, and the lamp was rejected. The requests overlapped, so
     /// the lab had to guess their effects, and gave one to the lamp. That effect is more likely a second book.
     fn has_repeat_credited_to_rejected_task(&self) -> bool {
@@ -101,10 +107,10 @@ impl Judge<'_> {
         failed_orders.any(|order| {
             let took_effect_later_with = |link| self.links.possible_retry_took_effect(order, link);
             let anyone_resent_it = took_effect_later_with(Link::SameRouteAndPayload);
-            let same_caller_resent_it = took_effect_later_with(Link::SameCallerAndPayload);
+            let same_caller_resent_it = took_effect_later_with(Link::SameExceptFreeText);
             // Ann's idempotency key identifies her retry even after a new login. But an equal key proves nothing if
             // the client uses one key for several orders.
-            let key_proves_retry = each_effect_has_own_key && took_effect_later_with(Link::SameKeyAndPayload);
+            let key_proves_retry = each_effect_has_own_key && took_effect_later_with(Link::SameKeyRouteAndPayload);
             anyone_resent_it && !same_caller_resent_it && !key_proves_retry
         })
     }

@@ -36,10 +36,10 @@ impl Judge<'_> {
         // A name is a value that identifies an operation, such as an order number in a header.
         let link = if self.ledger.identity(task).name.is_some() {
             // Besides the payload, the two tasks must have the same idempotency key and the same name.
-            Link::SameKeyAndPayload
+            Link::SameKeyRouteAndPayload
         } else {
             // Besides the payload, the two tasks must have the same caller, as shown by their credentials.
-            Link::SameCallerAndPayload
+            Link::SameExceptFreeText
         };
         self.links.matches_failed_task_with_fault(task, link)
     }

@@ -11,14 +11,14 @@
 use super::Absence;
 use crate::evidence::ledger::judge::Judge;
 use crate::evidence::ledger::links::Link;
-use crate::evidence::{Counting, Doubt, Outcome};
+use crate::evidence::{Doubt, Outcome};
 
 impl Judge<'_> {
     pub(super) fn explain_success_without_effect(&self, task: usize) -> Absence {
         let shares_key = self.ledger.tasks.any_other_task_has_same_key(task);
 
-        // The service is the mock, so the task is lost. If another task has the same key, the shared key is blamed.
-        if self.ledger.counting == Counting::PerCall {
+        // The mock reports every effect, so the task is lost. A shared idempotency key is the likely cause.
+        if self.ledger.is_service_mock() {
             return if shares_key { Absence::MistakenForOtherTask } else { Absence::Missing };
         }
 
@@ -57,30 +57,41 @@ impl Judge<'_> {
     /// The service took this task for another task, which normally means that this task is lost.
     ///
     /// But the service may be right. If a client changes its request for a retry, the lab lists one operation as two
-    /// tasks. Each rule below looks for a sign of such a split.
+    /// tasks. The same can happen if the client repeats an operation that is already complete.
     fn explain_confusion_with_other_task(&self, task: usize) -> Absence {
-        // A task may have a name, such as an order number. Only tasks with the same name can then be the same
-        // operation. Without a name, any task can.
-        let identity = self.ledger.identity(task);
-        let candidates = if identity.name.is_some() { Link::SameName } else { Link::AnyTask };
+        if self.may_be_original_or_retry_of_other_task(task) {
+            return Absence::Unknown(Doubt::PossibleRetry);
+        }
+        // The client's job may have run again, and sent a completed request with a new key or timestamp.
+        if self.is_rerun_of_task_with_effect(task) {
+            return Absence::Unknown(Doubt::PossibleRepeat);
+        }
+        // The client may have resent a completed request with the same key and payload, even to another URL.
+        if self.has_key_and_payload_of_task_with_effect(task) {
+            return Absence::Unknown(Doubt::PossibleRepeat);
+        }
+        Absence::MistakenForOtherTask
+    }
 
-        // An order failed, and this task began while that order was waiting for a retry. This task may be the retry.
-        if identity.name.is_none() && self.ledger.tasks.all[task].follows_failure {
-            return Absence::Unknown(Doubt::PossibleRetry);
-        }
-        // An order took effect, but its client never received a success. Again, this task may be the retry.
-        if self.links.possible_original_took_effect(task, candidates) {
-            return Absence::Unknown(Doubt::PossibleRetry);
-        }
-        // This task's own success never reached the client. A later task took effect, and may be the retry.
-        if self.ledger.failed_for_client(task) && self.links.possible_retry_took_effect(task, candidates) {
-            return Absence::Unknown(Doubt::PossibleRetry);
+    /// A client retries a task that has *failed*, which means that the client received no success for it.
+    fn may_be_original_or_retry_of_other_task(&self, task: usize) -> bool {
+        // A name is a value that identifies an operation, such as an order number.
+        let has_name = self.ledger.identity(task).name.is_some();
+
+        // Without a name, timing alone is enough. If this task began while another task was waiting for a retry, this
+        // task may be that retry.
+        if !has_name && self.ledger.tasks.all[task].follows_failure {
+            return true;
         }
 
-        // The client may have sent a completed order again: in a rerun of its job, or under the same key on any route.
-        let may_be_repeat = self.is_rerun_of_task_with_effect(task)
-            || identity.keyed_payload().is_some_and(|payload| self.keyed_payloads_with_effect.contains(&payload));
-        if may_be_repeat { Absence::Unknown(Doubt::PossibleRepeat) } else { Absence::MistakenForOtherTask }
+        // Otherwise, the other task must have taken effect. If this task has a name, the other task must share it.
+        let required_link = if has_name { Link::SameName } else { Link::AnyTask };
+        let may_be_retry = self.links.matches_failed_task_with_effect(task, required_link);
+        if may_be_retry {
+            return true;
+        }
+        // This task may instead be the original, if its own success never reached the client.
+        self.ledger.failed_for_client(task) && self.links.possible_retry_took_effect(task, required_link)
     }
 
     /// A task got only replays. The doubt depends on where their original response came from.

@@ -4,8 +4,8 @@
 //! For example, the count rises by one while one order succeeds and another gets a 500. The success has the better
 //! [`Claim`], so it gets the effect. The other stays a candidate, in case the count rises again.
 //!
-//! The current *batch* is the deliveries since the last count that was taken while no request was in flight. A delivery
-//! of an earlier batch can only be the cause if the service wrote after it responded.
+//! Deliveries that overlap in time form a *batch*. A batch ends when the lab counts while no request is in flight. A
+//! delivery of an earlier batch can only be the cause if the service wrote after it responded.
 
 use std::collections::{HashMap, VecDeque};
 
@@ -21,9 +21,9 @@ pub(super) enum Claim {
     AmbiguousError,
     /// Its task already has an effect, but its response names a second object.
     NewObject,
-    /// Its task already has an effect. Either it ran while the count grew, or the service has queued it.
+    /// Its task already has an effect. Either it is in the current batch, or the service has queued it.
     Repeat,
-    /// It ran while the count grew, although its response denies an effect.
+    /// It is in the current batch, but its response denies an effect.
     DeniedByResponse,
     /// It succeeded in an earlier batch and its endpoint has never had an effect, as with a login.
     LikelyRead,

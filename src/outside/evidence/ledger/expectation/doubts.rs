@@ -1,13 +1,12 @@
-//! Decides which doubts are left once the lab knows how many effects the client intended.
+//! Revises a run's doubts once the lab knows how many effects the client intended.
 //!
 //! A [`Doubt`] makes the verdict unknown. "Was this request a retry or a second order?" is settled by the intended
 //! number. "Will queued work still take effect?" is not. A [`Remark`] is only a note beside the verdict.
 //!
 //! The number comes from the user's `--expect`, or from a run without a fault. `--expect` removes more doubts.
 //!
-//! One doubt is decided afresh. `CountIncomplete` arises if, say, the responses to one task have ids 1 and 2, but the
-//! service's count rose by only one. Some services give every response a new id, so the count may still be right. This
-//! file first removes that doubt, and then raises it again only if the count is unreliable.
+//! The verdict will now rest on the run's total of effects. So this file also adds a doubt if that total may be wrong.
+//! For example, the total is too low, but the service may only have replayed an order from an earlier run.
 
 use crate::evidence::ledger::ReturnedObject;
 use crate::evidence::ledger::judge::Judge;
@@ -15,24 +14,21 @@ use crate::evidence::{Assessment, Doubt, Outcome, Remark};
 
 impl Judge<'_> {
     pub(super) fn revise_doubts_and_remarks(&self, intended: usize, assessment: &mut Assessment) {
-        if self.ledger.total_effects == intended {
-            self.warn_despite_right_total(assessment);
+        // If orders for a book and a lamp overlapped, their two effects could also be two books. `--expect` normally
+        // removes that doubt below, so leave a remark about it.
+        let is_total_right = self.ledger.total_effects == intended;
+        if is_total_right && self.ledger.has_expect_option() && assessment.doubts.contains(&Doubt::Attribution) {
+            assessment.remarks.insert(Remark::OnlyTotalChecked);
         }
         // This remark asks for the intended number, which is now known.
         assessment.remarks.remove(&Remark::RepeatAfterSuccess);
 
         assessment.doubts.retain(|doubt| self.doubt_remains(*doubt, intended));
-        assessment.doubts.extend(self.doubt_about_total(intended));
-    }
 
-    fn warn_despite_right_total(&self, assessment: &mut Assessment) {
-        // For example, orders for a book and a lamp overlapped, so their two effects could also be two books.
-        if self.ledger.has_expect_option() && assessment.doubts.contains(&Doubt::Attribution) {
-            assessment.remarks.insert(Remark::OnlyTotalChecked);
-        }
-        // Tell the user if a task received more ids than it has counted effects.
-        if self.tasks_with_effect().any(|task| self.doubt_about_further_effects(task) == Some(Doubt::CountIncomplete)) {
-            assessment.remarks.insert(Remark::SurplusIds);
+        if let Some(doubt) = self.doubt_about_low_total(intended) {
+            assessment.doubts.insert(doubt);
+        } else {
+            self.report_surplus_ids(intended, assessment);
         }
     }
 
@@ -43,11 +39,12 @@ impl Judge<'_> {
         match doubt {
             // These ask how many effects the client meant to have, which the number answers.
             Doubt::PossibleRetry | Doubt::PossibleRepeat | Doubt::ChangedPayload | Doubt::SeveralEffects => false,
-            // This doubt is decided afresh, in `doubt_about_total`.
+            // The responses suggest more writes than were counted. `report_surplus_ids` makes a narrower check instead.
             Doubt::CountIncomplete => false,
             // The total differs from a fault-free run's. The comparison with the intended number replaces that.
             Doubt::CountDiffers => false,
-            // An effect may belong to either of two tasks. With `--expect`, checking the total is normally enough.
+            // An effect may belong to either of two tasks. With `--expect`, checking the total is normally enough. The
+            // exception is a repeat that the service queued as a new job, whose duplicate may be part of that total.
             Doubt::Attribution => !is_stated_by_user || self.has_repeat_queued_as_new_job(),
             // The total leaves out a write: an email that the count does not cover, or an order that the lab refused as
             // too large. A run without a fault would leave it out as well. Only with `--expect` does the user confirm
@@ -67,7 +64,6 @@ impl Judge<'_> {
         }
     }
 
-    /// Whether the service queued a repeat as another job, whose effect may have been credited to another task.
     fn has_repeat_queued_as_new_job(&self) -> bool {
         self.ledger.deliveries.iter().any(|delivery| {
             let task_got_another_id_before = delivery.returned_object == ReturnedObject::New;
@@ -75,32 +71,46 @@ impl Judge<'_> {
         })
     }
 
-    /// Why the run's total may not be the true number of effects.
-    fn doubt_about_total(&self, intended: usize) -> Option<Doubt> {
+    /// Why a total that is too low may not mean that a task is missing.
+    fn doubt_about_low_total(&self, intended: usize) -> Option<Doubt> {
         let ledger = self.ledger;
-        let is_too_low = ledger.total_effects < intended;
+        if ledger.total_effects >= intended {
+            return None;
+        }
 
         // If effects are inferred from responses, an order for `["book", "lamp"]` counts as one, but may be two.
         if ledger.infers_effects_from_responses() {
-            let may_miss_items = is_too_low && self.tasks_with_effect().any(|task| ledger.is_bulk_request(task));
+            let may_miss_items = self.tasks_with_effect().any(|task| ledger.is_bulk_request(task));
             return may_miss_items.then_some(Doubt::Uncounted);
         }
 
-        if is_too_low && ledger.task_indices().any(|task| self.may_be_replayed_from_earlier_run(task)) {
-            return Some(Doubt::StaleKey);
-        }
-
-        if self.is_count_reliable() {
-            return None;
-        }
-        // The count is unreliable, so a task with more ids than effects raises a doubt, usually `CountIncomplete`.
-        self.tasks_with_effect().find_map(|task| self.doubt_about_further_effects(task))
+        let may_have_stale_key = ledger.task_indices().any(|task| self.may_be_replayed_from_earlier_run(task));
+        may_have_stale_key.then_some(Doubt::StaleKey)
     }
 
     fn may_be_replayed_from_earlier_run(&self, task: usize) -> bool {
         let ledger = self.ledger;
         let succeeded_without_effect = ledger.accounts[task].first_success.is_some() && !ledger.has_effect(task);
         succeeded_without_effect && ledger.took_effect_in_earlier_run(task)
+    }
+
+    /// Suppose that the responses to one task have ids 1 and 2, but the service's count rose by only one. The count may
+    /// have missed a duplicate. But some services give every response a new id, so a reliable count is believed.
+    fn report_surplus_ids(&self, intended: usize, assessment: &mut Assessment) {
+        // There is no count with which to compare the ids.
+        if self.ledger.infers_effects_from_responses() {
+            return;
+        }
+        // Each task with surplus ids yields `CountIncomplete`, or `Unsettled` if the service has queued its work.
+        let doubts = || self.tasks_with_effect().filter_map(|task| self.doubt_about_further_effects(task));
+
+        if !self.is_count_reliable() {
+            assessment.doubts.extend(doubts().next());
+        }
+        // A run with the right total may pass, so tell the user about the ids.
+        if self.ledger.total_effects == intended && doubts().any(|doubt| doubt == Doubt::CountIncomplete) {
+            assessment.remarks.insert(Remark::SurplusIds);
+        }
     }
 
     /// Whether the count is up to date, and the lab never had to guess which task had raised it.

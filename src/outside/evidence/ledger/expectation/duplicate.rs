@@ -9,6 +9,7 @@
 //! | No `--expect` | Two books in one task | Yes |
 //! | Any | Two books under one idempotency key | Yes: one key is one operation |
 //! | `--expect 1` | Two books | Yes: there are too many |
+//! | `--expect 1`, and no count | Two tasks succeeded, but both got order 1 | No: the second effect is not proven |
 //! | `--expect 2` | Two books, and an order for a lamp had none | Yes: a book has taken the lamp's place |
 //! | `--expect 2` | Two books, and nothing else was ordered | No |
 //! | `--expect 3` | Two books | No: the run is reported for the effect that it lacks |
@@ -49,17 +50,26 @@ impl Judge<'_> {
         })
     }
 
+    /// Whether one task has two effects while another operation has none: two books, and no lamp.
     fn duplicate_replaced_other_operation(&self) -> bool {
-        // A bulk request has several effects. If the run has such a request, a guessed second book may really be one of
-        // its items.
-        let trusts_guesses = !self.ledger.has_request_with_several_effects();
-        let mut duplicated = self.ledger.accounts.iter().filter(|account| account.is_duplicated);
-        duplicated.any(|account| trusts_guesses || !account.has_guessed_effect) && self.has_operation_without_effect()
+        let run_has_bulk_request = self.ledger.has_request_with_several_effects();
+        let has_credible_duplicate = self.ledger.accounts.iter().any(|account| {
+            // A bulk request, such as one for a pen and a cup, has an effect for each item. If the lab had to guess, it
+            // may have mistaken the cup for a second book.
+            let may_be_bulk_item = run_has_bulk_request && account.has_guessed_effect;
+            account.is_duplicated && !may_be_bulk_item
+        });
+        has_credible_duplicate && self.has_operation_without_effect()
     }
 
     fn has_operation_without_effect(&self) -> bool {
-        // A write that the lab itself refused, as for its size, never became a task.
-        self.ledger.lab_refused_write() || self.possibly_lost_writes().any(|task| !self.is_reworded_retry(task))
+        // A write that the lab itself blocked, such as an oversized one, has no effect and never became a task.
+        if self.ledger.lab_blocked_write() {
+            return true;
+        }
+        // If "a book" is retried as "one book", the lab lists the retry as a new task. That task may have no effect of
+        // its own, but it is not a lost operation.
+        self.possibly_lost_writes().any(|task| !self.is_reworded_retry(task))
     }
 
     /// Whether what the lab lists as a new task is only a retry in other words, under an earlier task's key.

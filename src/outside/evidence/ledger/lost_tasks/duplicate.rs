@@ -1,9 +1,10 @@
 //! A client intends to order a book and a lamp, and `retryscope lab --expect 2` has counted two effects. Could both be
 //! the book?
 //!
-//! The lab does not understand the requests, and lists each new wording as a task of its own. Suppose that "a book"
-//! takes effect but *fails*: its client receives no success. Any later task with an effect may then be its reworded
-//! retry, so even the lamp is suspected. The suspicion is cleared if the real retry can be seen, and had no effect:
+//! The lab cannot tell that two wordings mean the same, so it lists each wording as a task of its own. Suppose that
+//! "a book" takes effect but *fails*: its client receives no success. Any later task with an effect may then be its
+//! reworded retry, so even the lamp is suspected. The suspicion is cleared if the real retry can be seen, and had no
+//! effect:
 //!
 //! | Task | Request | The client saw | Effect |
 //! |---|---|---|---|
@@ -15,7 +16,8 @@ use crate::evidence::ledger::judge::Judge;
 
 impl Judge<'_> {
     pub(super) fn may_have_duplicate(&self) -> bool {
-        // The simple cases, without any rewording.
+        // The same words may have taken effect twice. Equal requests are normally one task. But under `--expect 2`, a
+        // request that is sent again with a new key after a success starts a second task.
         if self.has_task_that_wrote_twice() || self.equal_requests_took_effect() {
             return true;
         }

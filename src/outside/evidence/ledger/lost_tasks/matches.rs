@@ -1,7 +1,7 @@
 //! A lab run has the intended number of effects, but one task has none. That task is not lost if it matches another
 //! task that did take effect.
 //!
-//! For example, an order takes effect but *fails*: its client receives no success. The client resends it with a
+//! For example, an order takes effect but *fails for its client*, which sees no success. The client resends it with a
 //! refreshed token, and the service deduplicates it. The lab lists that retry as a second task, without an effect. But
 //! its key and payload match the first task's. A [`Link`] says which parts must match.
 
@@ -15,6 +15,7 @@ impl Judge<'_> {
     ///
     /// One kind of match is a *rerun*: a job runs again, and sends the same request with a new key and the new time.
     pub(super) fn unmatched_writes_without_effect(&self) -> Vec<usize> {
+        // This is computed once, because it reads every delivery (every arrival of a request at the service).
         let no_tasks_share_an_id = self.no_tasks_share_an_id();
         let is_accounted_for = |task| {
             self.effect_may_be_credited_elsewhere(task)
@@ -42,11 +43,11 @@ impl Judge<'_> {
                 || self.links.possible_retry_took_effect(task, Link::SameKeyAndPayloadOnAnyRoute))
     }
 
-    /// Whether this task is a deduplicated retry: it matches a task that failed, but took effect all the same.
+    /// Whether this task is a deduplicated retry: it matches a task that failed for its client, but took effect.
     fn its_first_attempt_took_effect(&self, task: usize, no_tasks_share_an_id: bool) -> bool {
         // These links compare the idempotency key, or a name such as the order number. Either identifies an operation.
-        let strong_links = [Link::SameKeyAndPayload, Link::SameKeyAndPayloadOnAnyRoute, Link::SameName];
-        if strong_links.into_iter().any(|link| self.links.possible_original_took_effect(task, link)) {
+        let strong_links = [Link::SameKeyRouteAndPayload, Link::SameKeyAndPayloadOnAnyRoute, Link::SameName];
+        if strong_links.into_iter().any(|link| self.links.matches_failed_task_with_effect(task, link)) {
             return true;
         }
 
@@ -57,7 +58,7 @@ impl Judge<'_> {
         if received_new_id {
             return false;
         }
-        self.links.possible_original_took_effect(task, Link::SameCallerAndPayload)
+        self.links.matches_failed_task_with_effect(task, Link::SameExceptFreeText)
     }
 
     /// Whether the service never returned the same object, such as order 1, to two tasks.

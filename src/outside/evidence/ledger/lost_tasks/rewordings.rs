@@ -1,20 +1,20 @@
 //! A client intends to order a book and a lamp, and `retryscope lab --expect 2` has counted two effects. But it has
 //! seen three different payloads, and lists each as a task. Is the task without an effect lost, or only reworded?
 //!
-//! A task has *failed* if its client received no success. In this run, all is well:
+//! A task has *failed* if its client received no success. Suppose that the lab sees these tasks:
 //!
-//! 1. "a book" takes effect, but fails with a timeout.
-//! 2. The retry "one book" gets an error, and has no effect.
-//! 3. "a lamp" takes effect.
+//! 1. An order for "a book" takes effect, but fails with a timeout.
+//! 2. A request in other words gets an error, and has no effect.
+//! 3. A third request takes effect.
 //!
-//! In this run, the lamp is lost:
+//! If task 2 is the book's retry and task 3 is the lamp, all is well. If it is the other way round, the lamp is lost.
+//! The lab does not understand the words, so it goes by how closely task 3 resembles task 1:
 //!
-//! 1. "a book" takes effect, but fails with a timeout.
-//! 2. "a lamp" gets an error, and has no effect.
-//! 3. The retry "one book" takes effect, which is a duplicate.
-//!
-//! The lab does not understand the words, so its rules are heuristics. The more alike the two tasks with an effect are,
-//! the likelier they are a duplicate. The task without an effect then needs more evidence to count as a retry.
+//! | Task 3 has | Task 2 is taken for |
+//! |---|---|
+//! | The same words as task 1 | The lost lamp |
+//! | The same words, apart from a `note` or a UUID | The lost lamp, unless it reuses an earlier idempotency key |
+//! | Other words | A retry, because it comes right after a failure. This is a guess. |
 //!
 //! A [`Link`] names what two tasks must have in common to be taken for attempts at one operation.
 
@@ -24,7 +24,8 @@ use crate::evidence::ledger::judge::Judge;
 use crate::evidence::ledger::links::Link;
 
 impl Judge<'_> {
-    /// Takes tasks without an effect, and returns those that still seem lost.
+    /// Takes tasks without an effect, and returns those that still seem lost. Called only if the run's total of effects
+    /// equals the intended number.
     pub(super) fn without_rewordings(&self, mut tasks: Vec<usize>) -> Vec<usize> {
         // If the same words took effect twice, the duplicate is plain to see. The total is right all the same, so
         // something else must be lost.
@@ -55,8 +56,7 @@ impl Judge<'_> {
     /// Whether a failed task took effect, and so did a later one that differs only in a `note` or a UUID, say.
     fn slightly_changed_retry_took_effect(&self) -> bool {
         self.failed_tasks_with_effect().any(|task| {
-            // The first link compares payloads without free-text fields such as `note`.
-            self.links.possible_retry_took_effect(task, Link::SameCallerAndPayload)
+            self.links.possible_retry_took_effect(task, Link::SameExceptFreeText)
                 || self.links.possible_retry_took_effect(task, Link::SameExceptUuids)
         })
     }
@@ -74,7 +74,7 @@ impl Judge<'_> {
         if has_constant_key && !self.ledger.tasks.all[task].follows_failure_under_key {
             return false;
         }
-        self.links.possible_original_took_effect(task, Link::SameCallerAndKey)
+        self.links.matches_failed_task_with_effect(task, Link::SameCallerAndKey)
     }
 
     /// Whether the task comes right after a failed task, or got the kind of response that a retry gets.
@@ -85,6 +85,7 @@ impl Judge<'_> {
         if task.identity.name.is_some() {
             return false;
         }
+        // Tasks are numbered in order of arrival.
         let has_previous_task_failed = task_index > 0 && self.ledger.failed_for_client(task_index - 1);
         // A success without an effect, under a key that was used before, is what a deduplicated retry gets.
         let looks_deduplicated =
@@ -104,10 +105,11 @@ impl Judge<'_> {
         let ledger = self.ledger;
         let mut calls = HashSet::new();
         let mut writes = ledger.deliveries.iter().filter(|delivery| delivery.effects > 0);
-        // The check needs every request to write a single row. Otherwise, one copy alone may have caused both effects.
-        let are_single_rows =
+        // A bulk request, such as `["book", "lamp"]`, has an effect for each item. One copy may write both items, while
+        // the lab wrongly credits one effect to each copy. So a run with bulk requests proves nothing here.
+        let has_no_bulk_request =
             writes.clone().all(|delivery| delivery.effects == 1 && !ledger.is_bulk_request(delivery.task));
-        are_single_rows && writes.any(|delivery| !calls.insert(delivery.call))
+        has_no_bulk_request && writes.any(|delivery| !calls.insert(delivery.call))
     }
 
     /// Whether a failed task took effect, and so did the next request, which had its key and payload but another route.
@@ -115,10 +117,10 @@ impl Judge<'_> {
         let tasks = &self.ledger.tasks;
         self.failed_tasks_with_effect().any(|task| {
             let Some(next) = tasks.all.get(task + 1) else { return false };
-            let keyed_payload = tasks.all[task].identity.keyed_payload();
-            let is_retry =
-                keyed_payload.is_some() && keyed_payload == next.identity.keyed_payload() && next.follows_failure;
-            is_retry && self.ledger.has_effect(task + 1)
+            let Some(original) = tasks.all[task].identity.caller_key_and_payload() else { return false };
+            let has_same_key_and_payload = next.identity.caller_key_and_payload() == Some(original);
+            // A request that was sent before the client had seen any failure is not a retry.
+            has_same_key_and_payload && next.follows_failure && self.ledger.has_effect(task + 1)
         })
     }
 }

@@ -1,9 +1,11 @@
-//! The lab is about to report a task as lost: it has no effect, and no clear sign of being a retry, such as coming
-//! right after a failure. This file looks for weaker signs, which turn "missing" into "unknown".
+//! The lab is about to report a task as lost, because it has no effect. Could the task be a harmless retry instead?
 //!
-//! For example, a client sends "book", "lamp" and "one book", which the lab lists as three tasks. "book" takes
-//! effect but *fails*: the client receives no success. Its retry "one book" has no effect, and seems lost because it
-//! does not come right after the failure.
+//! 1. A client orders "book". The order takes effect, but *fails*: the client receives no success.
+//! 2. The client orders "lamp", which takes effect.
+//! 3. The client retries its first order in other words, as "one book". The retry has no effect.
+//!
+//! The lab lists the three wordings as three tasks. It would take "one book" for a retry if that task came right after
+//! the failure, but "lamp" is in between. This file looks for weaker signs of a retry, which make the verdict unknown.
 
 use std::collections::HashSet;
 
@@ -12,16 +14,11 @@ use crate::evidence::ledger::judge::Judge;
 use crate::evidence::ledger::links::Link;
 
 impl Judge<'_> {
-    /// Whether each of the tasks shows at least one of these signs:
-    ///
-    /// - It has the idempotency key of a failed request.
-    /// - It follows a failure in a client that runs several operations at the same time.
-    /// - It follows a failure, and was rejected under a key that had been used before.
-    /// - It got a replay, although no other task has its key.
     pub(super) fn all_have_weak_sign_of_retry(&self, seemingly_lost: &[usize]) -> bool {
         let each_effect_has_own_key = self.each_effect_has_own_key();
-        let first_failure = self.failed_tasks_with_effect().next();
-        let first_concurrent_failure = self
+        // A retry needs no effect if its original, like "book", failed but took effect.
+        let first_original = self.failed_tasks_with_effect().next();
+        let first_concurrent_original = self
             .failed_tasks_with_effect()
             .find(|task| self.deliveries(*task).any(|delivery| delivery.overlaps_other_task));
 
@@ -37,20 +34,25 @@ impl Judge<'_> {
                 return false;
             }
 
-            // If the client runs several operations at the same time, "lamp" can come between a failure and its retry.
-            let follows_concurrent_failure = first_concurrent_failure.is_some_and(|failed| failed < task);
-            let follows_failure = first_failure.is_some_and(|failed| failed < task);
-            follows_concurrent_failure
-                || (follows_failure && self.was_rejected_under_used_key(task))
-                || self.got_replay_without_shared_key(task)
+            // If the client runs several operations at the same time, "lamp" can come between an original and its
+            // retry. Any later task may then be the retry. Tasks are numbered in order of arrival.
+            if first_concurrent_original.is_some_and(|original| original < task) {
+                return true;
+            }
+
+            let follows_original = first_original.is_some_and(|original| original < task);
+            if follows_original && self.was_rejected_under_used_key(task) {
+                return true;
+            }
+            self.got_replay_without_shared_key(task)
         })
     }
 
     fn has_key_of_failed_request(&self, task: usize) -> bool {
-        let has_key_of_failed_task = self.links.possible_original_took_effect(task, Link::SameCallerAndKey);
+        let has_key_of_original = self.links.matches_failed_task_with_effect(task, Link::SameCallerAndKey);
         // A single request can fail although its task succeeds through another request. Its key counts as well.
         let previous_request_with_key_failed = self.ledger.tasks.all[task].follows_failure_under_key;
-        has_key_of_failed_task || previous_request_with_key_failed
+        has_key_of_original || previous_request_with_key_failed
     }
 
     /// A retry can be rejected for its key. Suppose that a client uses one key for everything, and that the service
