@@ -14,6 +14,8 @@
 //! - A pinned key: `pinning` keeps a `record`, which a `person` resolves after a report of unknown.
 //! - In flight: `network` decides each delivery, and `queue` orders the arrivals.
 //! - The service: `service` handles requests, and `store` holds the ledger and the keys.
+//! - Built on these: [`live`] runs real clients against the simulated service, [`alternatives`] simulates other fates
+//!   of a message, and [`details`] describes a run's settings and outcome.
 #![warn(missing_docs)]
 
 mod agent;
@@ -161,12 +163,13 @@ impl Simulator {
     /// Runs a scenario and passes each event to `recorder` in time order. On [`TooManyEvents`], the recorder has
     /// received all events up to the end of the step that exceeded the limit.
     #[inline]
-    #[expect(clippy::disallowed_methods, reason = "a released entry point")]
+    #[expect(clippy::disallowed_methods, reason = "released for bare scenarios; new code starts from a `RunSpec`")]
     pub fn run(&mut self, scenario: &Scenario, recorder: &mut impl Recorder) -> Result<(), TooManyEvents> {
         self.run_under(&Participants::new(scenario), &scenario.fault.plan, scenario.seed, recorder)
     }
 
-    /// Like [`Simulator::run`], with a different fault plan and seed.
+    /// Like [`Simulator::run`], with a different fault plan and seed. `participants` is a scenario whose agents, tasks
+    /// and arguments have been numbered.
     pub fn run_under(
         &mut self,
         participants: &Participants<'_>,
@@ -185,7 +188,7 @@ impl Simulator {
     }
 
     /// Like [`simulate`], without copying the scenario.
-    #[expect(clippy::disallowed_methods, reason = "a released entry point")]
+    #[expect(clippy::disallowed_methods, reason = "released for bare scenarios; new code starts from a `RunSpec`")]
     pub fn trace(&mut self, scenario: &Arc<Scenario>) -> Result<Trace, TooManyEvents> {
         let mut trace = Trace::new(Arc::clone(scenario));
         self.run(scenario, &mut trace)?;
@@ -193,7 +196,7 @@ impl Simulator {
     }
 
     /// Runs a scenario and keeps only the counts, which is faster than building a trace.
-    #[expect(clippy::disallowed_methods, reason = "a released entry point")]
+    #[expect(clippy::disallowed_methods, reason = "released for bare scenarios; new code starts from a `RunSpec`")]
     pub fn count(&mut self, scenario: &Scenario) -> Result<Tally, TooManyEvents> {
         self.count_under(&Participants::new(scenario), &scenario.fault.plan, scenario.seed)
     }

@@ -83,8 +83,9 @@ impl Question {
         }
     }
 
-    /// The change that answers this question about `run`. `selected` are the circumstances that are on in the
-    /// walkthrough.
+    /// The change that answers this question about `run`.
+    ///
+    /// `selected` holds the circumstances that were chosen for this run, for example by earlier questions.
     ///
     /// `rewording` is how the model rewords its call in the lesson. Pass `None` if that does not suit the run's task,
     /// and a default rewording is used.
@@ -99,9 +100,11 @@ impl Question {
         if kind == CircumstanceKind::KeyExpiry && !scenario.contract.stores_keys() {
             return Err(Obstacle::NoStoredKeys);
         }
-        // A question is asked only once. The exception is the timeout, which a speaker may lengthen repeatedly.
-        let was_asked = selected.iter().any(|other| other.kind() == kind && was_simulated(other, run));
-        if was_asked && kind != CircumstanceKind::LongerTimeout {
+
+        // A circumstance that is already in the run cannot be added again. The exception is the timeout, which a
+        // speaker may lengthen repeatedly.
+        let is_already_in_run = selected.iter().any(|other| other.kind() == kind && has_happened(other, run));
+        if is_already_in_run && kind != CircumstanceKind::LongerTimeout {
             return Err(Obstacle::AlreadySo);
         }
 
@@ -124,8 +127,9 @@ impl Question {
     }
 }
 
-/// A selected circumstance may never happen: the run ends before the restart is due, or has no room for another agent.
-fn was_simulated(selected: &Circumstance, run: &Trace) -> bool {
+/// Whether a selected circumstance has really happened. For example, a run can end before its restart is due, or have
+/// no room for a second worker. The question about such a circumstance may be asked again.
+fn has_happened(selected: &Circumstance, run: &Trace) -> bool {
     match selected {
         Circumstance::Restart { .. } => has_restart(run),
         _ => !run.spec().unsimulated_circumstances().contains(&selected),
@@ -154,8 +158,9 @@ fn check_can_add(circumstance: &Circumstance, run: &Trace) -> Result<(), Obstacl
     let changed = spec_with(run, Some(circumstance));
 
     if let Circumstance::Rewording(_) = circumstance {
-        let is_decided = run.agents().all(|agent| changed.key_of(agent).defines_reworded_retry(run.strategy_of(agent)));
-        if !is_decided {
+        let knows_key_after_rewording =
+            run.agents().all(|agent| changed.key_of(agent).defines_reworded_retry(run.strategy_of(agent)));
+        if !knows_key_after_rewording {
             return Err(Obstacle::UndecidedKey);
         }
     }
@@ -198,7 +203,8 @@ fn is_implied_by_scenario(circumstance: &Circumstance, run: &Trace, changed: &Ru
         }
         Circumstance::SecondWorker(_) => other_tasks.any(|other| other.id == task.id),
         Circumstance::SecondOperation(_) => other_tasks.any(|other| other.is_second_operation_of(task)),
-        // The two downtimes must overlap. If the run crashes at 60 s, a restart at 3 s is still a change.
+        // The strategy can plan a crash of its own. The run has this restart already only if the planned crash overlaps
+        // the new crash in time. If the agent crashes at 60 s, a short restart at 3 s is still a change.
         Circumstance::Restart { crash, .. } => {
             has_restart(run) && run.scenario().strategy.crash.as_ref().is_some_and(|planned| planned.overlaps(crash))
         }

@@ -14,6 +14,8 @@
 //! cases, such as a reaction to one kind of error, an SDK's own retries, or a crash.
 //!
 //! The *intent key* is an idempotency key that is computed from the operation ID, the tool and the arguments.
+//!
+//! The doc comments of these types are published in the JSON Schema of scenario files.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -62,6 +64,9 @@ pub struct Strategy {
     /// The status to report when no attempts are left.
     #[serde(default)]
     pub on_exhausted: OnExhausted,
+
+    // A saved file omits each of the following fields while it has its default value. The attribute
+    // `schemars(!skip_serializing_if)` makes the JSON Schema state that default anyway.
     /// The action after a timeout.
     #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
@@ -90,6 +95,7 @@ pub struct Strategy {
     #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub verify_after: SimDuration,
+    // A service's *read lag* is the time until a new charge appears in lookups.
     /// Whether to also wait for the contract's read lag before a lookup.
     #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
@@ -128,10 +134,10 @@ impl Strategy {
         self.name.replace('-', " ")
     }
 
-    /// Whether the agent reports right after attempt `nth`, with no retry or lookup left. An agent that verifies never
-    /// does, because it makes one more lookup after its last attempt.
+    /// Whether attempt `nth` is the last thing that the agent does before it reports. This is never true for an agent
+    /// that verifies, because such an agent makes one more lookup after its last attempt.
     #[inline]
-    pub(crate) const fn ends_after(&self, nth: u32) -> bool {
+    pub(crate) const fn has_no_retry_or_lookup_after(&self, nth: u32) -> bool {
         nth >= self.max_attempts.get() && matches!(self.verify, Verify::None)
     }
 }
@@ -144,6 +150,7 @@ pub type Attempts = WholeNumber<1, 1_000>;
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 // This enum is released, so pinned and hashed keys are only in `spec::KeySource`.
+// Below, a new "run" begins each time that the agent starts its work, as after a restart.
 pub enum KeyPolicy {
     /// No key.
     None,
@@ -189,6 +196,7 @@ pub enum Reaction {
     /// Back off, verify if configured, then retry if attempts are left.
     #[default]
     Retry,
+    // A file spells this variant `"fail"`, or alternatively `"failed"`.
     /// Report `failed`, with the reason if there is one. Also accepted as `failed`.
     #[serde(alias = "failed")]
     Fail,
@@ -204,6 +212,7 @@ pub enum Reaction {
 #[serde(rename_all = "kebab-case")]
 #[cfg_attr(feature = "schema", schemars(transform = add_failed_alias))]
 pub enum OnExhausted {
+    // A file spells this variant `"fail"`, or alternatively `"failed"`.
     /// Report `failed`. Also accepted as `failed`.
     #[default]
     #[serde(rename = "fail", alias = "failed")]

@@ -177,10 +177,10 @@ pub(crate) fn is_rewording(name: &str, old: &Value, new: &Value) -> bool {
     }
     // "3 March" and "4 March" have spaces like prose, but other digits give another meaning.
     let digits = |text: &str| text.chars().filter(char::is_ascii_digit).collect::<String>();
-    let is_prose = old.contains(' ') || new.contains(' ');
+    let may_be_prose = old.contains(' ') || new.contains(' ');
     // "Ann Lee" and "Bob Lee" also look like prose, but are different customers.
     let identifies_payment = ["customer", "currency"].contains(&name);
-    is_prose && digits(old) == digits(new) && !identifies_payment
+    may_be_prose && digits(old) == digits(new) && !identifies_payment
 }
 
 fn is_message_or_heading(name: &str) -> bool {

@@ -7,7 +7,7 @@ use crate::trace::{Key, MessageId};
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Agent {
     pub(super) phase: Phase,
-    /// The earlier of its timer and its crash.
+    /// When the agent next acts: at the deadline of its phase, or at its crash if that is sooner.
     pub(super) wakes_at: Time,
     /// [`Agent::NEVER`] if no crash is pending.
     pub(super) crashes_at: Time,
@@ -73,6 +73,17 @@ impl Agent {
     pub(super) fn wait(&mut self, phase: Phase, until: Time) {
         self.phase = phase;
         self.wakes_at = until.min(self.crashes_at);
+    }
+
+    /// Whether the agent will not act again by itself, because it has neither a timer nor a pending crash.
+    #[inline]
+    pub(super) fn is_inactive(&self) -> bool {
+        self.wakes_at == Self::NEVER
+    }
+
+    /// Makes the agent take its next attempt for its first.
+    pub(super) const fn forget_attempts(&mut self) {
+        self.forgotten_attempts = self.attempt;
     }
 
     #[inline]

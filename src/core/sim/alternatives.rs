@@ -2,6 +2,7 @@
 //!
 //! Each alternative changes the fault plan and simulates again from the start. A trace is never patched.
 //!
+//! A message's *target* is the part of the plan that controls it.
 //! For example, the message "response 1" has the target `Response(1)`. The alternative `Lost` writes
 //! `{"call": 1, "response": "lose"}` into the plan, and is described as "is lost".
 
@@ -23,7 +24,7 @@ use crate::model::fault::{CallFault, LookupFault};
 use crate::model::spec::HasSpec as _;
 use crate::model::text::Text;
 use crate::model::{AgentId, Fault, FaultPlan, Scenario, SimDuration, Time};
-use crate::trace::divergence::parts_at;
+use crate::trace::divergence;
 use crate::trace::{MessageId, Tally, Trace};
 
 /// One way to deliver a message, and the resulting run.
@@ -92,7 +93,7 @@ impl Alternative {
     fn changed(current: &Trace, run: Trace, words: String) -> Self {
         let scenario = Arc::new(run.scenario().clone());
         let tally = Tally::of(run.events());
-        let diverges_at = parts_at(current, &run);
+        let diverges_at = divergence::parts_at(current, &run);
         Self { words, scenario, run: Some(Arc::new(run)), tally, diverges_at }
     }
 

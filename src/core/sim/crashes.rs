@@ -70,15 +70,21 @@ impl<'a, R: Recorder> Run<'a, R> {
         self.agent.crashes_at = self.next_crash_that(loses_progress);
     }
 
+    /// Undoes `skip_harmless_crashes` for an agent that has work again, so that every planned crash counts.
+    pub(super) fn reschedule_crashes(&mut self) {
+        // `next_crash` finds only later crashes. `min` keeps a crash that is due at this very instant.
+        self.agent.crashes_at = self.agent.crashes_at.min(self.next_crash());
+    }
+
     #[cold]
     pub(super) fn crash_harness(&mut self) {
         let Some(crash) = self.current_crash() else { return };
         let until = self.now + crash.resume_after;
         self.agent.crashes_at = self.next_crash();
         self.agent.wait(Phase::Down, until);
-        // An agent that pins its key may be inside a simulated call of `once`. The crash ends that call.
+        // Every run with rules logs the restart. If the agent pins its key, the crash also ends its call of `once`.
         if self.rules.is_some() {
-            self.end_invocation(StepKind::Restarts);
+            self.end_call_of_once(StepKind::Restarts);
         }
         self.log_event(self.agent_id, EventKind::HarnessCrashed { until });
     }

@@ -18,7 +18,7 @@
 //! attempts, so the strategy goes by `remembered_attempts()`, while `attempt` counts them all.
 //!
 //! An agent has one timer. `agent.wait(phase, until)` replaces it, and the phase decides what `on_timer` does next.
-//! `agent.wakes_at` is the earlier of that timer and the agent's crash. A time of `Agent::NEVER` means "not scheduled".
+//! A time of `Agent::NEVER` means "not scheduled".
 //!
 //! `self.rules` is set only if the run has a circumstance, or a pinned or hashed key. Those branches lead to `rules.rs`
 //! and `pinning.rs`, and a first reading can skip them.
@@ -60,6 +60,7 @@ impl<R: Recorder> Run<'_, R> {
                 self.on_unverified();
             }
             Phase::WaitingForRecord => self.consult_record(),
+            // `resume` (in `crashes.rs`) finds out what has survived the crash, and calls `resume_with` below.
             Phase::Down => self.resume(),
             // After a report, only the circumstance `turn-repeats` sets a timer.
             Phase::Reported => self.repeat_turn(),
@@ -222,7 +223,7 @@ impl<R: Recorder> Run<'_, R> {
     fn back_off(&mut self, at_least: SimDuration) {
         let strategy = self.agent_spec.strategy;
         let attempts_made = self.agent.remembered_attempts();
-        if strategy.ends_after(attempts_made) {
+        if strategy.has_no_retry_or_lookup_after(attempts_made) {
             return self.give_up();
         }
 
@@ -258,7 +259,8 @@ impl<R: Recorder> Run<'_, R> {
     #[inline]
     fn verify_or_retry(&mut self) {
         let Agent { attempt, args, key, first_attempt_at, .. } = self.agent;
-        // A look-alike is a charge with, for example, the same customer and amount.
+        // A look-alike is a charge with, for example, the same customer and amount. All arguments that look alike
+        // share one number, their `class`.
         let look_alike = |since| Some(LookupQuery::LookAlike { class: self.args_classes.of(args).look_alike, since });
         let query = match self.agent_spec.strategy.verify {
             Verify::None => return self.retry_or_give_up(),
@@ -321,8 +323,7 @@ impl<R: Recorder> Run<'_, R> {
 
     #[inline]
     fn succeed(&mut self) {
-        let caches_successes = self.agent_spec.strategy.memo != SuccessCache::None;
-        if caches_successes {
+        if self.caches_successes() {
             self.state.cached_successes.push((self.agent_spec.task, self.agent.args));
         }
         self.report(Report::Completed);
@@ -343,7 +344,7 @@ impl<R: Recorder> Run<'_, R> {
             self.skip_harmless_crashes();
         }
         self.agent.wait(Phase::Reported, starts_again_at);
-        if self.agent.wakes_at == Agent::NEVER {
+        if self.agent.is_inactive() {
             self.active_agents -= 1;
         }
         self.reported_at = self.now;
@@ -355,10 +356,15 @@ impl<R: Recorder> Run<'_, R> {
 
     // ── The success cache, jitter and crashes ────────────────────────────────────────────────────
 
+    #[inline]
+    fn caches_successes(&self) -> bool {
+        self.agent_spec.strategy.memo != SuccessCache::None
+    }
+
     /// Reports success without sending if the client has cached one for this request. Returns whether it did.
     #[inline]
     pub(super) fn try_report_cached_success(&mut self) -> bool {
-        let is_cached = self.agent_spec.strategy.memo != SuccessCache::None && self.has_cached_success();
+        let is_cached = self.caches_successes() && self.has_cached_success();
         if is_cached {
             self.log_event(self.agent_id, EventKind::Remembered);
             self.report(Report::Completed);
@@ -404,7 +410,7 @@ impl<R: Recorder> Run<'_, R> {
             self.agent.key = None;
         }
         if !progress_kept {
-            self.agent.forgotten_attempts = self.agent.attempt;
+            self.agent.forget_attempts();
         }
         self.log_event(self.agent_id, EventKind::HarnessResumed { key_kept, progress_kept });
 
@@ -419,7 +425,7 @@ impl<R: Recorder> Run<'_, R> {
             // The crash came during an attempt, perhaps while the transport was waiting to resend.
             None => self.end_of_pause(self.now.max(self.agent.resends_at)),
         };
-        if until > self.now && !strategy.ends_after(attempts_made) {
+        if until > self.now && !strategy.has_no_retry_or_lookup_after(attempts_made) {
             self.pause_until(until);
         } else {
             self.verify_or_retry();

@@ -1,14 +1,14 @@
-//! A run with external clients. The caller feeds in requests, lookups, disconnects and reports, and acts on each
-//! [`Outgoing`] item.
+//! A run with real clients, such as a vendor's SDK. The run does no I/O, so a *server* such as `retryscope lab` holds
+//! the clients' connections. The server tells the run what the clients do, and acts on each [`Outgoing`] item.
 //!
-//! It uses the simulator's queue, network, service and store, but no retry harness: the client brings its own. Time
-//! only passes through [`Live::advance`].
+//! The run uses the simulator's queue, network, service and store, but no retry harness: the client brings its own.
+//! Time only passes through [`Live::advance`].
 //!
 //! A *call* is one write request of a client, numbered from 1. It goes to the mock service, or to a real one, the
 //! *upstream*. Real clients do not say which calls are retries, so the run groups calls into tasks. By default, the
 //! mock service treats two charges of the customer `acme` as one task that was charged twice.
 //!
-//! For example, an HTTP server passes a client's request to [`Live::request`], and keeps the connection open. It calls
+//! For example, the server passes a client's request to [`Live::request`], and keeps the connection open. It calls
 //! [`Live::advance`] at each [`Live::next_wake`], until [`Live::take_outgoing`] returns the call's response or loss.
 //!
 //! A request enters through `input`. `tasks` finds its task, and `faults` its fault. `clock` advances time, `arrivals`
@@ -19,6 +19,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use super::queue::SentCall;
 use super::store::{LedgerRow, Store};
 use super::{Run, Simulator};
+use crate::model::contract::PriorCharge;
 use crate::model::task::Args;
 use crate::model::{AgentId, ArgsId, Participants, Scenario, SimDuration, TaskId, Text, Time};
 use crate::trace::{ChargeId, Event, EventKind, Key, MessageId, Observed, Payload, Recorder, Report, Response, Trace};
@@ -91,7 +92,7 @@ pub struct Found {
     pub first: Vec<ChargeId>,
 }
 
-/// Something that the caller must deliver or act on.
+/// Something that the server must deliver or act on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outgoing {
     /// A response reaches the client.
@@ -103,7 +104,7 @@ pub enum Outgoing {
         /// The response.
         answer: Response,
     },
-    /// The request has reached the service. The caller may now send its client a progress notification.
+    /// The request has reached the service. The server may now send its client a progress notification.
     InHand {
         /// The call number.
         call: u32,
@@ -190,10 +191,12 @@ pub struct Live {
     upstream_charges: BTreeMap<(TaskId, Option<Key>), ChargeId>,
     /// The state of the deprecated methods, which guess which request caused which effect upstream.
     heuristics: deprecated::Heuristics,
-    /// The task that [`Live::assign_next_call`] gave each call. Calls without one are grouped in the default way.
+    /// The server can group calls itself, by giving the same number of its choice to all calls of one task. This list
+    /// holds those numbers, with call 1 at index 0. A call without a number is grouped in the default way.
     assigned_tasks: Vec<Option<usize>>,
-    /// The number of tasks, if it is known. Once that many have a charge, any further charge is a duplicate.
-    tasks_max: Option<usize>,
+    /// How many tasks the server expects, if it has said so with [`Live::limit_tasks`]. Once that many tasks have a
+    /// charge, any further charge is a duplicate.
+    expected_task_count: Option<usize>,
     faulted_calls: BTreeSet<u32>,
     /// The payment intents, as in Stripe's API, that are charged or cancelled.
     closed_intents: BTreeMap<String, intents::ClosedIntent>,
@@ -207,10 +210,11 @@ pub struct Live {
 
 impl Live {
     /// An empty run. The trace keeps the first `events_kept` events; charges are counted beyond that.
-    pub fn new(scenario: Scenario, when: FaultSchedule, events_kept: usize) -> Self {
+    pub fn new(scenario: Scenario, fault_schedule: FaultSchedule, events_kept: usize) -> Self {
         let mut trace = Trace::new(std::sync::Arc::new(scenario.clone()));
+        // Start by assuming that the run can observe everything: the ledger, the contract and the client's report.
         trace.observe(Observed::whole(Text::new("an external client")));
-        let faults = Faults::new(&scenario, when);
+        let faults = Faults::new(&scenario, fault_schedule);
         let mut live = Self {
             faults,
             state: Simulator { store: Store::indexed(), ..Simulator::default() },
@@ -224,7 +228,7 @@ impl Live {
             upstream_charges: BTreeMap::new(),
             heuristics: deprecated::Heuristics::default(),
             assigned_tasks: Vec::new(),
-            tasks_max: None,
+            expected_task_count: None,
             faulted_calls: BTreeSet::new(),
             closed_intents: BTreeMap::new(),
             resources: overwrites::Resources::default(),
@@ -248,7 +252,7 @@ impl Live {
     /// Stores the charges from before the run, so that lookups can find them. Each is logged as a `Stood` event.
     fn load_existing_charges(&mut self) {
         for n in 0..self.scenario.contract.ledger.len() {
-            let args = &self.scenario.contract.ledger[n].0;
+            let PriorCharge(args) = &self.scenario.contract.ledger[n];
             // Charges that a lookup cannot tell apart share this number.
             let look_alike_class = Some(self.interner.intern_look_alike(args));
             let charge = self.state.store.commit(LedgerRow { look_alike_class, at: None, key: None });
@@ -285,8 +289,8 @@ impl Live {
     fn charge_ref(&self, id: ChargeId) -> Option<ChargeRef<'_>> {
         // The charges from before the run have the lowest ids.
         let existing_charges = &self.scenario.contract.ledger;
-        if let Some(existing) = existing_charges.get(id.index()) {
-            return Some(ChargeRef { args: &existing.0, key: None, at: Time::ZERO });
+        if let Some(PriorCharge(args)) = existing_charges.get(id.index()) {
+            return Some(ChargeRef { args, key: None, at: Time::ZERO });
         }
         let entry = self.journal.ledger.get(id.index() - existing_charges.len())?;
         Some(ChargeRef { args: self.call_args(entry.call as usize), key: entry.key, at: entry.at })
@@ -354,11 +358,12 @@ impl Live {
     /// Runs one *step*: lends the simulator's network and service to `action`, and attributes its events to `call`.
     /// Emits [`Outgoing::Lost`] if no response to the call can arrive any more.
     fn run_step<T>(&mut self, call: u32, action: impl FnOnce(&mut Run<'_, Journal>) -> T) -> T {
-        // The journal counts a charge as it happens, so it needs the task in advance. Most steps charge nothing.
-        self.run_step_for_task(call, self.task_of_next_charge(call), action)
+        // In case this step makes a charge, choose now the task that the charge would belong to.
+        let task = self.task_to_charge(call);
+        self.run_step_for_task(call, task, action)
     }
 
-    /// Like `run_step`, but the caller chooses the task to which a charge in this step belongs.
+    /// Like `run_step`, but any charge in this step belongs to `task`.
     #[expect(
         clippy::disallowed_methods,
         reason = "`Participants::new` is enough: a live run has no circumstance, and its clients make their own keys"
@@ -410,7 +415,8 @@ impl Live {
         self.journal.record(Event { at: self.now, agent, what });
     }
 
-    /// [`KEYS_MAX`] is checked in [`Live::accepts`] instead, because it only stops a request with a new key.
+    /// Whether the run has reached a limit that stops every request. [`KEYS_MAX`] is not such a limit, because it only
+    /// stops a request with a new key.
     fn is_full(&self) -> bool {
         self.state.calls.len() + self.state.lookups.len() >= CALLS_MAX
             || self.state.queue.len() + self.upstream_in_flight() >= UNDER_WAY_MAX

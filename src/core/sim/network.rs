@@ -24,8 +24,8 @@ impl<R: Recorder> Run<'_, R> {
     pub(super) fn dispatch(&mut self, due: ScheduledEvent) {
         let ScheduledEvent { agent, message, what, .. } = due;
         match what {
-            // The service gets a request on arrival, after holding it behind another with its key, and after
-            // processing it. One arm handles all three, so that `serve` is inlined only once.
+            // The service looks at a request when it arrives, when an earlier request with its key has ended, and when
+            // its own processing ends. One arm handles all three, so that `serve` is inlined only once.
             Scheduled::Request(call) | Scheduled::HoldEnds(call) | Scheduled::ProcessingEnds(call) => {
                 if let Scheduled::Request(_) = what {
                     self.log_event(agent, EventKind::Arrived(message));
@@ -38,7 +38,7 @@ impl<R: Recorder> Run<'_, R> {
                 self.on_response(message, call, answer);
             }
             Scheduled::Lookup(number) => self.serve_lookup(agent, message, number),
-            Scheduled::LookupResult { to, result } => self.on_lookup_result(message, to, result),
+            Scheduled::LookupResult { to: in_reply_to, result } => self.on_lookup_result(message, in_reply_to, result),
             Scheduled::LeaseEnds { call, deliveries_left } => self.deliver_again(agent, message, call, deliveries_left),
             Scheduled::PersonLooks => self.let_person_decide(),
         }
@@ -77,15 +77,15 @@ impl<R: Recorder> Run<'_, R> {
 
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
-    pub(super) fn send_response(&mut self, agent: AgentId, to: MessageId, sent: SentCall, answer: Response) {
+    pub(super) fn send_response(&mut self, agent: AgentId, in_reply_to: MessageId, sent: SentCall, answer: Response) {
         let SentCall { attempt, call, fault_index, .. } = sent;
         let planned = self.faults.call_at_index(fault_index).map_or(MessageDelivery::Delivered, |fault| fault.response);
         let planned = self.unless_all_responses_are_lost(planned);
         if planned == MessageDelivery::Reset {
-            return self.send_connection_error(agent, to, call, ConnectionError::Reset);
+            return self.send_connection_error(agent, in_reply_to, call, ConnectionError::Reset);
         }
-        let delivery = self.delivery(planned, Stream::Response, to.number());
-        let payload = Payload::Response { to, attempt, call, answer };
+        let delivery = self.delivery(planned, Stream::Response, in_reply_to.number());
+        let payload = Payload::Response { to: in_reply_to, attempt, call, answer };
         self.send(agent, payload, delivery, Scheduled::Response { call, answer });
     }
 
@@ -107,7 +107,13 @@ impl<R: Recorder> Run<'_, R> {
     }
 
     /// Sends a lookup's result or error.
-    pub(super) fn send_lookup_result(&mut self, agent: AgentId, to: MessageId, number: u32, result: LookupResult) {
+    pub(super) fn send_lookup_result(
+        &mut self,
+        agent: AgentId,
+        in_reply_to: MessageId,
+        number: u32,
+        result: LookupResult,
+    ) {
         let planned = self.faults.lookup(number).map_or(MessageDelivery::Delivered, |fault| fault.response);
         let planned = self.unless_all_responses_are_lost(planned);
         // To the client, a reset result is a failed lookup.
@@ -118,10 +124,10 @@ impl<R: Recorder> Run<'_, R> {
         let delivery = self.delivery(planned, Stream::Finding, number);
         let payload = match result {
             // A `Finding` is a lookup's result. Only a real client learns whether there are `more` matches.
-            LookupResult::Saw(found) => Payload::Finding { to, found, more: false },
-            LookupResult::Failed => Payload::LookupFailed { to },
+            LookupResult::Saw(found) => Payload::Finding { to: in_reply_to, found, more: false },
+            LookupResult::Failed => Payload::LookupFailed { to: in_reply_to },
         };
-        self.send(agent, payload, delivery, Scheduled::LookupResult { to, result });
+        self.send(agent, payload, delivery, Scheduled::LookupResult { to: in_reply_to, result });
     }
 
     /// The delivery of a response: as `planned`, unless the circumstance `no-responses` loses them all.
@@ -217,7 +223,7 @@ impl<R: Recorder> Run<'_, R> {
 
     /// Sends the client a connection error instead of a response.
     #[cold]
-    fn send_connection_error(&mut self, agent: AgentId, to: MessageId, call: u32, error: ConnectionError) {
+    fn send_connection_error(&mut self, agent: AgentId, in_reply_to: MessageId, call: u32, error: ConnectionError) {
         let attempt = self.sent_call(call).attempt;
         let latency = self.scenario.network.latency;
         let arrives = match error {
@@ -226,7 +232,7 @@ impl<R: Recorder> Run<'_, R> {
             ConnectionError::Reset => self.now + latency,
         };
         let answer = Response::Broken { refused: error == ConnectionError::Refused };
-        let payload = Payload::Response { to, attempt, call, answer };
+        let payload = Payload::Response { to: in_reply_to, attempt, call, answer };
         self.send(agent, payload, Delivery::Arrives(arrives), Scheduled::Response { call, answer });
     }
 }

@@ -7,7 +7,7 @@
 //! request, and both take effect.
 
 use super::Run;
-use super::agent::{Agent, Phase};
+use super::agent::Phase;
 use super::queue::{Scheduled, ScheduledEvent};
 use super::record::Resolution;
 use crate::trace::steps::StepKind;
@@ -17,7 +17,7 @@ impl<R: Recorder> Run<'_, R> {
     /// Starts the person's wait, after the current agent has reported an unknown outcome.
     #[cold]
     pub(super) fn ask_person(&mut self) {
-        // There is a person only in the circumstance `person-decides`.
+        // `rules` holds the run's circumstances, if it has any. Only the circumstance `person-decides` adds a person.
         let Some(rules) = self.rules else { return };
         let Some(wait) = rules.person_waits else { return };
         // Only a pinned key has a record to resolve.
@@ -74,20 +74,15 @@ impl<R: Recorder> Run<'_, R> {
         }
     }
 
+    /// Makes an agent that has reported start its operation from the beginning.
     fn run_again(&mut self) {
-        // An agent that reports with no timer left is removed from `active_agents`. Count such an agent again.
-        let was_deactivated = self.agent.wakes_at == Agent::NEVER;
-        if was_deactivated {
+        // An agent normally becomes inactive with its report. It now has work again.
+        if self.agent.is_inactive() {
             self.active_agents += 1;
         }
-        self.end_invocation(StepKind::RunsAgain);
-
-        // The agent counts its attempts as `attempt - forgotten_attempts`. Reset that count to zero.
-        self.agent.forgotten_attempts = self.agent.attempt;
-
-        // When the agent reported, the simulator cancelled every planned crash that is harmless to a finished agent.
-        // The agent now has work again, so any crash matters. Schedule the next one.
-        self.agent.crashes_at = self.agent.crashes_at.min(self.next_crash());
+        self.end_call_of_once(StepKind::RunsAgain);
+        self.agent.forget_attempts();
+        self.reschedule_crashes();
         self.agent.wait(Phase::Starting, self.now);
     }
 }

@@ -8,6 +8,8 @@
 //!
 //! If several agents pin a key for the same operation, they share one record. An agent's *invocation* is its use of
 //! that record, from its first attempt until it reports or restarts.
+//!
+//! The run's `rules` say which kind of key each agent has. They also hold the arguments that each `ArgsId` stands for.
 
 mod results;
 
@@ -73,8 +75,8 @@ impl<'a, R: Recorder> Run<'a, R> {
     /// The operation's record. This pins a key first if there is none, or if the old one cannot be used again.
     ///
     /// Suppose that the service has rejected the request. A retry must report that failure, but a restarted agent may
-    /// try again with a new key. `invocation.known_key` shows which case this is: a retry knows the record's key, and a
-    /// restarted agent knows no key.
+    /// try again with a new key. `needs_new_key` tells the two cases apart by `invocation.known_key`: a retry knows the
+    /// record's key, and a restarted agent knows no key.
     fn load_or_create_record(&mut self, invocation: Invocation, is_same_write: impl Fn(ArgsId) -> bool) -> &Record {
         let record = match self.operation().record.take() {
             None => self.pin_new_key(self.first_key()),
@@ -132,6 +134,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         let task = self.agent_spec.task;
         for (agent, spec) in self.state.agents.iter_mut().zip(self.participants.agents()) {
             if agent.phase == Phase::WaitingForRecord && spec.task == task {
+                // A wait that ends now wakes the agent.
                 agent.wait(Phase::WaitingForRecord, self.now);
             }
         }

@@ -123,7 +123,7 @@ impl Queue {
     }
 
     pub(super) fn has_event_for_call(&self, call: u32) -> bool {
-        self.latest_first.iter().any(|due| match due.what {
+        self.latest_first.iter().any(|event| match event.what {
             // An expiring lease counts, because it redelivers the request.
             Scheduled::Request(number)
             | Scheduled::HoldEnds(number)
@@ -139,28 +139,28 @@ impl Queue {
     pub(super) fn drop_messages(&mut self) -> u32 {
         // `PersonLooks` cannot be queued now, because a run does not end before its person has decided.
         let is_message =
-            |due: &&ScheduledEvent| !due.is_service_work() && !matches!(due.what, Scheduled::LeaseEnds { .. });
+            |event: &&ScheduledEvent| !event.is_service_work() && !matches!(event.what, Scheduled::LeaseEnds { .. });
         let messages = self.latest_first.iter().filter(is_message).count();
         self.latest_first.retain(ScheduledEvent::is_service_work);
         u32::try_from(messages).unwrap_or(u32::MAX)
     }
 
-    /// Schedules an item. Of two items with the same rank, the one that was pushed first happens first.
-    #[expect(clippy::inline_always, reason = "builds the item in place, which saves a slow copy")]
+    /// Schedules an event. Of two events with the same rank, the one that was pushed first happens first.
+    #[expect(clippy::inline_always, reason = "builds the event in place, which saves a slow copy")]
     #[inline(always)]
-    pub(super) fn push(&mut self, due: ScheduledEvent) {
+    pub(super) fn push(&mut self, event: ScheduledEvent) {
         match self.latest_first.last() {
-            Some(soonest) if soonest.at <= due.at => *self.insert_slot(due.rank()) = due,
-            // The new item is the earliest, so it belongs at the end.
-            _ => self.latest_first.push(due),
+            Some(soonest) if soonest.at <= event.at => *self.insert_slot(event.rank()) = event,
+            // The new event is the earliest, so it belongs at the end.
+            _ => self.latest_first.push(event),
         }
     }
 
-    /// Makes room for an item of this rank, in a queue that is not empty. `push` writes the item there itself, because
-    /// passing it to this function would cost a copy.
+    /// Makes room for an event of this rank, in a queue that is not empty. `push` writes the event there itself,
+    /// because passing it to this function would cost a copy.
     #[inline(never)]
     fn insert_slot(&mut self, rank: u64) -> &mut ScheduledEvent {
-        let index = self.latest_first.partition_point(|due| due.rank() > rank);
+        let index = self.latest_first.partition_point(|event| event.rank() > rank);
         let placeholder = self.latest_first[0];
         self.latest_first.insert(index, placeholder);
         &mut self.latest_first[index]
@@ -170,7 +170,7 @@ impl Queue {
     #[cold]
     pub(super) fn end_lease(&mut self, call: u32) {
         self.latest_first
-            .retain(|due| !matches!(due.what, Scheduled::LeaseEnds { call: number, .. } if number == call));
+            .retain(|event| !matches!(event.what, Scheduled::LeaseEnds { call: number, .. } if number == call));
     }
 
     #[inline]

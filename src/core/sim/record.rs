@@ -19,7 +19,7 @@ pub(super) struct Record {
     pub(super) key: Key,
     pub(super) args: ArgsId,
     pub(super) state: RecordState,
-    /// When the first attempt that may have had an effect was sent. The key's lifetime counts from then.
+    /// The send time of the first attempt that may have had an effect. The key's lifetime counts from then.
     key_first_sent_at: Time,
     /// The attempts whose result is not stored. One that a crash cut short stays here.
     pending: Vec<PendingAttempt>,

@@ -56,6 +56,9 @@ impl<'a, R: Recorder> Run<'a, R> {
     #[cold]
     pub(super) fn start_attempt_with_rules(&mut self, rules: &'a RunRules<'a>) {
         let agent_rules = rules.for_agent(self.agent_id);
+
+        // The model may reword any call that repeats the operation. The attempt number cannot show a repeat, because an
+        // agent that has lost its memory in a restart counts from 1 again.
         let is_repeat = std::mem::replace(&mut self.operation().has_been_called, true);
         let next_attempt = self.agent.remembered_attempts() + 1;
         self.agent.args = agent_rules.args_for_attempt(next_attempt, is_repeat);
@@ -65,7 +68,8 @@ impl<'a, R: Recorder> Run<'a, R> {
         }
 
         match agent_rules.key {
-            // The agent's `Strategy` describes these keys fully, so they are made as in any other run.
+            // A `Scenario` can state these keys, so they are made as in any other run. That includes `HashedWithId`,
+            // which is just the `PerIntent` key, computed again from the arguments of each attempt.
             KeySource::None
             | KeySource::PerAttempt
             | KeySource::PerIntent
@@ -73,9 +77,8 @@ impl<'a, R: Recorder> Run<'a, R> {
             | KeySource::AfterFirst
             | KeySource::HashedWithId => self.send_attempt(self.key_of_strategy()),
             KeySource::Hashed => {
-                // This key is a hash of the tool and the arguments. The simulator does not need the hash's text, but
-                // only an id that is equal whenever the tool and the arguments are equal. The `fingerprint` is such an
-                // id.
+                // This key is a hash of only the tool and the arguments. The simulator never needs the hash's text, so
+                // it uses the `fingerprint`: a number that all calls with the same tool and arguments share.
                 let hash = KeyId(self.args_classes.of(self.agent.args).fingerprint);
                 self.send_attempt(Some(Key::Given(hash)));
             }
@@ -98,9 +101,8 @@ impl<'a, R: Recorder> Run<'a, R> {
     #[cold]
     pub(super) fn repeat_turn(&mut self) {
         self.state.durable.has_repeated_turn = true;
-        self.end_invocation(StepKind::RepeatsTurn);
-        // When the agent reported, the simulator cancelled every planned crash that is harmless to a finished agent.
-        // The agent now has work again, so any crash matters. Schedule the next one.
+        self.end_call_of_once(StepKind::RepeatsTurn);
+        // The agent's report may have cancelled a planned crash. The agent has work again, so restore that crash.
         self.agent.crashes_at = self.next_crash();
         self.agent.wait(Phase::Down, self.now);
         self.log_event(self.agent_id, EventKind::HarnessCrashed { until: self.now });
@@ -111,9 +113,9 @@ impl<'a, R: Recorder> Run<'a, R> {
         self.resume_with(key_kept, progress_kept);
     }
 
-    /// The agent forgets its call of `once`, but the record stays.
+    /// Ends the agent's invocation, if it has one, and logs why. The operation's record stays.
     #[cold]
-    pub(super) fn end_invocation(&mut self, why: StepKind) {
+    pub(super) fn end_call_of_once(&mut self, why: StepKind) {
         *self.invocation_mut() = None;
         self.log_step(why);
     }

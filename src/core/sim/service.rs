@@ -15,6 +15,8 @@
 //!
 //! `request` is one message. If the network copies it, the copies share a `call` number, and the key and arguments in
 //! `sent`. The run's `rules` hold its circumstances, if it has any.
+//!
+//! The lab also uses this service, as the mock that real clients talk to.
 
 use super::Run;
 use super::queue::{LookupQuery, LookupResult, Scheduled, ScheduledEvent, SentCall};
@@ -31,7 +33,7 @@ const PAYMENT_REQUIRED: Refusal = Refusal::Status { status: 402 };
 enum Admission {
     CommitNow,
     /// The request was answered without a charge, or the service is down.
-    TurnedAway,
+    EndedWithoutCharge,
     /// The request waits for its processing time, or behind an earlier request with its key.
     Waiting,
 }
@@ -67,11 +69,11 @@ impl<R: Recorder> Run<'_, R> {
     fn admit(&mut self, agent: AgentId, request: MessageId, sent: SentCall, outcome: ServiceOutcome) -> Admission {
         let call = sent.call;
         if self.reject_if_unavailable(agent, request, sent, outcome) {
-            return Admission::TurnedAway;
+            return Admission::EndedWithoutCharge;
         }
         if self.rules.is_some_and(|rules| rules.rejects_requests) {
             self.refuse(agent, request, call, PAYMENT_REQUIRED);
-            return Admission::TurnedAway;
+            return Admission::EndedWithoutCharge;
         }
 
         // Requests have the same fingerprint if they have the same tool and arguments.
@@ -103,7 +105,7 @@ impl<R: Recorder> Run<'_, R> {
                 return Admission::Waiting;
             }
         }
-        Admission::TurnedAway
+        Admission::EndedWithoutCharge
     }
 
     /// Adds a request's charge to the ledger.
@@ -116,7 +118,7 @@ impl<R: Recorder> Run<'_, R> {
             return charge;
         }
 
-        // Charges that a lookup cannot tell apart share this number.
+        // Charges that a lookup cannot tell apart share this number, such as two charges of $49.00 to `acme`.
         let look_alike_class = self.args_classes.of(sent.args).look_alike;
         let task = self.participants.spec(agent).task;
         let key = self.key_to_store(sent);

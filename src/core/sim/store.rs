@@ -170,6 +170,7 @@ impl Store {
 
     #[inline]
     pub(super) fn commit(&mut self, row: LedgerRow) -> ChargeId {
+        // An id is its index plus one, so the highest index is `u32::MAX - 1`.
         let charge = ChargeId::from_index(u32::try_from(self.charges.len()).unwrap_or(u32::MAX - 1));
         self.charges.push(row);
         charge

@@ -136,7 +136,7 @@ impl<'a> Snapshot<'a> {
         *self = Self::after_events(trace, self.event_count + 1, event.at);
     }
 
-    /// The largest gap between any agent's belief and the ledger.
+    /// The worst disagreement between any agent's belief and the ledger.
     #[deprecated(note = "use `gap_of`")]
     pub fn gap(&self) -> Gap {
         self.attempts().map(|attempt| self.gap_of(attempt.agent)).max().unwrap_or(Gap::None)

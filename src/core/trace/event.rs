@@ -13,7 +13,7 @@ use strum::{Display, IntoStaticStr};
 
 pub use super::deprecated::{Answer, Fate, What};
 use crate::model::number::WholeNumber;
-use crate::model::participants::index;
+use crate::model::participants::impl_index_method;
 use crate::model::{AgentId, ArgsId, SimDuration, TaskId, Time};
 pub use message::{Delivery, Message, Notice, Payload, Refusal, Response};
 
@@ -290,7 +290,7 @@ one_based_ids! {
 #[serde(transparent)]
 pub struct KeyId(pub(crate) u32);
 
-index!(KeyId);
+impl_index_method!(KeyId);
 
 /// A compact reference to an idempotency key. [`super::Trace::key_text`] gives its text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -298,8 +298,8 @@ index!(KeyId);
 pub enum Key {
     /// The key derived from a task and these arguments, which is the same for every attempt.
     Intent(ArgsId),
-    /// A key that an agent generated for the attempt with this number. If the harness pins the key, later attempts send
-    /// it too.
+    /// A key that an agent generated for the attempt with this number. It also stands for a random key that the harness
+    /// pins, and so sends on later attempts too.
     Attempt(AgentId, u32),
     /// An agent's n-th `per-run` key, from 1. It generates another after each restart that loses the key.
     Run(AgentId, u8),

@@ -68,7 +68,8 @@ impl TaskResult<'_> {
 impl Trace {
     /// Why the verdict is unknown, if it is. An observed duplicate is certain even with an incomplete ledger.
     pub fn unknown_verdict_reason(&self) -> Option<&'static str> {
-        // Only an observed run can lack its ledger. In such a run, the tally's verdict is that of the worst task.
+        // The tally's verdict normally covers only the first task. But only an observed run can lack its ledger, and
+        // the tally of an observed run gives the verdict of its worst task.
         if self.knows_ledger() || self.tally().verdict() == Verdict::Duplicate {
             None
         } else if self.ledger().is_empty() {

@@ -52,7 +52,7 @@ const PROGRESS: Names = Names { long: "progress", short: "progress", explained: 
 const CANCELLATION: Names = names("cancellation", "cancel");
 
 /// The kind of a message. A label starts with the `long` name, as in `request 1 (copy)`. The `short` name is shown
-/// without a number or a suffix, so for a redelivered request it is `copy`.
+/// without a number or a suffix, so for a redelivered request it is `copy`, as in `copy lost`.
 pub const fn noun(payload: Payload) -> Names {
     match payload {
         Payload::Request { copy_of: None, .. } => names("request", "request"),
@@ -108,10 +108,11 @@ pub(super) enum RefusalKind {
 impl RefusalKind {
     pub(super) const fn of(refusal: Refusal) -> Self {
         match refusal {
-            // `KeyNotTaken` means that the service does not accept keys.
+            // `KeyReused` is a known key with other arguments. `KeyNotTaken` is a service that accepts no keys.
             Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { status: 400 | 422 } => {
                 Self::Refused
             }
+            // The key's first request is still running, or is done but will not be replayed.
             Refusal::InProgress | Refusal::AlreadyUsed | Refusal::Status { status: 409 } => Self::Conflict,
             Refusal::Unavailable | Refusal::Status { status: 503 } => Self::Unavailable,
             Refusal::RateLimited { .. } | Refusal::Status { status: 429 } => Self::RateLimited,

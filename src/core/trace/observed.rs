@@ -85,7 +85,8 @@ impl Trace {
         self.observed().is_none_or(|observed| observed.promise_known)
     }
 
-    /// The scenario's [warnings](crate::model::Scenario::warnings). Empty if its settings were only inferred.
+    /// The scenario's [warnings](crate::model::Scenario::warnings). Empty if the service's contract is unknown, because
+    /// the scenario's settings are then guesses.
     pub fn warnings(&self) -> Vec<String> {
         if self.knows_contract() { self.spec.warnings() } else { Vec::new() }
     }

@@ -70,7 +70,7 @@ impl Recorder for Tally {
                     self.reported_at = event.at;
                 }
             }
-            // Each macro is a pattern for a group of events.
+            // All other events are not counted. Each macro is a pattern for a group of events.
             agent_event!()
             | service_event!()
             | any_event!(Stood | AttemptStarted | Sent | Arrived | LookupTimedOut | Ended) => {}

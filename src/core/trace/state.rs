@@ -198,15 +198,15 @@ impl State {
                     self.learn_charge(agent, charge);
                 }
             }
-            Payload::Finding { to, found, more: found_several } => {
-                self.end_lookup(agent, to, LookupEnd::Found(found), on_end);
+            Payload::Finding { to: lookup, found, more: found_several } => {
+                self.end_lookup(agent, lookup, LookupEnd::Found(found), on_end);
                 let Some(charge) = found else { return };
                 self.learn_charge(agent, charge);
                 if found_several {
                     self.agents[agent.index()].learn(Belief::Several);
                 }
             }
-            Payload::LookupFailed { to } => self.end_lookup(agent, to, LookupEnd::Failed, on_end),
+            Payload::LookupFailed { to: lookup } => self.end_lookup(agent, lookup, LookupEnd::Failed, on_end),
             Payload::Request { .. } | Payload::Lookup { .. } | Payload::Notice { .. } => {}
         }
     }

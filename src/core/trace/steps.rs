@@ -20,7 +20,7 @@ pub struct HarnessStep {
     pub at: Time,
     /// The agent whose harness it is.
     pub agent: AgentId,
-    /// The number of events before it, which orders it among those of the same instant.
+    /// How many events precede this step. This gives the order of a step and an event at the same instant.
     pub events_before: u32,
     /// What happened.
     pub what: StepKind,
@@ -94,9 +94,9 @@ fn steps_until(trace: &Trace, until: Time) -> &[HarnessStep] {
 }
 
 /// An agent's steps at one instant.
-pub fn at(trace: &Trace, agent: AgentId, at: Time) -> impl DoubleEndedIterator<Item = &HarnessStep> {
-    let first = trace.steps.partition_point(|step| step.at < at);
-    steps_until(trace, at)[first..].iter().filter(move |step| step.agent == agent)
+pub fn at(trace: &Trace, agent: AgentId, instant: Time) -> impl DoubleEndedIterator<Item = &HarnessStep> {
+    let first = trace.steps.partition_point(|step| step.at < instant);
+    steps_until(trace, instant)[first..].iter().filter(move |step| step.agent == agent)
 }
 
 /// The step at this instant with which a harness ended its call without sending it.
@@ -113,7 +113,10 @@ pub fn repeats_turn(trace: &Trace, agent: AgentId, instant: Time) -> bool {
 /// The latest decision of a person about an agent's operation, up to a time.
 pub fn latest_person_decision(trace: &Trace, agent: AgentId, until: Time) -> Option<&HarnessStep> {
     // A screen calls this on every frame, so return `None` without a search if this run has no person.
-    trace.spec().person_waits()?;
+    let has_person = trace.spec().person_waits().is_some();
+    if !has_person {
+        return None;
+    }
     steps_until(trace, until)
         .iter()
         .rfind(|step| step.agent == agent && matches!(step.what, StepKind::PersonDecides { .. }))

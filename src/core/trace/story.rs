@@ -318,6 +318,7 @@ fn narrate_service_crash(trace: &Trace, event: &Event, request: MessageId, key_r
 
 /// Narrates a success without a request. It comes from the record of a pinned key, or else from the client's cache.
 fn narrate_saved_success(trace: &Trace, event: &Event) -> String {
+    // For example: "The record shows that task-42 is completed, so the harness sends nothing."
     if let Some(clause) = steps::unsent_call(trace, event.agent, event.at).and_then(|step| step.clause(trace)) {
         return capital(&clause) + ".";
     }

@@ -151,7 +151,7 @@ impl Trace {
     fn unused_outage(&self, outage: &Outage) -> Option<String> {
         let period = Time::ZERO + outage.from..Time::ZERO + outage.until;
         // Look for the service's reactions and not for arrivals, because an outage also hits a request that arrived
-        // earlier and was held.
+        // earlier and was held. `Unheard` means that the service is down and sends nothing.
         let was_injected = self.events().iter().filter(|event| period.contains(&event.at)).any(|event| {
             matches!(
                 event.what,
@@ -185,11 +185,13 @@ impl Trace {
     fn starts_random_backoff(&self, previous: &Event, event: &Event) -> bool {
         let strategy = self.strategy_of(event.agent);
         match event.what {
+            // The harness backs off.
             EventKind::Paused { .. } => {
                 // A backoff that continues after a crash keeps the length that it had.
                 let is_continued = matches!(previous.what, EventKind::HarnessResumed { .. });
                 !is_continued && strategy.backoff.jitter != Jitter::None
             }
+            // The transport, an SDK or HTTP client below the harness, backs off.
             EventKind::Resending { .. } => {
                 strategy.transport.as_ref().is_some_and(|transport| transport.backoff.jitter != Jitter::None)
             }
@@ -218,8 +220,9 @@ impl Trace {
             let mut own_events = self.events().iter().filter(|event| event.agent == agent);
             own_events.any(|event| matches!(event.what, EventKind::HarnessCrashed { .. }))
         } else {
-            // With circumstances, the agent may have two planned crashes, and `turn-repeats` logs a `HarnessCrashed`
-            // too. Only a `Restarts` step at the planned time shows that this very crash happened.
+            // With circumstances, a `HarnessCrashed` event is ambiguous. The agent may have two planned crashes, and
+            // the circumstance `turn-repeats` logs that event too. But such a run has a second log, of the harness's
+            // *steps*. A `Restarts` step at the planned time shows that this very crash happened.
             steps::at(self, agent, Time::ZERO + crash.at).any(|step| step.what == steps::StepKind::Restarts)
         };
         if has_happened {

@@ -1,8 +1,5 @@
 //! Pairs a [`Strategy`] with the exact source of its key, and converts between the two.
 //!
-//! Two sources hash the arguments of each call: `HashedWithId` includes the operation ID, and `Hashed` does not.
-//! A strategy's `drift` changes some arguments in a retry, and `key_follows` says that the key changes with them.
-//!
 //! `strategy.key` is a released enum, [`KeyPolicy`], so it cannot gain the three newer variants of [`KeySource`]. A
 //! strategy stores them like this:
 //!
@@ -10,6 +7,9 @@
 //! |---|---|---|
 //! | `Hashed`, `Pinned` | `PerIntent` | No. That is why a [`Policy`] carries the source beside the strategy. |
 //! | `HashedWithId` | `PerIntent` | Yes, because `strategy.drift.key_follows` is set too. |
+//!
+//! Two sources hash the arguments of each call: `HashedWithId` includes the operation ID, and `Hashed` does not.
+//! A strategy's `drift` changes some arguments in a retry, and `key_follows` says that the key changes with them.
 
 use super::KeySource;
 use crate::model::Strategy;
@@ -32,8 +32,8 @@ impl Policy {
 }
 
 impl From<KeyPolicy> for KeySource {
-    fn from(policy: KeyPolicy) -> Self {
-        Self::of_key_policy(policy).clone()
+    fn from(key_policy: KeyPolicy) -> Self {
+        Self::of_key_policy(key_policy).clone()
     }
 }
 
@@ -44,12 +44,12 @@ impl KeySource {
         let follows_arguments = strategy.drift.as_ref().is_some_and(|drift| drift.key_follows);
         match strategy.key {
             KeyPolicy::PerIntent if follows_arguments => &Self::HashedWithId,
-            policy => Self::of_key_policy(policy),
+            key_policy => Self::of_key_policy(key_policy),
         }
     }
 
-    const fn of_key_policy(policy: KeyPolicy) -> &'static Self {
-        match policy {
+    const fn of_key_policy(key_policy: KeyPolicy) -> &'static Self {
+        match key_policy {
             KeyPolicy::None => &Self::None,
             KeyPolicy::PerAttempt => &Self::PerAttempt,
             KeyPolicy::PerIntent => &Self::PerIntent,

@@ -32,8 +32,9 @@ const PINNED_INTENT_KEY_INDEX: usize = 3;
 /// describe. The two policies above are inserted into that list, before `pinned-intent-key`.
 static PRESETS: LazyLock<Vec<Policy>> = LazyLock::new(|| {
     let mut all: Vec<Policy> = Strategy::all().into_iter().map(Policy::of).collect();
-    all.insert(PINNED_INTENT_KEY_INDEX, PINNED_KEY.clone());
-    all.insert(PINNED_INTENT_KEY_INDEX + 1, HASHED_KEY.clone());
+    let insert_at = PINNED_INTENT_KEY_INDEX;
+    all.insert(insert_at, PINNED_KEY.clone());
+    all.insert(insert_at + 1, HASHED_KEY.clone());
     all
 });
 

@@ -27,7 +27,7 @@ pub(crate) fn schema_with<T: JsonSchema>(mut generator: SchemaGenerator) -> Sche
     root["$defs"]["StrategyByName"]["anyOf"][0]["enum"] = json!(Policy::names());
 
     // The derived schema of `KeyPolicy` has one alternative for each string that it accepts.
-    let key_policies = root["$defs"]["KeyPolicy"]["oneOf"].as_array_mut().expect("the keys are a list of words");
+    let key_policies = root["$defs"]["KeyPolicy"]["oneOf"].as_array_mut().expect("`KeyPolicy` has `oneOf`");
     key_policies.push(string_constant_schema(
         "hashed",
         "A hash of the tool and the arguments of each call, without the operation ID.",
@@ -44,8 +44,7 @@ pub(crate) fn schema_with<T: JsonSchema>(mut generator: SchemaGenerator) -> Sche
         "description": "For a pinned key: how long the harness assumes that the service keeps it. After that, it \
             reports unknown instead of resending. `0s` means that the service takes no keys, so it sends once.",
     });
-    // To let a reworded call count as a retry, a file lists every argument except the free text. The preset
-    // `pinned-key` does that by itself.
+    // Unlike the default that is described here, the preset `pinned-key` leaves out free text such as a description.
     strategy["material"] = json!({
         "type": "array",
         "items": { "type": "string" },

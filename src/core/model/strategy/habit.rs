@@ -21,9 +21,11 @@ pub(crate) enum Habit {
     Reacts(Setback, Reaction),
     OutOfAttempts(OnExhausted),
     VerifiesAfter(SimDuration),
+    /// Before a lookup, the agent waits for as long as a new charge takes to become visible.
     WaitsOutReadLag,
     CachesByTask,
     CachesByArguments,
+    /// An SDK or HTTP client below the agent resends requests by itself.
     Transport {
         retries: u32,
         timeout: SimDuration,

@@ -36,7 +36,7 @@ impl AlternativeKind {
         }
 
         match current {
-            // A refused connection already counts as a reset.
+            // A refused connection already counts as a reset, so keep the refusal.
             RequestDelivery::Refused if self == Self::Reset => current,
             RequestDelivery::Once(delivery) => RequestDelivery::Once(self.message_delivery(delivery, late_delay)),
             // Drop the current fault, and apply the alternative to a request that is delivered normally.
@@ -50,7 +50,7 @@ impl AlternativeKind {
         match (self, current) {
             (Self::Lost, _) => MessageDelivery::Lost,
             (Self::Reset, _) => MessageDelivery::Reset,
-            // A random delay already counts as late.
+            // A random delay already counts as late, so keep that delay.
             (Self::Late, MessageDelivery::Drawn { .. }) => current,
             (Self::Late, MessageDelivery::Delayed(by)) => MessageDelivery::Delayed(by.max(late_delay)),
             (Self::Late, _) => MessageDelivery::Delayed(late_delay),

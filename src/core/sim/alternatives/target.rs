@@ -33,7 +33,9 @@ impl FaultTarget {
             Payload::Request { call, copy_of: None, .. } => plan_number(call).map(Self::Request),
             Payload::Request { call, copy_of: Some(original), .. } => Self::of_copy(trace, message, call, original),
             Payload::Lookup { number, .. } => plan_number(number).map(Self::Lookup),
+            // No fault applies to a notice of progress or cancellation.
             Payload::Notice { .. } => None,
+            // A `Finding` is a lookup's result.
             Payload::Response { to, .. } | Payload::Finding { to, .. } | Payload::LookupFailed { to } => {
                 Self::of_reply_to(trace, trace.message(to))
             }
@@ -57,7 +59,7 @@ impl FaultTarget {
     }
 
     fn of_reply_to(trace: &Trace, request: &Message) -> Option<Self> {
-        // The reply to a lost request is a connection error, which the request's fault controls.
+        // If a lost request has a reply, that reply is a connection error. The request's own fault controls it.
         if request.delivery == Delivery::Lost {
             return Self::of(trace, request);
         }

@@ -35,11 +35,11 @@ pub enum Change {
     OnTimeout(Reaction),
     /// Sets `onServerError`.
     OnServerError(Reaction),
-    /// Sets `onUnverified`.
+    /// Sets `onUnverified`, the reaction to a lookup that fails.
     OnUnverified(Reaction),
     /// Sets `onExhausted`.
     OnExhausted(OnExhausted),
-    /// Sets `memo`.
+    /// Sets `memo`, the client's cache of successes.
     Memo(SuccessCache),
     /// Sets `transport.repeatsKey`.
     TransportRepeatsKey(bool),
@@ -286,6 +286,7 @@ fn backoffs(trace: &Trace) -> Vec<SimDuration> {
     let timeouts = times_of(trace, |what| matches!(what, EventKind::TimedOut { .. }));
     let commits = times_of(trace, |what| matches!(what, EventKind::Committed { .. }));
     let pauses = ordered_pairs(&timeouts, &commits).flat_map(|(timeout, commit)| {
+        // `back` and `since` subtract, and stop at zero.
         let sent_at = commit.back(latency);
         let to_arrive_at_commit = sent_at.since(timeout);
         let to_send_at_commit = commit - timeout;

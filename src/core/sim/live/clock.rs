@@ -1,8 +1,8 @@
 //! Advances the time of a run with real clients, and processes the events that fall due.
 //!
-//! For example, a request that is sent at 00:00 takes 2 s, so its arrival waits in the simulator's queue. The server
-//! that drives the run sleeps until `next_wake`, which is 00:02, and calls `advance`. That processes the arrival. The
-//! server then reads from `take_outgoing` what it has to do, such as sending a response to a client.
+//! For example, a request that is sent at 00:00 takes 2 s, so its arrival waits in the simulator's queue. The caller,
+//! such as the lab, sleeps until `next_wake`, which is 00:02, and calls `advance`. That processes the arrival. The
+//! caller then reads from `take_outgoing` what it has to do, such as sending a response to a client.
 
 use super::{Live, Outgoing};
 use crate::model::{AgentId, Time};
@@ -53,7 +53,7 @@ impl Live {
         self.log_event(AgentId(0), EventKind::Ended { never_landed: dropped_messages });
     }
 
-    /// Delivers the messages that are due by `until`, for a server that will not wait for them in real time. Unlike
+    /// Delivers the messages that are due by `until`, for a caller that will not wait for them in real time. Unlike
     /// [`Live::advance`], this leaves the clock at the last event.
     pub fn land(&mut self, until: Time) {
         self.process_until(until);
@@ -62,7 +62,7 @@ impl Live {
     /// When the last request in flight will arrive. If no request is in flight, this is the time of an imminent
     /// redelivery, or else `None`.
     ///
-    /// The server asks this before it ends the run, because a late request can still charge.
+    /// The caller asks this before it ends the run, because a late request can still charge.
     pub fn last_request_due(&self) -> Option<Time> {
         let next_event = self.state.queue.soonest()?;
 
@@ -72,8 +72,9 @@ impl Live {
             return Some(self.journal.last_scheduled_request_arrival);
         }
 
-        // A message broker redelivers a request if its *lease* ends without a response. Only a lease that ends next
-        // counts, because an earlier event could still bring that response.
+        // A fault can put a message broker in front of the service. The broker waits for a response for a fixed time,
+        // the *lease*, and then redelivers the request. Only a lease that ends next counts, because an earlier event
+        // could still bring the response.
         match next_event.what {
             Scheduled::LeaseEnds { .. } => Some(next_event.at),
             _ => None,

@@ -14,7 +14,8 @@ use crate::trace::MessageId;
 use hidden_duplicates::EndedCall;
 use late_effects::Candidate;
 
-/// The earlier names of two enums. Type aliases would give a warning, but break `use When::Variant`.
+/// The earlier names of two enums. These are re-exports, which cannot give a deprecation warning. A type alias could,
+/// but it would break `use When::Variant`.
 pub(super) mod aliases {
     pub use crate::sim::live::{FaultSchedule as When, UpstreamOutcome as Served};
 }

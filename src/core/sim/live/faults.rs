@@ -1,13 +1,14 @@
 //! Decides which calls of real clients get a fault.
 //!
-//! A fault comes from the scenario's plan, or is *armed*: chosen during the run, for the next call only.
+//! A `Fault` is a named plan, with one *entry* for each call that goes wrong.
+//! A call's fault comes from the scenario's plan, or is *armed*: chosen during the run, for the next call only.
 //!
 //! The trace has its own list of faults, `shown_in_trace`, which is filled in one of two ways:
 //!
 //! - Normally the plan runs as it is written, and the list starts as a copy of the whole plan.
 //! - A *schedule* can move the fault to other calls. For example, the plan `lost-ack` loses the response to call 1, but
 //!   the schedule `Every(3)` does that to calls 3, 6 and so on. The list then starts without calls, and each call is
-//!   added when it gets its fault.
+//!   added when it gets its fault. The same applies if the plan is suspended at first, and starts at a later call.
 //!
 //! An armed fault is always added when a call gets it.
 

@@ -60,7 +60,7 @@ impl Live {
             return false;
         }
         // At the limit of keys, only a request with a new key is refused.
-        self.keys() < KEYS_MAX || key.is_none_or(|key| self.interner.keys.contains_key(key))
+        self.interner.keys.len() < KEYS_MAX || key.is_none_or(|key| self.interner.keys.contains_key(key))
     }
 
     // ── Closing a call ────────────────────────────────────────────────────────────────────────────
@@ -79,11 +79,11 @@ impl Live {
         self.replace_lost_response(call, CONNECTION_BROKEN);
     }
 
-    /// Ends a call with `answer`, because the service's own response will never arrive.
-    pub(crate) fn replace_lost_response(&mut self, call: u32, answer: Response) {
-        let Some(OpenCall { agent, attempt, request, .. }) = self.close_call(call, answer) else { return };
-        self.log_instant_message(agent, Payload::Response { to: request, attempt, call, answer });
-        self.outgoing.push_back(Outgoing::Answer { at: self.now, call, answer });
+    /// Ends a call with `response`, because the service's own response will never arrive.
+    pub(crate) fn replace_lost_response(&mut self, call: u32, response: Response) {
+        let Some(OpenCall { agent, attempt, request, .. }) = self.close_call(call, response) else { return };
+        self.log_instant_message(agent, Payload::Response { to: request, attempt, call, answer: response });
+        self.outgoing.push_back(Outgoing::Answer { at: self.now, call, answer: response });
     }
 
     /// Resends a lost response to a client that has reconnected. Returns whether there was one.
@@ -91,17 +91,17 @@ impl Live {
         let Some(OpenCall { agent, lost_response: Some(payload), .. }) = self.open_calls.get(&call).copied() else {
             return false;
         };
-        let Payload::Response { answer, .. } = payload else { return false };
-        self.close_call(call, answer);
+        let Payload::Response { answer: response, .. } = payload else { return false };
+        self.close_call(call, response);
         self.log_instant_message(agent, payload);
-        self.outgoing.push_back(Outgoing::Answer { at: self.now, call, answer });
+        self.outgoing.push_back(Outgoing::Answer { at: self.now, call, answer: response });
         true
     }
 
-    /// Ends the wait for a call, whose client has seen `answer`. Returns `None` if the call is not open.
-    pub(super) fn close_call(&mut self, call: u32, answer: Response) -> Option<OpenCall> {
+    /// Ends the wait for a call, whose client has seen `response`. Returns `None` if the call is not open.
+    pub(super) fn close_call(&mut self, call: u32, response: Response) -> Option<OpenCall> {
         let open = self.open_calls.remove(&call)?;
-        self.remember_for_deprecated_api(call, answer);
+        self.remember_for_deprecated_api(call, response);
         Some(open)
     }
 

@@ -30,7 +30,8 @@ impl Live {
         *state == ClosedIntent::Cancelled
     }
 
-    /// Lets the mock service start or finish its work on a request.
+    /// Lets the mock service start or finish its work on a request. `due` is the request's arrival, the end of its wait
+    /// behind another request, or the end of its processing.
     pub(super) fn serve(&mut self, call: u32, due: ScheduledEvent) {
         let intent = self.confirmed_intent(call);
         if intent.as_ref().is_some_and(|intent| self.closed_intents.contains_key(intent)) {

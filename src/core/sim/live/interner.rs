@@ -2,11 +2,15 @@
 //!
 //! The simulator compares numbers instead of text. A key or a customer has one number. A set of arguments has three:
 //!
-//! - Its `ArgsId` says where the trace stores it. Each task of the scenario has its own id, even for equal arguments.
-//! - Its *fingerprint* is the same for all equal arguments: it is the first of their ids.
+//! - Its `ArgsId` says where the trace stores it.
+//! - Its *fingerprint* is the same for all equal arguments.
 //! - Its *look-alike class* is the same for all arguments that agree in the fields that a lookup compares.
 //!
 //! For example, two charges of $49.00 to `acme` with different descriptions have two fingerprints, but look alike.
+//!
+//! Arguments come from two sources. The scenario's tasks come first, through `register_args`. Each task has its own id,
+//! so two tasks with equal arguments may have the ids 0 and 1. The first of these ids, 0, is the fingerprint of both.
+//! A client's arguments come later, through `intern_args`. They get a new id only if no equal arguments are known.
 
 use std::collections::BTreeMap;
 
@@ -148,7 +152,8 @@ impl Interner {
             }
             Query::Like(args, since) => {
                 let class = self.look_alikes.get(&self.canonical_lookup_fields(args)).copied().unwrap_or(UNKNOWN_ID);
-                // Time zero means no limit. `Some` would exclude the charges from before the run.
+                // A charge from before the run has no commit time, so every time limit excludes it. A client that asks
+                // for the charges since time zero should get those charges too, so its query has no limit.
                 let since = if *since == Time::ZERO { None } else { Some(*since) };
                 LookupQuery::LookAlike { class, since }
             }

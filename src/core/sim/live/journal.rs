@@ -1,4 +1,5 @@
-//! Records a *live* run, which has real clients. The trace is bounded, but the ledger counts every charge.
+//! Records a *live* run, which has real clients. Its service is either simulated or real.
+//! The trace is bounded, but the ledger counts every charge.
 //!
 //! The live run uses the simulator one *step* at a time. The simulator knows nothing of real clients, and reports what
 //! happens as events, so the journal translates in both directions. Suppose that call 2 reaches the service:
@@ -70,8 +71,8 @@ pub(super) struct Journal {
     task: TaskId,
     /// Whether the step's charge was made earlier without being observed, and a real service has only replayed it.
     pub(super) is_earlier_charge: bool,
-    /// The result of the client's own query, which the trace shows in place of the simulator's result. `None` if the
-    /// client has disconnected.
+    /// The result of the client's own query, which the trace shows in place of the simulator's result. The simulator
+    /// finds only the oldest match, whereas a client can ask for a list. `None` if the client has disconnected.
     pub(super) client_lookup_result: Option<LookupSummary>,
 }
 
@@ -136,7 +137,8 @@ impl Journal {
                 self.last_scheduled_request_arrival = self.last_scheduled_request_arrival.max(at);
                 self.longest_request_delay = self.longest_request_delay.max(at.since(message.sent_at));
             }
-            // No client waits for a copy, so its loss does not count.
+            // Only the delays of requests are tracked. The loss of a copy does not count, because
+            // no client waits for it.
             (_, Delivery::Arrives(_)) | (Payload::Request { copy_of: Some(_), .. }, Delivery::Lost) => {}
             (Payload::Response { .. }, Delivery::Lost) => {
                 self.step_losses.has_lost_message = true;

@@ -62,6 +62,7 @@ impl Live {
             if let Some(after) = after {
                 matches.retain(|id| id < after);
             }
+            // A page can be limited to one type of object, which a charge names in its `object` argument.
             matches.retain(|id| {
                 let Some(charge) = self.charge_ref(*id) else { return false };
                 object_type.is_none_or(|wanted| charge.args.map().get("object").is_some_and(|actual| actual == wanted))

@@ -34,19 +34,19 @@ impl Live {
 
     /// Sets the maximum number of tasks. With 1, a charge of a second customer counts as a duplicate of the first.
     pub const fn limit_tasks(&mut self, tasks: Option<usize>) {
-        self.tasks_max = tasks;
+        self.expected_task_count = tasks;
     }
 
     /// The task that gets the charge, if this call causes one now.
-    pub(super) fn task_of_next_charge(&self, call: u32) -> TaskId {
-        self.already_charged_task(call).unwrap_or_else(|| self.task_of_unrelated_charge())
+    pub(super) fn task_to_charge(&self, call: u32) -> TaskId {
+        self.task_if_charged(call).unwrap_or_else(|| self.task_of_unrelated_charge())
     }
 
     /// The task for a charge that repeats no earlier one. That is a new task, if [`Live::limit_tasks`] allows another.
     pub(super) fn task_of_unrelated_charge(&self) -> TaskId {
         // If every expected task has a charge already, one more charge counts as a duplicate of the latest.
-        let task_count = self.charged_each().len();
-        let has_all_tasks = self.tasks_max.is_some_and(|max| task_count >= max);
+        let task_count = self.journal.charges_per_task.len();
+        let has_all_tasks = self.expected_task_count.is_some_and(|max| task_count >= max);
         if has_all_tasks && let Some(latest) = self.charges().last() {
             return latest.task;
         }
@@ -60,6 +60,7 @@ impl Live {
         if has_real_service {
             return;
         }
+        // With the mock service, each call has exactly one name. So counting names is counting tasks.
         let calls = (1..).take(self.calls());
         let requested: BTreeSet<TaskName> = calls.flat_map(|call| self.task_names(call)).collect();
         let uncharged = requested.iter().filter(|name| !self.charged_tasks.contains_key(name));
@@ -78,7 +79,7 @@ impl Live {
     }
 
     /// The task of a call, if that task has a charge.
-    pub(super) fn already_charged_task(&self, call: u32) -> Option<TaskId> {
+    pub(super) fn task_if_charged(&self, call: u32) -> Option<TaskId> {
         self.task_names(call).find_map(|name| self.charged_tasks.get(&name).copied())
     }
 

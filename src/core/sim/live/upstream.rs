@@ -8,6 +8,9 @@
 //! 3. The proxy passes the response to `respond_upstream`, and the simulated network loses it.
 //! 4. The client disconnects. Nothing of its call is left, so the run queues `Outgoing::Over`.
 //!
+//! The run borrows the simulator for one step at a time, through `run_step`. The run's *journal* receives the events of
+//! each step, and writes the trace and the ledger.
+//!
 //! The proxy sends every request as the first agent, `AgentId::default()`, so effects and responses go to that agent.
 
 use std::collections::BTreeMap;
@@ -27,13 +30,13 @@ pub(super) struct Upstream {
     calls_by_request: BTreeMap<MessageId, u32>,
 }
 
-/// How the upstream responded to a request.
+/// How the upstream responded to a request. The first three variants are successes, which differ in what they prove.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UpstreamOutcome {
     /// A success that is known to have had an effect. For example, the service's count of orders has grown.
     Done,
     /// A success that cannot be a replay, although its effect may not be visible yet. For example, it names an order
-    /// that no earlier response named. Only the deprecated `served` treats this differently from `Unclear`.
+    /// that no earlier response named.
     New,
     /// A success that does not show whether there was an effect, such as a redirect.
     Unclear,
@@ -65,7 +68,7 @@ impl Live {
     /// Replaces the mock service with an upstream, which receives requests through [`Outgoing::Work`].
     #[must_use]
     pub fn with_upstream(mut self) -> Self {
-        // The scenario's contract describes only the mock, so note in the trace that the real contract is unknown.
+        // The scenario's contract describes only the mock. What the upstream promises about keys is unknown.
         self.journal.trace.amend(|observed| observed.promise_known = false);
         Self { upstream: Some(Upstream::default()), ..self }
     }
@@ -93,7 +96,6 @@ impl Live {
 
         if is_forwarded && let Some(upstream) = &mut self.upstream {
             upstream.calls_by_request.insert(request, call);
-            // Only the deprecated `made_late` reads this.
             self.heuristics.remember_first_request(request, call);
             self.outgoing.push_back(Outgoing::Work { call, request });
         }
@@ -105,7 +107,9 @@ impl Live {
     /// `earlier` means that the effect already existed, and the request has only revealed it. For example, the service
     /// replays its response to a key from before the run.
     pub fn commit_upstream(&mut self, request: MessageId, call: u32, earlier: bool) {
-        self.commit_to_task(request, call, self.task_of_next_charge(call), earlier);
+        // A retry joins the task that an earlier attempt has charged. Any other call normally starts a new task.
+        let task = self.task_to_charge(call);
+        self.commit_to_task(request, call, task, earlier);
     }
 
     /// Records a further effect of a bulk request, as a task of its own so that it does not count as a duplicate.
@@ -116,9 +120,12 @@ impl Live {
 
     fn commit_to_task(&mut self, request: MessageId, call: u32, task: TaskId, earlier: bool) {
         let sent = self.sent_call(call);
-        // The simulator's `commit` knows nothing of earlier effects, so the journal adds this to the `Committed` event.
+        // The simulator's `commit` has no parameter for `earlier`. So this flag is set anew before every commit, and
+        // the journal copies it into the event that the commit logs.
         self.journal.is_earlier_charge = earlier;
         self.run_step_for_task(call, task, |simulator| simulator.commit(AgentId::default(), request, sent));
+
+        // Remember the new charge, so that a response or a later replay can name it.
         if let Some(entry) = self.journal.ledger.last() {
             self.upstream_charges.insert((entry.task, entry.key), entry.charge);
         }
@@ -130,14 +137,15 @@ impl Live {
 
         // A success with an effect, or its replay, names the task's latest charge under this key.
         let key = self.sent_call(call).key;
-        let charge = match (outcome, self.already_charged_task(call)) {
+        let charge = match (outcome, self.task_if_charged(call)) {
             (UpstreamOutcome::Done | UpstreamOutcome::Replayed, Some(task)) => {
                 self.upstream_charges.get(&(task, key)).copied()
             }
             _ => None,
         };
-        // A replay may refer to a charge that this run has not seen. A trace would read a replay without a charge as
-        // "the service stored the key, but never charged". So such a replay is recorded as an ordinary success.
+
+        // In a trace, a replay without a charge means "the service stored the key, but never charged". Here, a missing
+        // charge only means that this run has not seen it. So such a replay is recorded as an ordinary success.
         let replayed = outcome == UpstreamOutcome::Replayed && charge.is_some();
         self.send_upstream_response(request, call, outcome.response(charge, replayed))
     }

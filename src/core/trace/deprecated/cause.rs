@@ -36,8 +36,8 @@ pub fn chain(trace: &Trace, charge: ChargeId, until: Time) -> Vec<Link> {
 /// Explains the latest duplicate charge in one sentence, if there is one.
 #[deprecated(note = "the program explains runs with `tui::why::Why`")]
 pub fn why_again(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<String> {
-    let mut new_charges = snapshot.ledger.iter().rev().filter(|charge| charge.request.is_some());
-    let (charge, original) = new_charges.find_map(|charge| Some((charge, original_of(snapshot, charge)?)))?;
+    let mut charges_of_this_run = snapshot.ledger.iter().rev().filter(|charge| charge.request.is_some());
+    let (charge, original) = charges_of_this_run.find_map(|charge| Some((charge, original_of(snapshot, charge)?)))?;
     let noun = &trace.task_of(charge.agent).effect().noun;
     let treated_as_new = |how: &str| format!("it arrived {how}, so the service treated it as a new {noun}");
 
@@ -177,8 +177,8 @@ impl<'a> Chain<'a> {
         let sentence = format!("{label} was sent at {}, for attempt {number}.", request.sent_at);
         self.add_link(request.sent_at, LinkKind::Message, format!("Request {number}"), sentence);
         if let Some(attempt) = attempt {
-            let original = copy_of.map_or(request, |original| self.trace.message(original));
-            self.add_transport_retry(original, &attempt);
+            let original_request = copy_of.map_or(request, |id| self.trace.message(id));
+            self.add_transport_retry(original_request, &attempt);
             self.add_attempt(&attempt);
         }
         self.links.extend(self.network_fault(request));
@@ -236,6 +236,7 @@ impl<'a> Chain<'a> {
         // There is no attempt 0, so the first attempt has no previous one.
         let Some(previous) = self.attempt(number.saturating_sub(1)) else {
             let task = self.trace.task_of(self.agent);
+            // The first agent goes unnamed.
             let of_agent = match self.agent.index() {
                 0 => String::new(),
                 n => format!(" of agent {}", n + 1),

@@ -53,6 +53,7 @@ const fn importance(event: &Event) -> u8 {
         | EventKind::Began { .. }
         | EventKind::Resending { .. }
         | EventKind::NothingToRead { .. } => 6,
+        // `Read`: the service answers a lookup.
         // `Held`: a request waits behind another with its key. `Unheard`: the service is down.
         EventKind::Read { .. } | EventKind::ReadFailed { .. } | EventKind::Held { .. } | EventKind::Unheard { .. } => 7,
         // `Remembered`: the agent uses a saved success.
@@ -86,6 +87,7 @@ fn sentence_in(trace: &Trace, event: &Event, vocabulary: &impl Vocabulary) -> St
 /// The sentence for a refusal that has a more specific name on screen. `None` for any other event.
 fn reworded_refusal(trace: &Trace, event: &Event) -> Option<String> {
     let message = trace.message(event.what.message()?);
+    // If the message is a response, the sentence names its request.
     let request_id = message.answers().unwrap_or(message.id);
     let label = trace.message_label(request_id);
     // The transport may retry a failed request without telling the agent.
@@ -169,7 +171,8 @@ pub fn in_short(trace: &Trace, event: &Event) -> String {
         EventKind::Reported(report) => format!("reports {report}"),
         EventKind::NothingToRead { .. } => "cannot verify".to_owned(),
         EventKind::Remembered => {
-            // A saved success comes from a pinned key's record or from a cache. Only the record leaves a harness step.
+            // A saved success comes from a pinned key's record or from a cache. Only an answer from the record is
+            // logged as an unsent call.
             let is_from_record = steps::unsent_call(trace, event.agent, event.at).is_some();
             (if is_from_record { "answers from its record" } else { "uses a cached success" }).to_owned()
         }

@@ -5,6 +5,9 @@
 //!
 //! - The model rewords "March invoice" as "Invoice for March". Only a record lets the harness resend the first words.
 //! - It is shown in a *summary*, such as the table of 16 runs. There, both names share the column "pinned key".
+//!
+//! Both strategies are built-in *presets*. A `Strategy` is recognised as a preset if all its fields are equal to the
+//! preset's, including the name. So these rules do not apply to a copy that the user has edited.
 
 use super::PINNED_INTENT_KEY_INDEX;
 use crate::model::Strategy;
@@ -35,17 +38,18 @@ impl Parts {
 impl RunSpec {
     /// The same run with another strategy, as a summary shows it. `pinned-intent-key` gets a record.
     pub fn with_strategy_adding_record(&self, strategy: &Strategy) -> Self {
-        // A `Strategy` cannot say that its key is hashed or pinned. If `strategy` comes from a preset such as
-        // `hashed-key`, this call takes the kind of key from that preset.
         let run = self.with_strategy_and_its_key(strategy);
+        // Under either name, the column "pinned key" shows a run with a record. `pin_key` gives a record to
+        // `pinned-intent-key`. It does no harm to `pinned-key`, which has a record already.
         if Policy::is_pinned_key(strategy) { run.with(Parts::pin_key) } else { run }
     }
 }
 
 impl Policy {
-    /// Whether a strategy is `pinned-key` or `pinned-intent-key`.
+    /// Whether a strategy is one of the presets `pinned-key` and `pinned-intent-key`.
     pub fn is_pinned_key(strategy: &Strategy) -> bool {
-        *strategy == Self::recipe().strategy || is_pinned_intent_key(strategy)
+        let pinned_key_preset = Self::recipe();
+        *strategy == pinned_key_preset.strategy || is_pinned_intent_key(strategy)
     }
 
     /// Whether a summary has one column for both strategies.

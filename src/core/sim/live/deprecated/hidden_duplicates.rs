@@ -21,7 +21,8 @@ const POSSIBLE_CHANGED_RETRY: &str = "A failed request took effect, and so did a
 pub(super) struct EndedCall {
     call: u32,
     has_succeeded: bool,
-    last_call_sent_before_end: usize,
+    /// The number of the run's newest call at the time when this call ended.
+    newest_call_at_end: usize,
 }
 
 impl Live {
@@ -52,12 +53,12 @@ impl Live {
         // For example, one route has returned two order ids to a task that has only one counted effect.
         let mut ids_by_task_and_route: BTreeMap<_, BTreeSet<u64>> = BTreeMap::new();
         for (call, object_id) in &self.heuristics.object_ids {
-            if let Some(task) = self.already_charged_task(*call) {
+            if let Some(task) = self.task_if_charged(*call) {
                 ids_by_task_and_route.entry((task, self.route(*call))).or_default().insert(*object_id);
             }
         }
         for ((task, _route), object_ids) in &ids_by_task_and_route {
-            let counted_effects = self.charged_each()[task.index()] as usize;
+            let counted_effects = self.journal.charges_per_task[task.index()] as usize;
             if object_ids.len() > counted_effects {
                 return true;
             }
@@ -76,27 +77,27 @@ impl Live {
     pub fn mind_new_words(&mut self) {
         let successes = self.heuristics.ended_calls.iter().filter(|ended| ended.has_succeeded);
         let succeeded_tasks: BTreeSet<TaskId> =
-            successes.filter_map(|ended| self.already_charged_task(ended.call)).collect();
+            successes.filter_map(|ended| self.task_if_charged(ended.call)).collect();
 
         // For each route, the number of the call that began its newest task.
         let mut first_call_of_newest_task = BTreeMap::new();
         let mut seen_tasks = BTreeSet::new();
         for call in (1..).take(self.calls()) {
-            let Some(task) = self.already_charged_task(call) else { continue };
+            let Some(task) = self.task_if_charged(call) else { continue };
             if seen_tasks.insert(task) {
                 first_call_of_newest_task.insert(self.route(call), call as usize);
             }
         }
 
         let may_be_retried = self.heuristics.ended_calls.iter().any(|ended| {
-            let Some(task) = self.already_charged_task(ended.call) else { return false };
+            let Some(task) = self.task_if_charged(ended.call) else { return false };
             if succeeded_tasks.contains(&task) {
                 return false;
             }
             // The task took effect, but the client never saw a success. If a new task began on the same route after
             // this call had ended, the new task may really be a retry.
             let possible_retry = first_call_of_newest_task.get(&self.route(ended.call));
-            possible_retry.is_some_and(|call| *call > ended.last_call_sent_before_end)
+            possible_retry.is_some_and(|call| *call > ended.newest_call_at_end)
         });
         if may_be_retried {
             self.mark_unknown_because(POSSIBLE_CHANGED_RETRY);
@@ -108,11 +109,7 @@ impl Live {
         // The library's user can say which task each call belongs to. A guess is needed only if the user has not.
         if self.assigned_tasks.is_empty() {
             let has_succeeded = matches!(answer, Response::Success { .. });
-            self.heuristics.ended_calls.push(EndedCall {
-                call,
-                has_succeeded,
-                last_call_sent_before_end: self.calls(),
-            });
+            self.heuristics.ended_calls.push(EndedCall { call, has_succeeded, newest_call_at_end: self.calls() });
         }
     }
 

@@ -4,6 +4,9 @@
 //! an effect which that count does not show yet, such as a request that timed out. If the count later grows by one,
 //! `made_late` credits the new effect to the likeliest candidate.
 //!
+//! A wrong guess can hide a duplicate. Suppose that task A has a charge, task B has none, and each has a request that
+//! timed out. The new effect is credited to B, but it may be A's second charge. The verdict then becomes unknown.
+//!
 //! All these rules are heuristics, kept for compatibility.
 
 use std::collections::BTreeSet;
@@ -34,7 +37,8 @@ pub(super) enum Reason {
     UncountedSuccess,
     /// It succeeded as a repeat of a request that has a charge. The service may have replayed it, or run it again.
     PossibleReplay,
-    /// There is no evidence for this request. It is the last resort, because every effect in a trace needs a request.
+    /// There is no evidence for this request. But a trace must name a request for every effect, so this request is
+    /// credited if no other candidate is left.
     Fallback,
 }
 
@@ -47,9 +51,15 @@ impl Heuristics {
         }
     }
 
+    pub(super) fn set_fallback(&mut self, request: MessageId, call: u32) {
+        self.add_candidate(Candidate { request, call, reason: Reason::Fallback });
+    }
+
     /// Provides a fallback for an effect that is counted before any response.
     pub(in crate::sim::live) fn remember_first_request(&mut self, request: MessageId, call: u32) {
-        self.fallback.get_or_insert(Candidate { request, call, reason: Reason::Fallback });
+        if self.fallback.is_none() {
+            self.set_fallback(request, call);
+        }
     }
 }
 
@@ -68,24 +78,29 @@ impl Live {
 
     /// Credits effects that were counted late to the candidates. `made` is the number of new effects.
     ///
-    /// A task without a charge is preferred. That guess can hide a duplicate, because the effect may really be the
-    /// second charge of another task. If there is a sign of such a mistake, the verdict becomes unknown.
+    /// A task without a charge is preferred. If that guess may hide a duplicate, the verdict becomes unknown.
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn made_late(&mut self, made: u32) {
+        // There is a fallback as soon as any request has been forwarded to the service.
         let Some(fallback) = self.heuristics.fallback else { return };
         let mut credited_tasks = BTreeSet::new();
-        let mut has_doubtful_guess = false;
+        let mut has_weak_guess = false;
         for _ in 0..made {
             let candidate = self.take_likeliest_candidate().unwrap_or(fallback);
             if candidate.reason == Reason::Fallback {
                 self.warn(UNEXPLAINED_EFFECT);
             }
-            has_doubtful_guess |= self.may_belong_to_charged_task(candidate);
+            has_weak_guess |= self.is_weak_guess(candidate);
             self.commit_new_effect(candidate.request, candidate.call);
-            credited_tasks.extend(self.already_charged_task(candidate.call));
+            // The line above has charged the candidate's task, so this finds that task.
+            if let Some(task) = self.task_if_charged(candidate.call) {
+                credited_tasks.insert(task);
+            }
         }
 
-        if has_doubtful_guess || credited_tasks.iter().any(|task| self.has_charged_rival(*task)) {
+        // There are two signs of a hidden duplicate: weak evidence for a candidate that was chosen, and a rival
+        // candidate that was passed over.
+        if has_weak_guess || credited_tasks.iter().any(|task| self.has_waiting_rival(*task)) {
             self.mark_unknown_because(TASK_UNCERTAIN);
         }
     }
@@ -99,8 +114,8 @@ impl Live {
         }
     }
 
-    /// Whether an effect that is about to be credited to `candidate` may really be the second charge of another task.
-    fn may_belong_to_charged_task(&self, candidate: Candidate) -> bool {
+    /// Whether the evidence for `candidate` is too weak to rule out a second charge of another task.
+    fn is_weak_guess(&self, candidate: Candidate) -> bool {
         // The candidate's own task gets a second charge, so the run shows a duplicate anyway.
         if self.is_task_charged(candidate.call) {
             return false;
@@ -109,19 +124,24 @@ impl Live {
         if self.charges().is_empty() {
             return false;
         }
-        // Another task has a charge. The guess is doubtful if there is little evidence for the candidate.
-        matches!(candidate.reason, Reason::UncountedSuccess | Reason::Fallback)
+        match candidate.reason {
+            // A count has already shown no effect of this request, or nothing points to the request at all.
+            Reason::UncountedSuccess | Reason::Fallback => true,
+            // No count speaks against a request with unknown effects. A possible replay normally does not get here,
+            // because its task has a charge.
+            Reason::UnknownEffects | Reason::PossibleReplay => false,
+        }
     }
 
-    /// Whether a task other than `credited` has a charge, and also a candidate that still awaits its count. If that
-    /// candidate caused the late effect, the effect is a duplicate.
-    fn has_charged_rival(&self, credited: TaskId) -> bool {
+    /// Whether a remaining candidate belongs to a task that has a charge, other than the `credited` task. In the
+    /// example at the top of this file, the request of task A is such a rival.
+    fn has_waiting_rival(&self, credited: TaskId) -> bool {
         let mut awaiting_tasks =
-            self.heuristics.awaiting_count.iter().filter_map(|candidate| self.already_charged_task(candidate.call));
+            self.heuristics.awaiting_count.iter().filter_map(|candidate| self.task_if_charged(candidate.call));
         awaiting_tasks.any(|task| task != credited)
     }
 
     fn is_task_charged(&self, call: u32) -> bool {
-        self.already_charged_task(call).is_some()
+        self.task_if_charged(call).is_some()
     }
 }

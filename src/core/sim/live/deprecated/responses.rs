@@ -1,14 +1,10 @@
-//! Deprecated: records a real service's response, and guesses its effects.
+//! Deprecated: records the response of a real service, the *upstream*, and guesses the request's effects.
 //!
 //! The caller may count the service's effects, for example by listing its orders after each response. If the caller
 //! does not count, the response is the only evidence.
 //!
-//! A *late effect* appears in the count only after the response. A *candidate* is a request that may have such an
-//! effect, and its `Reason` says how likely that is. A *call* is a client's request with any copies of it.
-//!
-//! The real service is the *upstream*, and an `UpstreamOutcome` classifies its response. Three outcomes are
-//! *successes*: `Done` had an effect, `New` is certainly not a replay, and `Unclear` does not show what happened. The
-//! other outcomes are `Replayed`, `Refused` and `Failed`. Note that a replay does not count as a success.
+//! For example, `POST /orders` succeeds, but the list of orders has not grown. No effect is recorded yet. The order may
+//! still appear, as a *late effect*, so the request is remembered as a *candidate* for the cause of such an effect.
 
 use super::late_effects::{Candidate, Reason};
 use crate::sim::live::{Entry, Live, TaskName, UpstreamOutcome};
@@ -21,24 +17,25 @@ const UNCLEAR: &str = "A repeated response or a redirect does not show whether t
 impl Live {
     /// Records an upstream response. Returns whether the client gets this response instead of an injected one.
     ///
-    /// `made` is the number of effects that the request had, or `None` if that number is unknown. Even a caller that
-    /// counts effects may lack the number for one request.
+    /// `counted_effects` is how far the count has grown with this request. It is `None` if the caller never counts, or
+    /// could not count this time.
     #[deprecated(note = "use `evidence::Ledger`")]
-    pub fn served(&mut self, request: MessageId, made: Option<u32>, outcome: UpstreamOutcome) -> bool {
+    pub fn served(&mut self, request: MessageId, counted_effects: Option<u32>, outcome: UpstreamOutcome) -> bool {
+        // A request shares its `call` number with any copies that the network has made of it.
         let Some(call) = self.end_forwarding(request) else { return false };
         let caller_counts_effects = self.heuristics.caller_counts_effects;
-        let effects = match made {
-            Some(made) => Some(made),
+        let effects = match counted_effects {
+            Some(count) => Some(count),
             // A later count can still show the effects, so do not guess.
             None if caller_counts_effects => None,
             None => self.infer_effects(call, outcome),
         };
 
-        let known_effects = effects.unwrap_or(0);
-        for _ in 0..known_effects {
+        let has_new_effect = matches!(effects, Some(1..));
+        for _ in 0..effects.unwrap_or(0) {
             self.commit_new_effect(request, call);
         }
-        if known_effects == 0 && outcome == UpstreamOutcome::Replayed && self.replays_unseen_effect(call) {
+        if !has_new_effect && outcome == UpstreamOutcome::Replayed && self.replays_unseen_effect(call) {
             let predates_run = true;
             self.commit_upstream(request, call, predates_run);
             self.warn("The service replayed an earlier response. The earlier effect is counted.");
@@ -48,25 +45,24 @@ impl Live {
         if caller_counts_effects && let Some(reason) = self.reason_for_late_effect(call, effects, outcome) {
             self.heuristics.add_candidate(Candidate { request, call, reason });
         }
-        // A late effect needs a request even if no candidate is left. The request that was answered last serves as that
-        // fallback, so this request replaces the previous fallback.
-        self.heuristics.add_candidate(Candidate { request, call, reason: Reason::Fallback });
+        // If the count grows while no request is suspected, the request that was answered last gets the effect.
+        self.heuristics.set_fallback(request, call);
 
         let charge = self.charge_for_response(call, effects, outcome);
-        let replayed = known_effects == 0 && charge.is_some();
+        let replayed = !has_new_effect && charge.is_some();
         self.send_upstream_response(request, call, outcome.response(charge, replayed))
     }
 
     /// The number of effects that a response proves by itself. If it proves nothing, this marks the verdict unknown.
     fn infer_effects(&mut self, call: u32, outcome: UpstreamOutcome) -> Option<u32> {
-        let doubt = if !outcome.is_success() {
-            FAILURE_MAY_HAVE_EFFECT
-        } else if self.has_charged_key(call) {
-            KEY_REPEATED
-        } else if outcome == UpstreamOutcome::Unclear {
-            UNCLEAR
-        } else {
-            return Some(1);
+        let doubt = match outcome {
+            UpstreamOutcome::Failed | UpstreamOutcome::Refused(_) | UpstreamOutcome::Replayed => {
+                FAILURE_MAY_HAVE_EFFECT
+            }
+            // The remaining outcomes are successes without a replay marker.
+            _ if self.has_charged_key(call) => KEY_REPEATED,
+            UpstreamOutcome::Unclear => UNCLEAR,
+            UpstreamOutcome::Done | UpstreamOutcome::New => return Some(1),
         };
         self.mark_unknown_because(doubt);
         None
@@ -74,17 +70,21 @@ impl Live {
 
     /// Why a request may have an effect that is not counted yet. Its known `effects` are already in the ledger.
     fn reason_for_late_effect(&self, call: u32, effects: Option<u32>, outcome: UpstreamOutcome) -> Option<Reason> {
-        if !outcome.is_success() {
+        // These responses promise no new effect. The request is suspected only if its effects are unknown.
+        if matches!(outcome, UpstreamOutcome::Failed | UpstreamOutcome::Refused(_) | UpstreamOutcome::Replayed) {
             return if effects.is_none() { Some(Reason::UnknownEffects) } else { None };
         }
-        match (self.matching_charge(call, outcome), effects) {
-            // No charge explains this success.
-            (None, None) => Some(Reason::UnknownEffects),
-            (None, Some(_)) => Some(Reason::UncountedSuccess),
-            // Only an earlier request's charge explains it.
-            (Some(_), None | Some(0)) => Some(Reason::PossibleReplay),
-            // Its own charge explains it.
-            (Some(_), Some(1..)) => None,
+
+        // The request has succeeded, so a charge should explain its response.
+        let has_matching_charge = self.matching_charge(call, outcome).is_some();
+        match effects {
+            // The request's own charge explains the success.
+            Some(1..) if has_matching_charge => None,
+            // Only an earlier request's charge explains the success.
+            None | Some(0) if has_matching_charge => Some(Reason::PossibleReplay),
+            // No charge explains the success, because the count has not grown.
+            Some(_) => Some(Reason::UncountedSuccess),
+            None => Some(Reason::UnknownEffects),
         }
     }
 
@@ -93,7 +93,8 @@ impl Live {
         match effects {
             // Neither a count nor the response shows what happened.
             None if !self.heuristics.caller_counts_effects => None,
-            // `New` rules out a replay of an earlier charge, and the request's own charge has not appeared yet.
+            // `New` is a success that is certainly not a replay, so it cannot name an earlier charge. The request's own
+            // charge has not appeared yet.
             None | Some(0) if outcome == UpstreamOutcome::New => None,
             _ => self.matching_charge(call, outcome),
         }
