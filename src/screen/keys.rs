@@ -36,7 +36,8 @@ pub(crate) const DIGITS: &str = "1-9";
 /// A row of the key table.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Binding {
-    /// The screens or modes in which it applies. If the key is pressed elsewhere, the hint names the first of them.
+    /// The screens or modes in which it applies. If the key is pressed elsewhere, [`unbound_key_hint`] names the first
+    /// of them.
     pub(crate) contexts: &'static [Context],
     /// Space-separated key names on a Latin layout: the main key, then its aliases.
     pub(crate) keys: &'static str,
@@ -87,7 +88,9 @@ pub(crate) fn action(context: Context, event: &KeyEvent) -> Option<Action> {
 
 /// The bindings that apply in a context, its own and those that it shares, in display order.
 pub(crate) fn bindings(context: Context) -> impl Iterator<Item = &'static Binding> {
-    context.scopes().flat_map(|scope| BINDINGS.iter().filter(move |binding| binding.contexts.contains(&scope)))
+    context
+        .with_shared_groups()
+        .flat_map(|group| BINDINGS.iter().filter(move |binding| binding.contexts.contains(&group)))
 }
 
 /// The binding of a key, given by its name in the table.
@@ -234,7 +237,8 @@ pub(crate) fn unbound_key_hint(context: Context, event: &KeyEvent) -> Option<Str
             if picks_run && context.is_lesson() {
                 "press Esc first to pick a strategy or a fault".to_owned()
             } else {
-                format!("{}: {}", binding.contexts[0].into_str(), binding.help)
+                let location_phrase = binding.contexts[0].into_str();
+                format!("{location_phrase}: {}", binding.help)
             }
         }
         None => "press ? for help".to_owned(),

@@ -66,7 +66,7 @@ struct Statement<LineId> {
 
 impl<LineId: Copy + PartialEq> Statement<LineId> {
     fn into_line(self, change: Change, current: Option<LineId>) -> CodeLine {
-        // A removed line is not part of this run, so it can neither execute nor cause harm.
+        // A removed line is not part of this run, so it can neither execute nor have a flaw.
         let is_removed = change == Change::Removed;
         CodeLine {
             text: self.text,
@@ -80,7 +80,8 @@ impl<LineId: Copy + PartialEq> Statement<LineId> {
 }
 
 impl CodeView {
-    /// The retry loop of the run's strategy, as a diff if there is a `previous` one.
+    /// The retry loop of the run's strategy. If `previous`, a run that was shown earlier, is given, the result is a
+    /// diff from that run's code.
     pub(crate) fn harness(trace: &Trace, snapshot: &Snapshot<'_>, previous: Option<&RunSpec>) -> Self {
         let task = &trace.scenario().task;
         let listing = with_flaw(harness::listing(trace.spec(), task), harm::of_harness(trace, snapshot));
@@ -96,7 +97,7 @@ impl CodeView {
         Self::generated("Service code", lines, previous.map(|contract| contract.name.to_string()))
     }
 
-    /// The same code with no line marked as harmful.
+    /// The same code without any note about a flaw.
     pub(crate) fn without_flaws(mut self) -> Self {
         for line in &mut self.lines {
             line.flaw = None;
@@ -126,7 +127,7 @@ impl CodeView {
     }
 }
 
-/// Marks the line that has caused harm, if any.
+/// Adds the flaw's note to the line that the flaw names.
 fn with_flaw<LineId: PartialEq>(
     mut lines: Vec<Statement<LineId>>,
     flaw: Option<Flaw<LineId>>,

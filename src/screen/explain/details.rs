@@ -34,7 +34,8 @@ pub(crate) enum Disclosure {
 /// The task, as a sentence.
 pub(crate) fn headline(trace: &Trace) -> String {
     let task = &trace.scenario().task;
-    if trace.observed().is_some() {
+    let is_recording = trace.observed().is_some();
+    if is_recording {
         return format!("The goal: exactly one {} per task.", task.effect().noun);
     }
     format!("The task: {}, exactly once.", task.effect().asked(&task.args))
@@ -172,6 +173,7 @@ fn first_keys(trace: &Trace) -> Vec<Key> {
 
 /// How a key is derived from the call, and what becomes of it on a retry.
 fn origin_of_key(source: &KeySource) -> Option<String> {
+    let origin = "The key is made from the operation ID, the tool and a hash of the first arguments.";
     let on_retry = match source {
         KeySource::Hashed => {
             let text = "The key is hashed from the tool and the arguments of every call, so other words change it.";
@@ -183,7 +185,7 @@ fn origin_of_key(source: &KeySource) -> Option<String> {
         KeySource::PerIntent => "The harness keeps no record of the operation.",
         KeySource::None | KeySource::PerAttempt | KeySource::PerRun | KeySource::AfterFirst => return None,
     };
-    Some(format!("The key is made from the operation ID, the tool and a hash of the first arguments. {on_retry}"))
+    Some(format!("{origin} {on_retry}"))
 }
 
 fn service(trace: &Trace) -> Vec<Paragraph> {

@@ -24,9 +24,17 @@ pub(crate) struct Fix {
     pub(crate) spec: RunSpec,
 }
 
+/// The three lines of a fix.
+#[derive(Clone, Copy)]
+struct FixText<'a> {
+    needed_change: &'a str,
+    further_changes: &'a str,
+    closing_remark: &'a str,
+}
+
 impl Fix {
-    fn new(spec: RunSpec, needed: &str, further: &str, closing_remark: &str) -> Self {
-        Self { text: [needed, further, closing_remark].join("\n"), spec }
+    fn new(spec: RunSpec, text: FixText<'_>) -> Self {
+        Self { text: [text.needed_change, text.further_changes, text.closing_remark].join("\n"), spec }
     }
 }
 
@@ -37,14 +45,19 @@ pub(crate) fn find(history: History<'_>, duplicate: Option<&Charge>) -> Option<F
     }
     let simulated = fix::find(history.trace.spec())?;
 
-    // The service may need more changes to withstand other faults. That warning goes in the second line, because a
-    // small window leaves out the third.
+    // If the client can correct this run alone, changes to the service are *postponed*. The service may still need them
+    // to withstand other faults. That warning goes in the second line, because a small window leaves out the third.
     let mut further = simulated.further;
     if !simulated.postponed.is_empty() {
         further.push("A risk remains.".to_owned());
         further.extend(simulated.postponed);
     }
-    Some(Fix::new(simulated.spec, &simulated.needed_changes.join(" "), &further.join(" "), simulated.closing_remark))
+    let text = FixText {
+        needed_change: &simulated.needed_changes.join(" "),
+        further_changes: &further.join(" "),
+        closing_remark: simulated.closing_remark,
+    };
+    Some(Fix::new(simulated.spec, text))
 }
 
 /// The fix for a real client, whose code is unknown. It starts from a simulated client that follows the recipe, with
@@ -53,16 +66,25 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
     let recorded = history.trace.scenario();
     let Strategy { max_attempts, timeout, backoff, .. } = recorded.strategy;
     let strategy = Strategy { max_attempts, timeout, backoff, ..Policy::recipe().strategy.clone() };
-    let simulated = fix::find(&RunSpec::from_scenario(Scenario { strategy, ..recorded.clone() }).with_record())?;
+    // A `Scenario` cannot say that its key is pinned. `with_record` adds that fact to the spec.
+    let run_with_recipe = RunSpec::from_scenario(Scenario { strategy, ..recorded.clone() }).with_record();
+    let simulated = fix::find(&run_with_recipe)?;
 
-    let [_name, _pin, _resend, ask_a_person] = recipe::STEPS;
+    // Two sentences of advice. They are the first two lines of the example at the top of this file.
+    let pin_the_key = recipe::SUMMARY;
+    let [.., ask_a_person] = recipe::STEPS;
 
     // If the service keeps no keys, and the fix does not change that, the client must never resend.
     if !recorded.contract.stores_keys() && !simulated.changes_service {
-        return Some(Fix::new(simulated.spec, "Send once.", ask_a_person, simulated.closing_remark));
+        let text = FixText {
+            needed_change: "Send once.",
+            further_changes: ask_a_person,
+            closing_remark: simulated.closing_remark,
+        };
+        return Some(Fix::new(simulated.spec, text));
     }
 
-    let has_reused_key = duplicate.is_some_and(|duplicate| {
+    let both_effects_had_same_key = duplicate.is_some_and(|duplicate| {
         history.original_of(duplicate).is_some_and(|original| have_same_key(original, duplicate))
     });
     // A recording may not show whether the real service honours keys.
@@ -72,20 +94,34 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
     // If even the recipe is not enough, the other changes come first.
     let changes_beyond_recipe = [simulated.needed_changes, simulated.further].concat().join(" ");
     if !changes_beyond_recipe.is_empty() {
-        let pin_the_key = if has_reused_key { "" } else { recipe::SUMMARY };
-        return Some(Fix::new(simulated.spec, &changes_beyond_recipe, pin_the_key, closing_remark));
+        // A client that already resends its key need not be told to pin it.
+        let further_changes = if both_effects_had_same_key { "" } else { pin_the_key };
+        let text = FixText { needed_change: &changes_beyond_recipe, further_changes, closing_remark };
+        return Some(Fix::new(simulated.spec, text));
     }
 
-    // The recipe is enough in simulation. So if both real effects had the same key, the real service is at fault.
-    if has_reused_key {
-        let needed = "The service must save each key atomically with its effect, and keep it.";
-        return Some(Fix::new(with_standard_service(&simulated.spec), needed, "", "The client had one key already."));
+    // In the simulation, resending the key prevents the duplicate. If the real client resent its key and still got a
+    // duplicate, the real service is at fault.
+    if both_effects_had_same_key {
+        let text = FixText {
+            needed_change: "The service must save each key atomically with its effect, and keep it.",
+            further_changes: "",
+            closing_remark: "The client had one key already.",
+        };
+        return Some(Fix::new(with_standard_service(&simulated.spec), text));
     }
-    // The client reported "failed", although its request took effect.
-    if history.trace.worst() == OutcomeKind::FalseFailure {
-        return Some(Fix::new(simulated.spec, recipe::REPORT_UNKNOWN, "", "Retry only with a pinned key."));
-    }
-    Some(Fix::new(simulated.spec, recipe::SUMMARY, ask_a_person, closing_remark))
+
+    let text = if history.trace.worst() == OutcomeKind::FalseFailure {
+        // The client reported "failed", although its request took effect.
+        FixText {
+            needed_change: recipe::REPORT_UNKNOWN,
+            further_changes: "",
+            closing_remark: "Retry only with a pinned key.",
+        }
+    } else {
+        FixText { needed_change: pin_the_key, further_changes: ask_a_person, closing_remark }
+    };
+    Some(Fix::new(simulated.spec, text))
 }
 
 /// The same run against the default service, which honours keys. The processing time and the initial ledger are kept.

@@ -129,7 +129,7 @@ pub(crate) fn short_strategy_name(title: &str) -> String {
 }
 
 /// Each strategy's title and short name, for the run screen's selector. If an earlier strategy has either name, both
-/// get a prefix: `own pinned key`.
+/// names of the later strategy get a prefix: `own pinned key`.
 pub(crate) fn strategy_names(strategies: &[Strategy]) -> Vec<[String; 2]> {
     let mut pairs: Vec<[String; 2]> = Vec::new();
     for title in strategies.iter().map(names::of_strategy) {

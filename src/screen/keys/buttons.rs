@@ -21,6 +21,7 @@ const MENU: KeyButton = ("m", "menu");
 const UNDO: KeyButton = ("u", "undo");
 const SKIP: KeyButton = ("]", "skip ahead");
 const HINT: KeyButton = ("!", "hint");
+/// Claims that the level's goal cannot be reached.
 const IMPOSSIBLE: KeyButton = ("=", "impossible");
 const LEVELS: KeyButton = ("j", "levels");
 const SUMMARY: KeyButton = ("s", "summary");

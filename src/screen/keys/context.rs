@@ -2,6 +2,8 @@
 //!
 //! A *context* is a screen or a mode, such as `Run` or `Typing`, or a group of keys that several of them share. For
 //! example, the run screen has the keys of `Clock`, `Run` and `Anywhere`.
+//!
+//! The shared groups are `Anywhere`, `Clock`, `Playback` and `SearchAndMap`.
 
 /// The context of a key press. Its `strum` string is the heading above its keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
@@ -69,7 +71,7 @@ pub(crate) enum Context {
 
 impl Context {
     /// This context and the shared groups whose bindings also apply in it, in display order.
-    pub(crate) fn scopes(self) -> impl Iterator<Item = Self> {
+    pub(crate) fn with_shared_groups(self) -> impl Iterator<Item = Self> {
         let (before, after): (&[Self], &[Self]) = match self {
             Self::Run | Self::Recorded | Self::WhatIf | Self::Compare => (&[Self::Clock], &[Self::Anywhere]),
             Self::Lesson | Self::Summary => (&[], &[Self::Playback, Self::Anywhere]),

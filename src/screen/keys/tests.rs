@@ -35,12 +35,12 @@ fn equivalent_actions(key: &str) -> Vec<Action> {
 
 #[test]
 fn a_key_has_one_action_unless_a_convention_lists_it() {
-    let has_convention = |key| CONVENTIONS.iter().any(|(keys, _)| keys.split(' ').any(|other| other == key));
+    let depends_on_screen = |key| CONVENTIONS.iter().any(|(keys, _)| keys.split(' ').any(|other| other == key));
     for binding in BINDINGS {
         for key in binding.keys.split(' ') {
             let first = BINDINGS.iter().find(|row| row.has_key(key)).unwrap();
-            // A key without a convention has the same action everywhere.
-            let allowed = if has_convention(key) { equivalent_actions(key) } else { vec![first.action] };
+            // Any other key has the same action everywhere.
+            let allowed = if depends_on_screen(key) { equivalent_actions(key) } else { vec![first.action] };
             assert!(allowed.contains(&binding.action), "{key} is {:?} in {:?}", binding.action, binding.contexts);
         }
     }

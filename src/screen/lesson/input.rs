@@ -25,7 +25,7 @@ pub(crate) struct PageInput<'a> {
     pub(crate) lesson: &'a LessonState,
     /// Whether the pages turn by themselves.
     pub(crate) is_autoplay: bool,
-    /// Whether an answer page's run is still playing, so that the answer is not revealed yet.
+    /// Whether the page after a question is still playing its run, so that the answer is not revealed yet.
     pub(crate) is_playing_answer: bool,
     pub(crate) stop: StopProgress,
     /// Whether the user has stepped the clock away from the page's end.
@@ -41,8 +41,8 @@ pub(crate) struct PageInput<'a> {
     /// The confirmation or the error of the latest attempt to save the quiz.
     pub(crate) quiz_save: Option<&'a Result<String, String>>,
     /// A workshop's first quiz, as taken since the program started. The second quiz is compared with it.
-    pub(crate) live_first_quiz: Option<&'a LessonState>,
-    /// Results from a saved file, which are used if `live_first_quiz` has no votes.
+    pub(crate) first_quiz_of_this_session: Option<&'a LessonState>,
+    /// Results from a saved file, which are used if `first_quiz_of_this_session` has no votes.
     pub(crate) saved_first_quiz: Option<&'a EarlierQuiz>,
 }
 

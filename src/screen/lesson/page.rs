@@ -13,7 +13,7 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::lesson::paragraph as join_sentences;
 use retryscope_core::model::Text;
-pub(crate) use score::lines as score_lines;
+pub(crate) use score::score_lines;
 
 use super::slide;
 use super::state::{HandoutStatus, LessonState, Link, PageKind};
@@ -34,7 +34,7 @@ pub(crate) const NOTE_ROWS: usize = 4;
 pub(super) enum LinkStyle {
     /// Always shown, and clickable.
     Button,
-    /// Plain text, which is dropped if rows are short.
+    /// Plain text, which is dropped if there are too few rows.
     OptionalText,
 }
 
@@ -104,8 +104,8 @@ fn add_stepped_caption(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scen
 /// Adds the page's headline, and returns whether it has one. A first page without one gets the lesson's title.
 pub(crate) fn add_headline(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) -> bool {
     let lesson = input.lesson;
-    // The title is not added to a slide, or to a lesson of only one page.
-    let shows_lesson_title = lesson.is_title_page() && !lesson.is_at_end() && lesson.staging().slide.is_none();
+    let has_more_pages = !lesson.is_at_end();
+    let shows_lesson_title = lesson.is_title_page() && has_more_pages && lesson.staging().slide.is_none();
     let words = match &lesson.staging().headline {
         Some(headline) => headline,
         None if shows_lesson_title => &lesson.lesson.title,
@@ -165,8 +165,8 @@ pub(super) fn add_score_and_links(text: &mut TextBlock, input: &PageInput<'_>, c
     }
 }
 
-/// Tells the audience that their phones can save the lesson as a file. Empty except on the last summary and the last
-/// page.
+/// Tells the audience that their phones can save the lesson as a file. Only the closing pages of the main lesson
+/// have this notice.
 pub(crate) fn handout_notice(input: &PageInput<'_>, columns: usize) -> Vec<Line<'static>> {
     let (role, notice) = match input.lesson_on_screen().and_then(LessonState::announced_handout) {
         Some(HandoutStatus::Preparing) => (StyleRole::Text, "This lesson is being prepared as a file to save."),

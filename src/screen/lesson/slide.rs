@@ -64,10 +64,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, sli
                 chart::draw(frame, below_headline, input, bars, title.as_deref(), link.as_deref());
             }
         }
-        Slide::Diagram(roles) => {
+        Slide::Diagram(parties) => {
             let checklist_rows = body.height * 3 / 4;
             let area = draw_narration(frame, body, input, checklist_rows);
-            checklist::draw(frame, area, input.view.appearance, roles);
+            checklist::draw(frame, area, input.view.appearance, parties);
         }
         // `Slide::Code`. The enum is non-exhaustive.
         _ => draw_code(frame, body, input),
@@ -94,14 +94,14 @@ fn title_bar_status(input: &PageInput<'_>, slide: &Slide, columns: u16) -> Strin
 fn draw_code(frame: &mut Frame<'_>, body: Rect, input: &PageInput<'_>) {
     let trace = input.view.trace();
     let Some(code) = input.lesson.code(trace, &Snapshot::at(trace, input.view.clock.at)) else { return };
-    let steps = input.lesson.staging().code.as_ref().map(steps).unwrap_or_default();
+    let recipe_steps = input.lesson.staging().code.as_ref().map(steps).unwrap_or_default();
     if input.lesson.is_on_recipe() && !input.shows_code {
-        return recipe::draw(frame, body, input, steps, decisions(input.lesson.staging()));
+        return recipe::draw(frame, body, input, recipe_steps, decisions(input.lesson.staging()));
     }
 
-    let listing = Listing::new(input.view.appearance, &code, steps, body.width);
+    let listing = Listing::new(input.view.appearance, &code, recipe_steps, body.width);
     // Steps need a blank row between them and the key bar.
-    let listing_rows = if steps.is_empty() { listing.boxed_rows() } else { listing.boxed_rows() + 1 };
+    let listing_rows = if recipe_steps.is_empty() { listing.boxed_rows() } else { listing.boxed_rows() + 1 };
     let area = draw_narration(frame, body, input, listing_rows);
     listing.draw(frame, area);
 }
@@ -132,7 +132,8 @@ fn draw_at_top(frame: &mut Frame<'_>, area: Rect, text: &TextBlock) -> Rect {
 /// Draws the page's headline and sentences, and returns the area below them. Optional lines are dropped to leave
 /// `figure_rows` for the checklist or the listing.
 fn draw_narration(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, figure_rows: u16) -> Rect {
-    // The audience saw a recipe's headline above its steps. So drop the headline if the recipe's code is too tall.
+    // A recipe shows its steps first, together with the headline. Its code comes afterwards, and can do without the
+    // headline if there are too few rows.
     if input.lesson.is_on_recipe() && figure_rows > area.height {
         return area;
     }

@@ -21,9 +21,9 @@ use crate::widgets::geometry::split_at_column;
 use crate::widgets::lines::{skip_rows, write};
 
 /// A run whose area has at least this many rows gives one to its title.
-const TITLED_FROM_ROWS: u16 = 7;
+const MIN_ROWS_FOR_TITLE: u16 = 7;
 /// A run whose area has at least this many rows leaves a blank one below it.
-const SPACED_FROM_ROWS: u16 = 10;
+const MIN_ROWS_FOR_GAP: u16 = 10;
 
 /// Draws the page's own run in the upper half, and `other` in the lower half.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, other: &Trace) {
@@ -31,7 +31,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, oth
     let [upper_title, lower_title] = &versus.titles;
 
     let half_height = area.height / 2;
-    let height = if half_height >= SPACED_FROM_ROWS { half_height - 1 } else { half_height };
+    let height = if half_height >= MIN_ROWS_FOR_GAP { half_height - 1 } else { half_height };
     let upper = Rect { height, ..area };
     // If the height is odd, the extra row goes between the halves.
     let lower_offset = area.height - half_height;
@@ -47,7 +47,7 @@ fn draw_run(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, trace: &Tr
 
     // If the title gets no row of its own, it is written over the bottom border.
     let bottom_row = skip_rows(area, usize::from(area.height.saturating_sub(1)));
-    let has_title_row = area.height >= TITLED_FROM_ROWS;
+    let has_title_row = area.height >= MIN_ROWS_FOR_TITLE;
     let stage_area = if has_title_row { skip_rows(area, 1) } else { area };
     let title_area = if has_title_row { area } else { bottom_row };
 

@@ -67,7 +67,8 @@ impl Checkpoint {
     /// Checks that `questions` lists the position of every question that had been asked when the workshop was saved.
     ///
     /// An old save file does not say where in the lesson its questions were. The caller then infers the positions from
-    /// the saved votes, and so misses any question on which nobody voted.
+    /// the saved votes, and so misses any question on which nobody voted. If this returns `false`, the inferred
+    /// positions cannot be trusted.
     pub fn matches_asked_questions(&self, questions: &QuestionBeats) -> bool {
         self.lesson.matches_asked_questions(questions)
     }
@@ -79,7 +80,7 @@ impl Checkpoint {
     }
 }
 
-/// What the first screen says about saved workshops.
+/// The text about saved workshops on the first screen, which tells the audience how to join.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct JoinNotice {
     /// Whether a saved workshop has resumed. The screen then offers to start afresh.

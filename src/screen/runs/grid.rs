@@ -102,6 +102,7 @@ pub struct Grid {
     /// The summary also shows how a hashed and a pinned key cope if a response is lost and the model rewords its retry.
     /// These are the outcomes of those two runs, which belong to no cell. They are simulated on first use.
     hashed_and_pinned_outcomes: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
+
     /// `[requested, shown]`: the time that the user was at before switching to the current cell, and the time at which
     /// that cell's run opened. They differ if, for example, the run ends before the requested time.
     pub clock: [Time; 2],
@@ -192,7 +193,7 @@ impl Grid {
     }
 
     /// Makes [`Self::select_cell`] forget any time that was requested earlier.
-    pub(crate) const fn set_time_for_next_cell(&mut self, at: Time) {
+    pub(crate) const fn reset_requested_time(&mut self, at: Time) {
         self.clock = [at; 2];
     }
 
@@ -265,7 +266,7 @@ impl Grid {
 impl Grid {
     /// The standard grid around `own`, which is selected.
     pub fn new(own: Scenario) -> Self {
-        Self::around_spec(&RunSpec::from_scenario(own))
+        Self::around_spec_sharing_nothing(&RunSpec::from_scenario(own))
     }
 
     /// The standard grid around an edited scenario.

@@ -52,7 +52,7 @@ impl WhatIf {
         let selected = in_flight.or(first_faulty).or(messages.first().map(|message| message.id))?;
 
         // `messages` is complete, so a message's ID is also its index in the list.
-        let mut what_if = Self { asked_at, ..Self::with_selection(trace, messages, selected.index()) };
+        let mut what_if = Self::with_selection(trace, messages, selected.index(), asked_at);
         what_if.keep_changes_sorted_by_impact(trace);
         what_if.update_comparison(trace);
         Some(what_if)
@@ -62,23 +62,16 @@ impl WhatIf {
     fn keep_changes_sorted_by_impact(&mut self, trace: &Trace) {
         if let Ok(alternatives) = &mut self.alternatives {
             alternatives.retain(|alternative| !alternative.is_present());
+            // `false` sorts first.
             alternatives.sort_by_key(|alternative| !changes_outcome(trace, alternative));
         }
         self.alternative = 0;
     }
 
     /// Selects `messages[message]` and lists all its alternatives, without comparing any runs yet.
-    fn with_selection(trace: &Trace, messages: Vec<Message>, message: usize) -> Self {
+    fn with_selection(trace: &Trace, messages: Vec<Message>, message: usize, asked_at: Time) -> Self {
         let alternatives = alternatives_for(trace, messages.get(message));
-        Self {
-            asked_at: trace.end(),
-            opened_at: trace.end(),
-            messages,
-            message,
-            alternatives,
-            alternative: 0,
-            runs: None,
-        }
+        Self { asked_at, opened_at: trace.end(), messages, message, alternatives, alternative: 0, runs: None }
     }
 
     pub(crate) fn selected_message(&self) -> Option<&Message> {
@@ -139,7 +132,7 @@ impl WhatIf {
         let is_copy = |message: &&Message| matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
         let messages: Vec<Message> = trace.messages().filter(|message| !is_copy(message)).copied().collect();
         let index = messages.partition_point(|message| message.id <= chosen).saturating_sub(1);
-        let mut what_if = Self::with_selection(trace, messages, index);
+        let mut what_if = Self::with_selection(trace, messages, index, trace.end());
         what_if.select_first_where(Alternative::is_present);
         what_if
     }

@@ -19,9 +19,10 @@ pub struct Pace {
     pub(super) duplicate_hold: Duration,
     /// The hold for reading the caption of a turning point. Zero if the screen has no captions.
     pub(super) caption_hold: Duration,
+    /// The hold for comparing a retry's key with the earlier key.
+    ///
     /// A lesson page can stop in the middle of its run, and wait for the speaker. If a request with a key is sent at
-    /// that stop, this hold comes just before the request arrives. People can then compare its key with the earlier
-    /// key.
+    /// that stop, this hold comes just before the request arrives.
     pub(super) key_comparison_hold: Duration,
     /// The hold at the end.
     pub(super) lead_out: Duration,

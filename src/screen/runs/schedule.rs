@@ -11,6 +11,7 @@
 //! | 5.0 to 7.4 s | 00:04 to 00:30 | the wait for the timeout, hurried |
 //!
 //! In a *hold*, the simulated clock stands still. A *hurried* wait is fast-forwarded. A *tick* is one simulated second.
+//! A segment's `start` and `end` are playing times. Its `from` and `to` are simulated times.
 //!
 //! Building a schedule takes time in proportion to the events in its span. Every query is a binary search.
 

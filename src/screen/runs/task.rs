@@ -44,7 +44,8 @@ impl fmt::Debug for Spawner {
 /// The work of a [`Task`]. Dropping it ends the task without a result.
 pub struct Job {
     /// Identifies the result that the job computes. A workshop's queue may interrupt a long job to make way for a
-    /// waiting one. It does not if both have the same subject, as when two players submit the same fix.
+    /// waiting one. A job is never interrupted for another with the same subject, as when two players submit the same
+    /// fix.
     pub subject: Option<usize>,
     work: Box<dyn FnOnce() + Send>,
     is_cancelled: Box<dyn Fn() -> bool + Send>,

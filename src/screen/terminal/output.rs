@@ -27,7 +27,7 @@ use super::double_lines;
 use crate::widgets::picture::Canvas;
 
 /// The largest area that is drawn, in cells. A terminal may claim 65535 × 65535, which would be 4 billion
-/// cells twice over; beyond this size the rest of the screen stays empty.
+/// cells in each of two buffers. Beyond this size the rest of the screen stays empty.
 const SIZE_MAX: Size = Size::new(500, 200);
 
 /// The size assumed if the terminal reports 0 × 0, as serial lines and containers do.
@@ -249,13 +249,13 @@ impl Drop for Screen {
     }
 }
 
-/// Adds the escape sequences that reset the old doubled row before the `cells`, and double the new one after them.
-fn with_row_sizes(mut cells: String, old_doubled_row: Option<u16>, new_doubled_row: Option<u16>) -> String {
-    if !cells.is_empty() {
-        cells.insert_str(0, &old_doubled_row.map(double_lines::reset).unwrap_or_default());
-        cells += &new_doubled_row.map(double_lines::set).unwrap_or_default();
+/// Adds the escape sequences that reset the old doubled row before a frame's `text`, and double the new row after it.
+fn with_row_sizes(mut text: String, old_doubled_row: Option<u16>, new_doubled_row: Option<u16>) -> String {
+    if !text.is_empty() {
+        text.insert_str(0, &old_doubled_row.map(double_lines::reset).unwrap_or_default());
+        text += &new_doubled_row.map(double_lines::set).unwrap_or_default();
     }
-    cells
+    text
 }
 
 /// Writes a frame as one synchronized update, in chunks so that a forced exit can stop it.

@@ -25,7 +25,7 @@ impl App {
             self.unwind_to(depth);
         } else {
             let grid = match &talk_spec {
-                Some(spec) => Grid::around_spec(spec),
+                Some(spec) => Grid::around_spec_sharing_nothing(spec),
                 None => previous_grid.clone(),
             };
             self.push(Place::new(View::Summary, grid, self.clock_time()).opened_by(origin));
@@ -45,7 +45,7 @@ impl App {
         self.grid().clone()
     }
 
-    /// The spec of the lesson's summary page. `Grid::around_spec` varies its strategy and fault to get the talk's runs.
+    /// The spec of the lesson's summary page. A grid varies its strategy and fault to get the talk's runs.
     /// `None` outside a talk, or if the lesson has no such page.
     fn spec_of_talk_summary(&self) -> Option<RunSpec> {
         // The lesson was the program's first screen, or the user has opened it since and is on one of its pages.

@@ -10,7 +10,8 @@ use retryscope_core::trace::{EventKind, Message};
 use super::{Cause, History, StageAnchor};
 
 impl<'a> History<'a> {
-    /// The decision of "failed" that made an agent send `next`, if one came after `previous`.
+    /// The decision of "failed" that made an agent send `next`, if there was one. `previous` is the same agent's
+    /// earlier request, and only a decision after that request counts.
     pub(super) fn person_decision_between(self, previous: &Message, next: &Message) -> Option<&'a HarnessStep> {
         let decision = steps::latest_person_decision(self.trace, previous.agent, next.sent_at)?;
         if self.is_sent_after(previous, decision) {
@@ -36,7 +37,8 @@ impl<'a> History<'a> {
     pub(super) fn decision_of_person(self, agent: AgentId) -> Option<Cause> {
         let decision = steps::latest_person_decision(self.trace, agent, self.snapshot.at)?;
         let clause = match (decision.what, self.trace.spec().person_waits()) {
-            // The person found the effect and settled the operation, so also say how long they had waited.
+            // The person found the effect and the pinned key's record accepted their decision.
+            // Also say how long they had waited.
             (StepKind::PersonDecides { found: Some(effect), is_accepted: true }, Some(wait)) => {
                 let effect = self.trace.effect_id(effect);
                 format!("the person waited {}, found {effect} and chose \"completed\"", wait.human())

@@ -11,6 +11,8 @@
 //! The last case is explained by an [`Interval`], which is the agent's events between two requests, and often by an
 //! [`Obstacle`], which is whatever kept the earlier request from getting a successful response.
 //!
+//! A [`History`] is the run up to the time on screen.
+//!
 //! Effects and requests have separate orders. `original` and `duplicate` are effects, in the order of the ledger.
 //! `first` and `second` are requests, in the order of sending. If request 1 is delayed until after request 2 has taken
 //! effect, then request 1 is `first`, but its effect is the `duplicate`.
@@ -94,6 +96,7 @@ impl<'a> History<'a> {
             return Repeat::new(second.agent, Trigger::OtherAgent, clause, causes);
         }
 
+        // A delivery may be a copy that the network made. `request_as_sent` leads back to the agent's own request.
         let took_effect_in_sending_order = self.request_as_sent(original_delivery).id == first.id;
         let effect_of_first = if took_effect_in_sending_order { original } else { duplicate };
         let key_expired_early = self.has_key_expired_early(original, duplicate);

@@ -2,6 +2,8 @@
 //!
 //! The agent's wait ends with a bad response, a crash or a timeout. After a timeout, the obstacle is the last place
 //! that the request or its response reached, as in `response 1 was lost, so the agent timed out`.
+//!
+//! A [`History`] is the run up to the time on screen, so an explanation never tells what happens later.
 
 use retryscope_core::internal::names::{NO_CONNECTION, RESET, UNAVAILABLE, refusal_clause};
 use retryscope_core::model::{SimDuration, Time};
@@ -115,6 +117,7 @@ impl<'a> History<'a> {
                 (Problem::ErrorAfterEffect, format!("the service ran {name} but returned an error"))
             }
             Response::Error { .. } => (Problem::Error, format!("the service returned an error for {name}")),
+            // `long` is the full name of a failure, as in `request 1 got no connection`.
             Response::Broken { refused: true } => (Problem::NoConnection, format!("{name} got {}", NO_CONNECTION.long)),
             Response::Broken { refused: false } => {
                 (Problem::Reset, format!("the connection for {name} was {}", RESET.long))

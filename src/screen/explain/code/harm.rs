@@ -16,8 +16,8 @@ use retryscope_core::trace::{EventKind, Snapshot, Trace};
 use super::{harness, service};
 use crate::explain::causes::{History, have_same_key};
 
-pub(super) struct Flaw<LineId> {
-    pub(super) id: LineId,
+pub(super) struct Flaw<Id> {
+    pub(super) id: Id,
     /// The note beside the line, such as `new every time` beside `key = new_key()`.
     pub(super) note: &'static str,
 }

@@ -15,8 +15,7 @@
 //! return "unknown: escalate"
 //! ```
 //!
-//! A refusal of only the latest attempt gives "unknown", because an earlier attempt may have charged. Some listings
-//! have the condition "nothing can have run", which means that no attempt can have had an effect.
+//! A refusal of only the latest attempt gives "unknown", because an earlier attempt may have charged.
 //!
 //! Each line is generated with a [`LineId`], which decides its position and its indentation. A `Reaction` is what the
 //! strategy does about the result of a call: retry, or report one of the three statuses.
@@ -32,7 +31,7 @@ use retryscope_core::internal::names::{
 use retryscope_core::internal::spec::{KeySource, Pin, RunSpec};
 use retryscope_core::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Verify};
 use retryscope_core::model::text::fit;
-use retryscope_core::model::{Scenario, SimDuration, Strategy, Task};
+use retryscope_core::model::{SimDuration, Strategy, Task};
 
 use super::Statement;
 
@@ -50,7 +49,7 @@ pub(super) enum LineId {
     Cache,
     /// `key = new_key()`, or another key that is made for each attempt.
     KeyInLoop,
-    /// `if amount changed: break`, if other checks stand between this check and `KeyTooOld`.
+    /// `if amount changed: break`. A simple run merges this line into `CannotResend`.
     ArgsChanged,
     /// The call waits for another worker's attempt.
     InFlight,
@@ -60,7 +59,7 @@ pub(super) enum LineId {
     RecordFailed,
     /// `if key too old: break`, for a key that the service may have forgotten. In a simple run, this line checks the
     /// arguments too, as in the example at the top of this file.
-    KeyTooOld,
+    CannotResend,
     Call,
     /// `if success: return "completed"`
     Complete,
@@ -71,7 +70,8 @@ pub(super) enum LineId {
     Backoff,
     /// `if lookup(args): return "completed"`
     Verify,
-    /// Only with a record: `if lookup failed, and nothing can have run: return "failed"`.
+    /// Only with a record: `if lookup failed, and nothing can have run: return "failed"`. "Nothing can have run" means
+    /// that no attempt can have had an effect.
     LookupFailedWithoutEffect,
     /// `if lookup failed: return ...`
     LookupFailed,
@@ -211,7 +211,8 @@ pub(super) fn key_line_id(run: &RunSpec) -> LineId {
 }
 
 fn send_line(run: &RunSpec) -> String {
-    let Scenario { strategy, contract, .. } = &**run.settings();
+    let strategy = &run.settings().strategy;
+    let contract = &run.settings().contract;
     let arguments = match run.key().pin() {
         // The service takes no keys, and the harness knows that.
         Some(pin) if pin.sends_once() && !contract.stores_keys() => "op.args",

@@ -122,7 +122,8 @@ fn effect_and_key(contract: &Contract) -> Vec<Statement<LineId>> {
     }
 }
 
-/// The line that decided the latest request, or that it is stopped at. `None` if it did not reach the handler.
+/// The line that decided the latest request, or at which that request waits. `None` if the request did not reach the
+/// handler.
 pub(super) fn current_line(trace: &Trace, now: Time) -> Option<LineId> {
     let actions = trace.service_actions(now).iter().rev().take(ACTIONS_SEARCHED);
     let mut events = actions.filter_map(|action| Some(action.event(trace)?.what));
@@ -143,7 +144,7 @@ pub(super) fn current_line(trace: &Trace, now: Time) -> Option<LineId> {
             Some(if saves_key_after_effect { LineId::Save } else { LineId::Effect })
         }
         any_event!(Began | Committed | Failed) => Some(LineId::Effect),
-        // The listing has no line for these events.
+        // The listing has no line for these events. Each of the last three macros matches a whole group of events.
         any_event!(Refused | Unheard | Read | ReadFailed | Stood | Ended)
         | attempt_event!()
         | agent_event!()

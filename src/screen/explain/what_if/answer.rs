@@ -22,7 +22,7 @@ use crate::explain::wording;
 
 /// The phrase of a question's row, longest first.
 pub(crate) fn phrases(answer: Result<&Ending, Obstacle>, effect: &Effect) -> Vec<String> {
-    let phrases = match answer {
+    let obstacle_phrases = match answer {
         Ok(ending) => {
             // With several operations, a phrase such as "1 charge too many, 1 missing" says more than the total.
             let has_run_ended = true;
@@ -36,7 +36,7 @@ pub(crate) fn phrases(answer: Result<&Ending, Obstacle>, effect: &Effect) -> Vec
         // An example of a contradiction is a lookup by key in a service that ignores keys.
         Err(Obstacle::TooLarge | Obstacle::Contradiction) => ["cannot be shown", "not shown"],
     };
-    phrases.map(str::to_owned).into()
+    obstacle_phrases.map(str::to_owned).into()
 }
 
 /// The headline for a question about `run`, longest first.
@@ -112,7 +112,7 @@ impl Ending {
         self.counts.iter().filter(|count| **count == 0).count()
     }
 
-    /// The phrase, and a form of at most 10 columns for a phone or a long noun.
+    /// The phrase, and a form of at most 10 columns for when the screen is narrow or the effect's name is long.
     fn phrases(&self, effect: &Effect) -> [String; 2] {
         if let Some(caveat) = self.caveat {
             let phrases = match caveat {

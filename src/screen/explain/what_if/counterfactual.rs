@@ -36,7 +36,8 @@ impl Facts<'_> {
     /// Whether the operation would have had fewer effects if all its requests had had one key.
     pub(super) fn same_key_would_help(self) -> bool {
         let with_one_key = |parts: &mut Parts| {
-            // Remove both ways in which a retry's arguments can change, and derive the key from the first arguments.
+            // A retry's arguments can change by the model's rewording, or by the strategy's `drift` setting.
+            // Remove both, and derive the key from the first arguments.
             parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording);
             parts.base_scenario.strategy.drift = None;
             parts.set_key(KeySource::PerIntent);
@@ -68,8 +69,8 @@ impl Facts<'_> {
         self.holds_with_hashed_key(|hashed| hashed.total_request_count() > self.total_request_count())
     }
 
-    /// Tries the fix for a harness that relies on a pinned key for longer than the service keeps it. Returns `None`
-    /// unless the true lifetime alone makes every report honest.
+    /// Tries the fix for a harness that relies on a pinned key for longer than the service keeps it. Returns the
+    /// outcome if correcting the lifetime is enough to make every report honest.
     pub(super) fn with_true_lifetime(self) -> Option<OutcomeWithTrueLifetime> {
         let assumed_lifetime = self.pin()?.key_lifetime;
         // Take the lifetime from the fix that the Why screen shows.

@@ -28,8 +28,11 @@ impl<'a> Facts<'a> {
     /// Returns `None` if an SDK retries without the key, because a sentence such as "the retry has the same key" would
     /// then be false.
     pub(super) fn key_source_of_all_requests(self) -> Option<&'a KeySource> {
-        let sdk_drops_key = self.trace.scenario().strategy.transport.as_ref().is_some_and(|sdk| !sdk.repeats_key);
-        if sdk_drops_key { None } else { Some(self.trace.spec().key()) }
+        if self.sdk_drops_key() { None } else { Some(self.trace.spec().key()) }
+    }
+
+    fn sdk_drops_key(self) -> bool {
+        self.trace.scenario().strategy.transport.as_ref().is_some_and(|sdk| !sdk.repeats_key)
     }
 
     pub(super) fn has_no_key(self) -> bool {
@@ -37,7 +40,7 @@ impl<'a> Facts<'a> {
     }
 
     pub(super) fn has_key_per_attempt(self) -> bool {
-        self.key_source_of_all_requests().is_some() && self.trace.scenario().strategy.key == KeyPolicy::PerAttempt
+        !self.sdk_drops_key() && self.trace.scenario().strategy.key == KeyPolicy::PerAttempt
     }
 
     pub(super) fn has_hashed_key(self) -> bool {
@@ -92,7 +95,7 @@ impl<'a> Facts<'a> {
             .count()
     }
 
-    /// Whether a model wrote a call with other arguments than its task's, or an agent sent one.
+    /// Whether a model wrote a call with other arguments than its task's, or an agent sent such a call.
     pub(super) fn has_changed_call(self) -> bool {
         has_changed_call(self.trace)
     }

@@ -24,7 +24,7 @@ pub(crate) fn of_run(question: Question, original: &Trace, changed: &Trace) -> S
     // After a report of "unknown", a person may run the operation again. The usual sentences would wrongly call that
     // request a retry, so give the general explanation instead.
     let person_ran_it_again = changed.spec().person_waits().is_some() && after.has_request_by(Initiator::Person);
-    // The sentences for `SecondOperation` describe the added operation, so they stay true.
+    // `SecondOperation` is exempt, because its sentences describe the added operation, and so stay true.
     let is_about_first_operation = question != Question::SecondOperation;
     if person_ran_it_again && is_about_first_operation {
         return after.general_explanation();

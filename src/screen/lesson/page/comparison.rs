@@ -39,7 +39,7 @@ impl<'a> BeforeAndAfter<'a> {
         if after.workshop_quiz != Some(WorkshopQuiz::After) {
             return None;
         }
-        if let Some(before) = input.live_first_quiz.filter(|quiz| quiz.participants() > 0) {
+        if let Some(before) = input.first_quiz_of_this_session.filter(|quiz| quiz.participants() > 0) {
             return Self::of_common_topics(&scores_by_topic(before), after, None, before.is_quiz_finished());
         }
 

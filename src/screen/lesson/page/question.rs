@@ -9,7 +9,7 @@
 //!
 //! The two bars are the *rounds* of voting, before and after a discussion. There are three ways to answer:
 //!
-//! | Who answers | `lesson.room` | `lesson.phones` | The bars appear |
+//! | Who answers | `has_voting_audience()` | `phones` | The bars appear |
 //! |---|---|---|---|
 //! | A single user, who picks an option | no | no | Never |
 //! | An audience, whose hands the speaker counts | yes | no | From the start |
@@ -49,7 +49,7 @@ pub(super) fn add_above_stage(
     // Some questions are asked on a page of text, and the stage appears only afterwards, to play the answer. Their
     // premise is too long to stay above the stage, so keep only its last sentence.
     let sentences = match &input.lesson.beat().say[..] {
-        [.., last_sentence] if input.lesson.asks_without_picture() => std::slice::from_ref(last_sentence),
+        [.., last_sentence] if input.lesson.is_asked_on_text_page() => std::slice::from_ref(last_sentence),
         premise => premise,
     };
     add_sentences(text, input, sentences, StyleRole::Text, columns);
@@ -67,22 +67,22 @@ pub(super) fn add_without_picture(
     columns: usize,
 ) {
     add_question_and_options(text, input, question, columns);
-    let priority = if input.lesson.room { Priority::Required } else { Priority::Low };
+    let priority = if input.lesson.has_voting_audience() { Priority::Required } else { Priority::Low };
     text.add(priority, [instructions_line(input, question, columns)]);
 }
 
 fn add_question_and_options(text: &mut TextBlock, input: &PageInput<'_>, question: &ResolvedQuestion, columns: usize) {
     let appearance = input.view.appearance;
     let lesson = input.lesson;
-    let option_being_counted = lesson.poll().choice;
+    let highlighted_option = lesson.poll().choice;
     let single_users_answer = lesson.poll().picked;
-    let selected = if lesson.room { option_being_counted } else { single_users_answer };
+    let selected = if lesson.has_voting_audience() { highlighted_option } else { single_users_answer };
     headline::add(text, appearance, &question.ask, columns);
     text.add_space();
     for (index, option) in question.options.iter().enumerate() {
         let is_selected = selected == Some(index);
         let row = LineBuilder::list_row(appearance, is_selected);
-        let row = if is_selected && !lesson.room {
+        let row = if is_selected && !lesson.has_voting_audience() {
             row.styled_text(format!(" {} {} ", index + 1, option.text), appearance.filled(StyleRole::HIGHLIGHT))
         } else {
             row.text(StyleRole::Key, format!(" {} ", index + 1)).text(StyleRole::Text, option.text.to_string())
@@ -155,7 +155,7 @@ fn revealed_option(input: &PageInput<'_>, index: usize, option: &Choice, columns
 
 /// Whether a single user picked this option. A room has votes instead.
 fn is_picked_by_user(lesson: &LessonState, index: usize) -> bool {
-    lesson.poll().picked == Some(index) && !lesson.room
+    lesson.poll().picked == Some(index) && !lesson.has_voting_audience()
 }
 
 fn option_label(appearance: Appearance, glyph: Glyph, index: usize, option: &Choice) -> String {
@@ -199,7 +199,7 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
             format!("Second vote; Tab goes back. {count}. k: how to join.")
         };
     }
-    if lesson.room {
+    if lesson.has_voting_audience() {
         return if is_first_round {
             format!("First count: 1-{options} adds a hand, V types numbers. Tab: discuss and count again.")
         } else {
@@ -221,7 +221,7 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
 
 fn shows_votes(lesson: &LessonState) -> bool {
     let poll = lesson.poll();
-    let counts_hands = lesson.room && !lesson.phones;
+    let counts_hands = lesson.has_voting_audience() && !lesson.phones;
     let has_votes = poll.totals_by_option().flatten().any(|count| count > 0);
     let is_secret = lesson.phones && lesson.page().kind == PageKind::Question && !poll.is_shown;
     counts_hands || (has_votes && !is_secret)

@@ -26,8 +26,9 @@ use crate::widgets::text_block::{Priority, TextBlock};
 
 const BAR_COLUMNS_MAX: usize = 30;
 
-/// The score of the user or the room. Empty unless most questions were answered.
-pub(crate) fn lines(appearance: Appearance, lesson: &LessonState, columns: usize) -> Vec<Line<'static>> {
+/// The score of the user or the room, for a lesson's last page or its summary.
+/// Empty unless most questions were answered.
+pub(crate) fn score_lines(appearance: Appearance, lesson: &LessonState, columns: usize) -> Vec<Line<'static>> {
     if !lesson.is_mostly_answered() {
         return Vec::new();
     }
@@ -61,12 +62,13 @@ pub(super) fn add_quiz_results(text: &mut TextBlock, input: &PageInput<'_>, colu
         None => {}
     }
 
-    // The results page appears at the end of the questions, and turning it starts a review of the answers. The review
-    // has the results page too: before the first answer and, in a workshop, again after the last answer.
-    let is_at_end_of_review = !lesson.is_taking_quiz() && lesson.is_at_end();
+    // A quiz has this order: questions → results → answers → results again (only in a workshop).
+    // `is_taking_quiz` is true until the answers are opened.
+    let is_after_answers = !lesson.is_taking_quiz() && lesson.is_at_end();
     if lesson.workshop_quiz == Some(WorkshopQuiz::Before) {
+        // A workshop's first quiz goes from its results straight to the lesson.
         add_footnote(StyleRole::Text, "The lesson follows on the next page.");
-    } else if !is_at_end_of_review {
+    } else if !is_after_answers {
         add_footnote(StyleRole::Text, "The next page shows each answer.");
     }
 }

@@ -27,12 +27,12 @@ impl LessonState {
 
     /// Whether this is an advanced chapter that was picked from a list.
     pub(crate) fn is_on_detour(&self) -> bool {
-        self.was_picked_from_list && self.is_advanced()
+        self.has_started_detour && self.is_advanced()
     }
 
     /// Lets the advanced chapters follow each other, instead of returning to the summary after each.
     pub(crate) const fn continue_in_order(&mut self) {
-        self.was_picked_from_list = false;
+        self.has_started_detour = false;
     }
 
     /// Turns back a page. From the start of a chapter that was picked from a list, it returns to the summary.
@@ -44,14 +44,15 @@ impl LessonState {
         }
     }
 
-    /// Whether the list of advanced chapters comes next: in the main lesson's last chapter, and on its summary.
-    /// In a lesson without a summary, the last page takes its place.
+    /// Whether this page leads on to the advanced chapters. That is so in the main lesson's last chapter, and on
+    /// its summary. In a lesson without a summary, the last page takes its place.
     pub(crate) fn leads_to_advanced_chapters(&self) -> bool {
         let is_last_main_chapter = self.beat().chapter + 1 == self.advanced_chapters().start;
         self.first_advanced_page.is_some() && (is_last_main_chapter || self.is_on_summary_jump_target())
     }
 
-    /// The keys that the page offers. Only the last page of the main lesson has one, which lists the advanced chapters.
+    /// The keyboard shortcuts that the page offers. Only the last page of the main lesson has one, which lists
+    /// the advanced chapters.
     pub fn links(&self) -> Vec<Link> {
         if self.is_at_end() && self.leads_to_advanced_chapters() {
             vec![Link { key: "]", label: self.advanced_heading() }]

@@ -12,20 +12,21 @@ impl LessonState {
     /// Goes to a chapter that was picked from a list. Any questions that this jumps over stay open.
     pub(crate) fn open_chapter(&mut self, chapter: usize) {
         self.page_index = self.first_page_of(chapter).unwrap_or(self.page_index);
-        self.was_picked_from_list = self.is_advanced();
+        self.has_started_detour = self.is_advanced();
     }
 
     /// Goes to the start of the next chapter, if there is one. Any questions that this jumps over are closed.
     pub fn chapter_forward(&mut self) {
         // Clear a flag that is left from an earlier detour.
         if !self.is_advanced() {
-            self.was_picked_from_list = false;
+            self.has_started_detour = false;
         }
 
         let chapter = self.beat().chapter;
         let next = self.pages.iter().position(|page| self.chapter_of(*page).is_some_and(|other| other > chapter));
         self.page_index = next.unwrap_or(self.page_index);
 
+        // Close every question whose answer page now lies before the current page.
         for page in self.pages[..self.page_index].iter().filter(|page| page.kind == PageKind::Answer) {
             self.polls[page.beat].is_closed = true;
         }
@@ -69,6 +70,7 @@ impl LessonState {
         if first_page < self.main_page_count() {
             format!("page {}", first_page + 1)
         } else if self.has_audience_questions() {
+            // All advanced chapters are titled as questions, such as "Does my SDK retry?".
             "Q&A".to_owned()
         } else {
             "advanced".to_owned()

@@ -26,6 +26,7 @@ pub(crate) struct LessonCheckpoint {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct PollCheckpoint {
+    /// Whether the answer has been shown.
     is_closed: bool,
     is_second_round: bool,
     /// Whether phone votes are visible before the answer.
@@ -68,6 +69,7 @@ impl LessonState {
 
     /// Restores a checkpoint into a newly opened lesson. `None` if its page or its polls are invalid for this lesson.
     pub(crate) fn restored_from(mut self, checkpoint: &LessonCheckpoint) -> Option<Self> {
+        // The review of a quiz has its own list of pages. Switch to that list before checking the saved page index.
         if checkpoint.shows_answers && self.is_taking_quiz() {
             self.start_quiz_review();
         }

@@ -45,13 +45,13 @@ impl LessonState {
     /// run. A quiz never waits.
     pub(crate) fn has_introduced_keys(&self) -> bool {
         let first_with_key = self.lesson.beats.iter().position(|beat| beat.scenario.strategy.key != KeyPolicy::None);
-        self.is_quiz_in_any_phase() || first_with_key.is_none_or(|beat| beat <= self.page().beat)
+        self.is_quiz_in_any_phase() || first_with_key.is_none_or(|index| index <= self.page().beat)
     }
 
     /// Whether a page that does not ask for code shows the harness as a diff from the previous policy.
     fn shows_diff_by_default(&self, current: &Policy) -> bool {
         // If any page asks for code, only such pages get a diff. The runs of a quiz are unrelated, so they get none.
-        let lesson_asks_for_code = self.beat_stagings.iter().any(|beat| beat.page.code.is_some());
+        let lesson_asks_for_code = self.beat_stagings.iter().any(|staging| staging.page.code.is_some());
         if lesson_asks_for_code || self.is_reviewing_quiz() {
             return false;
         }

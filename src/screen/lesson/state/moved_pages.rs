@@ -4,9 +4,9 @@
 //! question on page 15, and an earlier page is then deleted. It resumes on page 14, because page 15 now shows the
 //! answer.
 //!
-//! The audience can vote twice on a question, and each vote is called a *round*. A round's votes are stored under a
-//! *round number*, which encodes the question's position in the lesson. If the question moves, its votes therefore need
-//! new round numbers.
+//! A question has two *rounds* of voting, before and after a discussion. The votes are stored under their round's ID,
+//! which [`round_number`] computes from the question's position in the lesson. If the question moves, its rounds
+//! therefore get new IDs.
 
 use std::collections::BTreeSet;
 
@@ -28,17 +28,18 @@ impl QuestionBeats {
         Self((0..beats.len()).filter(|beat| beats[*beat].question.is_some()).collect())
     }
 
-    /// Recovers the questions' old positions from the round numbers of saved votes. Votes in a quiz are ignored.
-    pub fn of_rounds(numbers: impl Iterator<Item = u32>) -> Self {
-        let beats: BTreeSet<usize> = numbers.filter_map(beat_of_round).map(|(beat, _)| beat).collect();
+    /// Recovers the questions' positions from the round IDs of saved votes. This is for the oldest format of save file,
+    /// which does not list the positions. Votes in a quiz are ignored.
+    pub fn of_rounds(round_ids: impl Iterator<Item = u32>) -> Self {
+        let beats: BTreeSet<usize> = round_ids.filter_map(beat_of_round).map(|(beat, _)| beat).collect();
         Self(beats.into_iter().collect())
     }
 
-    /// The new round number after the questions have moved from `self` to `new_beats`. `None` if either list lacks the
+    /// A round's new ID after the questions have moved from `self` to `new_beats`. `None` if either list lacks the
     /// round's question.
-    pub fn moved_round(&self, number: u32, new_beats: &Self) -> Option<u32> {
-        // The rounds of a quiz belong to no beat of the lesson, and keep their numbers.
-        let Some((old_beat, first_or_second)) = beat_of_round(number) else { return Some(number) };
+    pub fn moved_round(&self, round_id: u32, new_beats: &Self) -> Option<u32> {
+        // The rounds of a quiz belong to no beat of the lesson, and keep their IDs.
+        let Some((old_beat, first_or_second)) = beat_of_round(round_id) else { return Some(round_id) };
         let question_index = self.0.binary_search(&old_beat).ok()?;
         let new_beat = *new_beats.0.get(question_index)?;
         let quiz = None;
@@ -75,11 +76,16 @@ impl LessonCheckpoint {
     pub(crate) fn matches_asked_questions(&self, questions: &QuestionBeats) -> bool {
         let QuestionBeats(beats) = questions;
         let revealed = self.revealed_questions();
-        // The talk had reached every question whose answer it had revealed. It had reached one more if it was saved on
-        // the page of a question that was still open. That question would be the last in the list, and its page index
-        // would be its beat plus one page for each revealed answer.
-        let was_saved_on_open_question = beats.last().is_some_and(|beat| beat + revealed == self.page);
-        let reached = if was_saved_on_open_question { revealed + 1 } else { revealed };
-        beats.len() == reached
+
+        // The talk may have been saved on a question whose answer was still hidden. For example, the beats are [2, 5],
+        // and one answer was revealed. That answer adds a page, so the open question is on page 5 + 1 = 6. If the talk
+        // was saved on page 6, the list must have the revealed question and the open one.
+        let open_question_page = beats.last().map(|beat| beat + revealed);
+        if open_question_page == Some(self.page) {
+            return beats.len() == revealed + 1;
+        }
+
+        // On any other page, the list must have just the revealed questions.
+        beats.len() == revealed
     }
 }

@@ -53,7 +53,8 @@ impl LessonState {
         let (previous_run, previous_end) = if self.page().kind == PageKind::Answer {
             // An answer continues from the end of its question. The question is not always on the previous page,
             // because a quiz asks all its questions first.
-            (self.current_beat_run(), self.beat().at)
+            let question_end = self.beat().at;
+            (self.current_beat_run(), question_end)
         } else if self.is_first_page() {
             return Time::ZERO;
         } else {
@@ -65,7 +66,8 @@ impl LessonState {
         let staging = self.staging();
         let shows_one_stage = self.beat().screen == View::Run && staging.versus.is_none() && staging.chat.is_none();
         let can_continue = shows_one_stage && previous_run == run && previous_end <= end;
-        let would_skip_stop = self.stop(&[]).is_some_and(|stop| stop.at <= previous_end);
+        let no_summary_runs = [];
+        let would_skip_stop = self.stop(&no_summary_runs).is_some_and(|stop| stop.at <= previous_end);
         if can_continue && !would_skip_stop { previous_end } else { Time::ZERO }
     }
 

@@ -85,7 +85,11 @@ impl LessonState {
 
     /// The number of participants: 1, or in a room the highest turnout of any question.
     pub fn participants(&self) -> u32 {
-        if self.room { self.polls.iter().map(|poll| poll.turnout(FIRST_ROUND)).max().unwrap_or(0) } else { 1 }
+        if self.has_voting_audience() {
+            self.polls.iter().map(|poll| poll.turnout(FIRST_ROUND)).max().unwrap_or(0)
+        } else {
+            1
+        }
     }
 
     /// Whether any question has a vote of any kind: an option picked on the keyboard, a hand or a vote by phone.
@@ -96,7 +100,7 @@ impl LessonState {
     /// The answers to each question that a quiz counts. In a room, those are the votes of the first round.
     pub(crate) fn answer_counts(&self) -> Vec<QuestionScore> {
         let scores = self.questions_with_polls().map(|(_, question, poll)| {
-            if self.room {
+            if self.has_voting_audience() {
                 let first_round: Vec<u32> = poll.totals_by_option().map(|votes| votes[FIRST_ROUND].into()).collect();
                 QuestionScore { right: first_round[question.right], of: first_round.iter().sum() }
             } else {
@@ -119,7 +123,7 @@ impl LessonState {
     /// The option to explain at the reveal: the user's pick or the room's latest favourite, otherwise the right one.
     pub(crate) fn option_to_explain<'a>(&self, question: &'a ResolvedQuestion) -> Option<&'a Choice> {
         let poll = self.poll();
-        let chosen = if self.room { poll.favourite() } else { poll.picked };
+        let chosen = if self.has_voting_audience() { poll.favourite() } else { poll.picked };
         question.options.get(chosen.unwrap_or(question.right))
     }
 
@@ -140,11 +144,11 @@ impl LessonState {
     /// Picks an option, or counts a hand for it in a room. With phone voting it only selects the option for
     /// [`Self::count_hand`].
     pub fn pick(&mut self, option: usize) {
-        let room = self.room;
+        let has_audience = self.has_voting_audience();
         let phones = self.phones;
         let Some(poll) = self.asked_poll_mut() else { return };
         poll.choice = Some(option);
-        if !room {
+        if !has_audience {
             poll.pick_unless_closed(option);
         } else if !phones {
             self.count_hand(StepDirection::Forward);
@@ -153,7 +157,7 @@ impl LessonState {
 
     /// Whether a single user's answer is final because it has been revealed. A room can still vote.
     pub(crate) fn is_answer_final(&self) -> bool {
-        self.page().kind == PageKind::Question && self.poll().is_closed && !self.room
+        self.page().kind == PageKind::Question && self.poll().is_closed && !self.has_voting_audience()
     }
 
     /// Whether the current page is a question that can still be answered.
@@ -163,18 +167,18 @@ impl LessonState {
 
     /// Moves the selection. For a single user this also picks the option.
     pub(crate) fn move_selection(&mut self, way: StepDirection) {
-        let room = self.room;
+        let has_audience = self.has_voting_audience();
         let Some(poll) = self.asked_poll_mut() else { return };
         let choice = poll.choice.map_or(0, |choice| clamped_step(choice, poll.option_count(), way));
         poll.choice = Some(choice);
-        if !room {
+        if !has_audience {
             poll.pick_unless_closed(choice);
         }
     }
 
     /// Adds (`Forward`) or removes (`Back`) one raised hand for the selected option.
     pub fn count_hand(&mut self, way: StepDirection) {
-        if !self.room {
+        if !self.has_voting_audience() {
             return;
         }
         let Some(poll) = self.asked_poll_mut() else { return };

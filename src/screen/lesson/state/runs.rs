@@ -21,6 +21,7 @@ impl LessonState {
     pub(crate) fn run_and_end_time_of(&self, page: Page) -> (RunSpec, Time) {
         let beat = &self.lesson.beats[page.beat];
         let (PageKind::Answer, Some(question)) = (page.kind, &beat.question) else {
+            // Any page but an answer shows the beat's own run.
             return (self.run_of_beat(page.beat), beat.at);
         };
 

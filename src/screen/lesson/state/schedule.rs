@@ -58,6 +58,8 @@ impl LessonState {
         let beat = self.pages[index].beat;
         let pages = self.pages_of_chapter(self.lesson.beats[beat].chapter).len();
         // Each beat (entry of the lesson file) keeps a copy of its chapter's duration in its staging.
-        Some(chapter_duration(self.beat_stagings.get(beat)?)?.as_ms() / pages as u64)
+        let staging = self.beat_stagings.get(beat)?;
+        let duration = chapter_duration(staging)?;
+        Some(duration.as_ms() / pages as u64)
     }
 }

@@ -43,14 +43,14 @@ impl LessonState {
     pub(crate) fn is_on_text_only_page(&self, medium: Medium) -> bool {
         match self.page().kind {
             // An export shows the text separately, so it draws the picture even if the page would hide it.
-            PageKind::Question => !medium.is_export() && self.asks_without_picture(),
+            PageKind::Question => !medium.is_export() && self.is_asked_on_text_page(),
             PageKind::Results => true,
             PageKind::Text | PageKind::Answer => false,
         }
     }
 
     /// Whether the current beat is a question whose own page has no picture.
-    pub(crate) fn asks_without_picture(&self) -> bool {
+    pub(crate) fn is_asked_on_text_page(&self) -> bool {
         let is_hidden = self.beat_stagings.get(self.page().beat).is_some_and(|beat| lesson::hides_picture(&beat.page));
         is_hidden && self.beat().question.is_some()
     }

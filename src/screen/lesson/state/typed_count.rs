@@ -56,6 +56,7 @@ impl LessonState {
             }
             KeyCode::Enter | KeyCode::Down | KeyCode::Char(' ') => self.start_typing_option(typed.option + 1),
             KeyCode::Up => self.start_typing_option(typed.option.saturating_sub(1)),
+            // Esc only ends the typing.
             KeyCode::Esc => {}
             _ => return false,
         }

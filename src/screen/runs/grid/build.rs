@@ -3,20 +3,15 @@
 //! Suppose that the user opens a scenario whose strategy, "mine", times out after 10 s. The grid *around* that scenario
 //! has five columns: the four preset strategies, and "mine". All use the scenario's task, contract and network.
 //!
-//! The presets wait 30 s, so they might look safer than "mine" for that reason alone. The same goes if only "mine"
-//! crashes, or rewords its retry. For a fair comparison, a grid can *share* these settings with the presets.
-//!
-//! A grid normally shares all three settings. There are two exceptions:
-//!
-//! - `around_spec` shares nothing. A lesson's summary uses it to show the presets unchanged.
-//! - `around` takes a run that already exists, and shares only the timeout. The app starts with such a grid. Unless it
-//!   starts on a lesson, it then shares the other two settings by calling `with_shared_crash_and_rewording`.
+//! The presets wait 30 s, so they might look safer than "mine" for that reason alone. For a fair comparison, a grid can
+//! *share* three settings of the user's strategy with the presets: its timeout, its crash and its rewording of a retry.
+//! If the timeout is shared, all five columns wait 10 s.
 
 use std::sync::{Arc, OnceLock};
 
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec, crash_and_rewording_of_strategy};
 use retryscope_core::model::by_name::Preset as _;
-use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Time, number};
+use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Time};
 use retryscope_core::sim::Simulator;
 use retryscope_core::trace::Trace;
 
@@ -54,7 +49,7 @@ impl GridBuilder {
     }
 
     fn share_crash_and_rewording(mut self, spec: &RunSpec) -> Self {
-        self.circumstances.from_strategy = crash_and_rewording_of_strategy(spec.base_scenario());
+        self.circumstances.settings_to_share = crash_and_rewording_of_strategy(spec.base_scenario());
         self
     }
 
@@ -94,9 +89,9 @@ impl GridBuilder {
             details: SpecDetails::new(chosen, own_specs, column_keys),
 
             chosen: chosen_cell,
-            // The cursor on the Summary screen.
+            // `choice` is the cursor on the Summary screen. It starts on the chosen cell.
             choice: chosen_cell,
-            // The time requested and the time shown at the last switch between cells. There has been no switch yet.
+            // Playback starts at 00:00.
             clock: [Time::ZERO; 2],
             // `seen` is a run that was recorded from a real client. A new grid has only simulated runs.
             seen: None,
@@ -114,8 +109,8 @@ impl GridBuilder {
 }
 
 impl Grid {
-    /// A grid in which the presets keep their own settings.
-    pub(crate) fn around_spec(spec: &RunSpec) -> Self {
+    /// A grid in which the presets keep their own settings, as in a lesson's summary.
+    pub(crate) fn around_spec_sharing_nothing(spec: &RunSpec) -> Self {
         GridBuilder::new(spec).build(spec)
     }
 
@@ -124,7 +119,7 @@ impl Grid {
         GridBuilder::new(spec).share_timeout(spec).share_crash_and_rewording(spec).build(spec)
     }
 
-    /// The standard grid around an existing run. The other strategies take its timeout.
+    /// The standard grid around an existing run. The presets take its timeout, but not its crash or rewording.
     pub fn around(run: Trace) -> Self {
         let spec = run.spec();
         let mut grid = GridBuilder::new(spec).share_timeout(spec).build(spec);
@@ -177,7 +172,7 @@ impl Grid {
     /// Rebuilds this grid to share the chosen strategy's crash and rewording. `None` if the grid stays as it is.
     pub(crate) fn with_shared_crash_and_rewording(&self) -> Option<Self> {
         let chosen = self.spec_without_circumstances(self.chosen);
-        let is_already_shared = !self.circumstances.from_strategy.is_empty();
+        let is_already_shared = !self.circumstances.settings_to_share.is_empty();
         let has_nothing_to_share = crash_and_rewording_of_strategy(chosen.base_scenario()).is_empty();
         if self.has_recorded_run() || is_already_shared || has_nothing_to_share {
             return None;
@@ -198,5 +193,9 @@ fn list_rows(sets: &Sets, own: &[Scenario]) -> Vec<Fault> {
 
 /// The index of `wanted` in `items`, appending it if it is missing.
 fn find_or_push<T: Clone + PartialEq>(items: &mut Vec<T>, wanted: &T) -> usize {
-    number::find_or_push(items, |item| item == wanted, || wanted.clone())
+    if let Some(index) = items.iter().position(|item| item == wanted) {
+        return index;
+    }
+    items.push(wanted.clone());
+    items.len() - 1
 }

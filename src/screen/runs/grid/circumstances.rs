@@ -3,6 +3,9 @@
 //! Most are chosen as circumstances, in a file or on the "What if" screen. But a crash or a rewording can also be a
 //! setting of the user's strategy. For a fair comparison, the grid can *share* such a setting: if the user's strategy
 //! crashes after 10 s, every other strategy does too.
+//!
+//! The user's strategy keeps its setting. The other strategies get the matching circumstance, which is
+//! `Circumstance::Restart` for a crash, and `Circumstance::Rewording` for a rewording.
 
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::spec::{Parts, RunSpec, crash_and_rewording_of_strategy};
@@ -14,7 +17,7 @@ pub(super) struct Circumstances {
     /// From the user's file or the "What if" screen.
     chosen: Vec<Circumstance>,
     /// The settings of the user's strategy that the grid was asked to share, converted to circumstances.
-    pub(super) from_strategy: Vec<Circumstance>,
+    pub(super) settings_to_share: Vec<Circumstance>,
     /// Whether runs lose their `expect`, the result that the user's file predicts. A change on the What if screen sets
     /// this, because the prediction may no longer hold.
     pub(super) clears_expectation: bool,
@@ -22,7 +25,7 @@ pub(super) struct Circumstances {
 
 impl Circumstances {
     pub(super) fn of(spec: &RunSpec) -> Self {
-        Self { chosen: spec.circumstances().to_vec(), from_strategy: Vec::new(), clears_expectation: false }
+        Self { chosen: spec.circumstances().to_vec(), settings_to_share: Vec::new(), clears_expectation: false }
     }
 
     /// Adds a circumstance, in place of any earlier one of its kind.
@@ -61,20 +64,25 @@ impl Circumstances {
         self.shared().chain(&self.chosen)
     }
 
-    /// The part of `from_strategy` that is in force.
+    /// The part of `settings_to_share` that is in force.
     fn shared(&self) -> impl Iterator<Item = &Circumstance> {
-        self.from_strategy.iter().filter(|setting| self.should_share(setting))
+        self.settings_to_share.iter().filter(|setting| self.should_share(setting))
     }
 
     fn should_share(&self, setting: &Circumstance) -> bool {
         let is_overridden = self.chosen.iter().any(|chosen| chosen.kind() == setting.kind());
+        if is_overridden {
+            return false;
+        }
 
-        // As a strategy's setting, a rewording affects only retries. As a circumstance, it also affects an agent that
-        // starts over, as after a restart. In such a run, sharing it would give the other strategies a harder test than
-        // the user's. So the rewording is then not shared, and only the user's strategy rewords.
-        let is_unfair = matches!(setting, Circumstance::Rewording(_))
-            && self.from_strategy.iter().chain(&self.chosen).any(starts_operation_over);
-        !is_overridden && !is_unfair
+        // The user's strategy keeps its rewording setting, which rewords only retries. The other strategies would get
+        // the circumstance, which also rewords the call of an agent that starts over, as after a restart. They would
+        // then face a harder test than the user's strategy. So share a rewording only if no agent starts over.
+        if matches!(setting, Circumstance::Rewording(_)) {
+            let agent_starts_over = self.settings_to_share.iter().chain(&self.chosen).any(starts_operation_over);
+            return !agent_starts_over;
+        }
+        true
     }
 }
 

@@ -14,8 +14,8 @@ pub(super) struct Column {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ColumnKey {
-    /// The key of the pinned preset. Each run sets it up anew, because its material arguments depend on what the model
-    /// rewords.
+    /// The key of the pinned preset. Each run chooses its material arguments anew, because an argument that the model
+    /// rewords in that run must not be material.
     PinnedPreset,
     /// Every run of the column makes its key in this way.
     Fixed(KeySource),
@@ -33,9 +33,10 @@ impl Column {
     }
 
     pub(super) fn of_preset(strategy: &Strategy) -> Self {
-        // A `Strategy` alone does not say whether its key is hashed or pinned, so look up its whole policy.
+        // Look up the built-in policy with this strategy, to learn how it makes its key.
         let Policy { strategy, key } = Policy::restored_from(strategy);
-        let key = if Policy::is_pinned_key(&strategy) { ColumnKey::PinnedPreset } else { ColumnKey::Fixed(key) };
+        let is_pinned_preset = Policy::is_pinned_key(&strategy);
+        let key = if is_pinned_preset { ColumnKey::PinnedPreset } else { ColumnKey::Fixed(key) };
         Self { strategy, key }
     }
 

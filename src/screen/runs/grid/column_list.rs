@@ -48,8 +48,8 @@ pub(super) fn list_columns(
         }
 
         // If the user's strategy is just a preset, give it the same timeout as the other presets, so that it merges
-        // with that preset's column. Otherwise, opening "naive retry" and editing the timeout would leave an extra
-        // "naive retry" column with the old timeout.
+        // with that preset's column. Otherwise, opening "naive retry" and editing the timeout would give two
+        // "naive retry" columns, because the version as opened still has the old timeout.
         let column = if is_preset(sets, &column.strategy) {
             column.clone().with_timeout(preset_timeout)
         } else {

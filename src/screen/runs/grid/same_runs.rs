@@ -3,7 +3,7 @@
 //! A grid has a column for each strategy and a row for each fault. It lists the *presets*, which are built in, and then
 //! any custom strategy or fault from the user's own scenario.
 //!
-//! When a speaker presses `s`, the app needs the talk's 16 runs, which `Grid::around_spec(spec)` builds. A grid may be
+//! When a speaker presses `s`, the app needs the talk's 16 runs, with all presets unchanged. A grid may be
 //! open already, but the speaker may have changed its contract or its timeout. Building a new grid to compare with
 //! would simulate every cell, so this module compares only the inputs.
 
@@ -15,10 +15,10 @@ use super::column_list::list_columns;
 use super::{Grid, Sets};
 
 impl Grid {
-    /// Whether `Self::around_spec(spec)` would have the same runs as this grid.
+    /// Whether `Self::around_spec_sharing_nothing(spec)` would have the same runs as this grid.
     pub(crate) fn matches_grid_around(&self, spec: &RunSpec) -> bool {
-        let presets = &self.sets;
-        let has_standard_presets = *presets == Sets::default();
+        let has_standard_presets = self.sets == Sets::default();
+        // A new grid has only simulated runs, and none that was recorded from a real client.
         !self.has_recorded_run()
             && has_standard_presets
             && self.circumstances() == spec.circumstances()

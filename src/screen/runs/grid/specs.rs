@@ -25,7 +25,7 @@ use super::{Cell, Grid};
 #[derive(Clone, Debug)]
 pub(super) struct SpecDetails {
     /// Each cell's spec starts as a copy of this. If the run has several agents, the copy supplies the keys of all but
-    /// the first.
+    /// the first agent. The cell's column supplies the first agent's key.
     template: RunSpec,
     own_specs: OwnSpecs,
     /// How each column makes its key. Most columns have a `Fixed` way, which is the same in every run. The preset

@@ -19,16 +19,16 @@ impl Grid {
             // as an edit of that scenario, so that its row stays even after the user moves to another row.
             builder.own_specs.edited = builder.own_specs.edited.with_fault(fault.clone());
         }
-        builder.build(&self.spec_without_circumstances_after(change))
+        builder.build(&self.spec_with_fault_after(change))
     }
 
     /// The current run's whole spec after a change. Unlike [`Self::after`], this builds no grid and simulates nothing.
     pub(crate) fn run_after(&self, change: &RunChange) -> RunSpec {
-        let spec = self.spec_without_circumstances_after(change);
+        let spec = self.spec_with_fault_after(change);
         self.in_circumstances(&spec, self.chosen, &self.circumstances_after(change))
     }
 
-    fn spec_without_circumstances_after(&self, change: &RunChange) -> RunSpec {
+    fn spec_with_fault_after(&self, change: &RunChange) -> RunSpec {
         let current = self.spec_without_circumstances(self.chosen);
         match change {
             RunChange::Fault(fault) => current.with_fault(fault.clone()),

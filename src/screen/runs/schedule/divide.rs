@@ -74,6 +74,7 @@ fn has_unseen_events(instant: &Instant, span: Span) -> bool {
         // A stop normally shows all events of its instant. With an event limit, it falls between two of them, such as a
         // timeout and its retry, so the later event is still unseen.
         Some(stop) if stop.at == instant.at => stop.event_limit.is_some(),
+        // The lead-in has already shown the first instant.
         _ => instant.at != span.start,
     }
 }
@@ -86,6 +87,7 @@ fn movements(instant: &Instant, next: &Instant, pace: &Pace, latency: SimDuratio
     let steady = |from: Time, to: Time| {
         // One latency of simulated time plays for `pace.message_crossing`.
         let length = scaled(pace.message_crossing, to.since(from).as_ms().into(), latency.as_ms().into());
+        // `start` is the real time at which the segment begins to play. `fit_to_pace` fills it in later.
         Segment { kind: SegmentKind::Steady, last_event_at: instant.at, from, to, start: Duration::ZERO, length }
     };
     let has_arrows = pace.picture == Picture::Diagram;

@@ -33,9 +33,9 @@ pub(super) fn fit_to_pace(segments: &mut [Segment], pace: &Pace) {
     let fitted_holding = holding.min(holding_max);
 
     // A short run is slowed towards the pace's shortest time, but to no less than half its speed.
-    let stretched = pace.shortest.saturating_sub(fixed + holding).clamp(moving, moving * 2);
+    let stretched_moving = pace.shortest.saturating_sub(fixed + holding).clamp(moving, moving * 2);
     // If the run is still too long, its movements speed up.
-    let fitted_moving = stretched.min(available.saturating_sub(fitted_holding));
+    let fitted_moving = stretched_moving.min(available.saturating_sub(fitted_holding));
 
     let mut start = Duration::ZERO;
     for segment in segments {

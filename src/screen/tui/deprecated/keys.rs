@@ -74,7 +74,7 @@ static PADDED_TABLE: PaddedTable = {
 /// The bindings that apply in a context, in display order. They include those of wider scopes, such as `Anywhere`.
 #[deprecated(note = "key bindings are private; `?` lists them on each screen")]
 pub fn at(context: KeyContext) -> impl Iterator<Item = &'static Binding> {
-    let scopes = context.to_internal().scopes().filter_map(KeyContext::from_internal);
+    let scopes = context.to_internal().with_shared_groups().filter_map(KeyContext::from_internal);
     scopes.flat_map(|scope| TABLE.iter().filter(move |binding| binding.places == [scope]))
 }
 

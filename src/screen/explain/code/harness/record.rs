@@ -19,10 +19,10 @@
 //! ```
 //!
 //! In the pseudocode, "refused" means that the service answered and rejected the request. Any connection error is
-//! called "reset".
+//! called "reset". A key is "too old" once the service may have forgotten it.
 //!
 //! Each line comes with a [`LineId`], which names its role. The caller sorts the lines by those IDs. A [`Reaction`] is
-//! what the strategy would do about a result if it had no record: retry, or report a status. A [`Pin`] holds the
+//! what the strategy alone would do after an attempt: retry, or report a status. A [`Pin`] holds the
 //! settings of the pinned key.
 
 use retryscope_core::internal::circumstance::{CircumstanceKind, Rewording};
@@ -36,6 +36,9 @@ use super::{
     LOOKUP_FAILED, LineId, after_failed_lookup, after_last_attempt, any_of, code_for, exit_line, results_leading_to,
 };
 
+/// How an attempt ended, such as `REFUSED` or `RESET`. Its field `long` is its name in the pseudocode.
+type AttemptResult = Names;
+
 const AMOUNT: &str = "amountCents";
 /// The most columns of an argument's name.
 const NAME_COLUMNS: usize = 16;
@@ -48,7 +51,7 @@ pub(super) fn lines(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
 
 fn before_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
     let stop = if stops_with_break(run) { "break" } else { code_for(Reaction::Escalate) };
-    let changed = material_name(run, pin).map(|name| format!("{name} changed"));
+    let args_changed = material_name(run, pin).map(|name| format!("{name} changed"));
     // A harness sends only once if it knows that the service takes no keys.
     let cannot_resend = if pin.sends_once() { "already sent" } else { "key too old" };
 
@@ -56,25 +59,24 @@ fn before_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
     if can_start_after_success(run) {
         // The order of the checks matters. A call with another amount is stopped even if the operation has succeeded.
         // An unchanged call gets that success even if its key is too old to resend.
-        lines.extend(changed.map(|changed| (LineId::ArgsChanged, format!("if {changed}: {stop}"))));
+        lines.extend(args_changed.map(|changed| (LineId::ArgsChanged, format!("if {changed}: {stop}"))));
         if has_circumstance(run, CircumstanceKind::SecondWorker) {
             let longest_wait = wait_before_resend(run.settings().strategy.timeout);
             lines.push((LineId::InFlight, format!("if op in flight: wait(up to {longest_wait})")));
         }
         lines.push((LineId::RecordCompleted, format!("if op has succeeded: {}", code_for(Reaction::Completed))));
-        lines.push((LineId::KeyTooOld, format!("if {cannot_resend}: {stop}")));
+        lines.push((LineId::CannotResend, format!("if {cannot_resend}: {stop}")));
     } else {
-        // Nothing comes between the two checks, so they share a line, which keeps the ID of the second check.
-        let either = match changed {
+        // There is no success to look for, so one line is enough: `if amount changed or key too old: break`.
+        let condition = match args_changed {
             Some(changed) => format!("{changed} or {cannot_resend}"),
             None => cannot_resend.to_owned(),
         };
-        lines.push((LineId::KeyTooOld, format!("if {either}: {stop}")));
+        lines.push((LineId::CannotResend, format!("if {condition}: {stop}")));
     }
 
-    // If the service has refused every attempt so far, the record answers the next call with "failed". A strategy that
-    // gives up on a refusal already shows that rule after `send`, as in the example at the top of this file. Any other
-    // strategy, such as one that retries after a refusal, gets a line for the rule here.
+    // Once the service has refused every attempt so far, the record answers any further call with "failed". A strategy
+    // that fails on a refusal has left the loop by then. Only the other strategies need this line.
     if !fails_on_refusal(run) {
         lines.push((LineId::RecordFailed, format!("if op was always refused: {}", code_for(Reaction::Fail))));
     }
@@ -114,14 +116,15 @@ fn after_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
 }
 
 /// Whether this result can ever prove that its attempt had no effect. A timeout, for example, never can.
-///
-/// A result is identified by its `Names`, which holds its long and its short text.
-fn may_prove_no_effect(result: &Names, pin: &Pin) -> bool {
+fn may_prove_no_effect(result: &AttemptResult, pin: &Pin) -> bool {
     let is_refused = *result == REFUSED;
     // If the connection never opened, nothing was sent.
     let may_be_unsent = *result == RESET;
-    // A 429 is normally no proof: the request may have charged, and the 429 may answer an SDK's hidden retry. A harness
-    // that sends only once trusts a 429 anyway. Otherwise, it could never try again after a rate limit.
+    // A rate limit (429) is normally no proof. The first request may have charged, and the 429 may be the response to
+    // a retry that the SDK sent by itself.
+    //
+    // The exception is a harness that sends only once. That harness treats a rate-limited request as never sent,
+    // because it could otherwise never try again after a rate limit.
     let is_trusted_rate_limit = *result == RATE_LIMITED && pin.sends_once();
     is_refused || may_be_unsent || is_trusted_rate_limit
 }
@@ -161,7 +164,7 @@ fn material_name(run: &RunSpec, pin: &Pin) -> Option<String> {
 pub(super) fn is_detail(id: LineId, pin: &Pin) -> bool {
     match id {
         // If the strategy sets a lifetime other than the default, the reader needs to see where it is checked.
-        LineId::KeyTooOld => pin.key_lifetime == Pin::KEY_LIFETIME,
+        LineId::CannotResend => pin.key_lifetime == Pin::KEY_LIFETIME,
         LineId::ArgsChanged | LineId::RecordCompleted | LineId::RecordFailed | LineId::Escalate | LineId::Backoff => {
             true
         }
@@ -169,7 +172,7 @@ pub(super) fn is_detail(id: LineId, pin: &Pin) -> bool {
     }
 }
 
-/// The line to highlight if the record has stopped a call. `check` is `LineId::ArgsChanged` or `LineId::KeyTooOld`.
+/// The line to highlight if the record has stopped a call. `check` is `LineId::ArgsChanged` or `LineId::CannotResend`.
 pub(super) fn line_of_stopped_call(run: &RunSpec, check: LineId) -> LineId {
     if stops_with_break(run) {
         // The `break` leads to the last line.
@@ -179,7 +182,7 @@ pub(super) fn line_of_stopped_call(run: &RunSpec, check: LineId) -> LineId {
         check
     } else {
         // Both checks share the line `if amount changed or key too old`.
-        LineId::KeyTooOld
+        LineId::CannotResend
     }
 }
 

@@ -6,6 +6,7 @@
 //!   if success: return "completed"         LineId::Complete
 //!   if refused: return "failed"            LineId::Fail
 //!   if lookup(args): return "completed"    LineId::Verify
+//!   if lookup failed: return "failed"      LineId::LookupFailed
 //! return "failed"                          LineId::Exhausted
 //! ```
 //!
@@ -26,7 +27,7 @@ use retryscope_core::internal::steps::{self, RecordState, StepKind};
 use retryscope_core::model::strategy::Reaction;
 use retryscope_core::model::{AgentId, Strategy, Time};
 use retryscope_core::trace::world::{AttemptEnd, LookupEnd};
-use retryscope_core::trace::{ActionSubject, EventKind, Refusal, Report, Response, Snapshot, Trace};
+use retryscope_core::trace::{Action, ActionSubject, EventKind, Refusal, Report, Response, Snapshot, Trace};
 
 use super::{LineId, after_last_attempt, record};
 
@@ -62,7 +63,7 @@ fn line_of_unsent_call(trace: &Trace, reported_at: Time) -> Option<LineId> {
     match last_step_of_harness.what {
         // A harness "refuses" a call with another material argument, and "blocks" one whose key may be forgotten.
         StepKind::Refuses(_) => Some(record::line_of_stopped_call(spec, LineId::ArgsChanged)),
-        StepKind::Blocks => Some(record::line_of_stopped_call(spec, LineId::KeyTooOld)),
+        StepKind::Blocks => Some(record::line_of_stopped_call(spec, LineId::CannotResend)),
         StepKind::ReturnsStoredResult(RecordState::Completed) => Some(LineId::RecordCompleted),
         StepKind::ReturnsStoredResult(_) => Some(record::line_of_stored_failure(spec)),
         _ => None,
@@ -88,7 +89,7 @@ fn exit_without_record(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Exit> {
 
     let first_agent = AgentId::default();
     let mut latest_first = trace.agent_actions(first_agent, snapshot.at).iter().rev();
-    latest_first.find_map(|action| match action.done {
+    latest_first.find_map(|&Action { done: subject, .. }| match subject {
         ActionSubject::Attempt(index) => {
             let (_, end) = snapshot.attempt(index).ended?;
             let reaction = reaction_to(strategy, end);

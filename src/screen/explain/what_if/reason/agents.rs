@@ -1,4 +1,4 @@
-//! The reasons for the "What if" questions about a restarted agent or a second agent.
+//! Explains the answers to the "What if" questions about a restarted agent or a second agent.
 //!
 //! `original` is the run as it was, and `changed` has the question's change. Each function returns the first
 //! sentence that is true of the runs, or `None`, in which case the caller gives a general explanation. Checks such as
@@ -66,7 +66,7 @@ fn duplicate_after_restart(original: Facts<'_>, changed: Facts<'_>) -> Option<St
     Some(sentence)
 }
 
-/// What if the customer buys it again? That adds a last agent, with an operation of its own.
+/// What if the customer buys it again? That adds an agent at the end of the list, with an operation of its own.
 pub(super) fn second_operation(changed: Facts<'_>) -> Option<String> {
     let noun = changed.noun();
     let second_agent = changed.trace.agents().last()?;
@@ -106,14 +106,15 @@ fn effect_despite_equal_arguments(changed: Facts<'_>, second_agent: AgentId) -> 
         return because_of_id("the harness sends it");
     }
 
-    // A hashed key depends on the arguments, and not on the ID. If such a key would lose the second effect, then the
-    // ID is what saved that effect.
+    // If the run has a pinned key, simulate it again with a hashed key, which ignores the operation ID. If the second
+    // effect disappears in that simulation, then the ID is the reason why the effect exists.
     if changed.hash_would_suppress_effect_of(second_agent) {
-        return if changed.trace.scenario().contract.stores_keys() {
-            because_of_id(&format!("it gets its own key and its own {noun}"))
-        } else {
-            because_of_id("the harness sends it")
-        };
+        if changed.trace.scenario().contract.stores_keys() {
+            return because_of_id(&format!("it gets its own key and its own {noun}"));
+        }
+        // This service stores no keys, so a key of its own cannot have helped the operation. The two runs differ only
+        // in what the harness does, and the sentence credits the harness instead.
+        return because_of_id("the harness sends it");
     }
 
     if changed.has_duplicate() {
@@ -125,7 +126,7 @@ fn effect_despite_equal_arguments(changed: Facts<'_>, second_agent: AgentId) -> 
     format!("{id} is a new operation, so its {noun} is no duplicate, although the arguments are equal.")
 }
 
-/// What if two workers take the task? That adds a last agent, with the same operation.
+/// What if two workers take the task? That adds an agent at the end of the list, with the same operation.
 pub(super) fn second_worker(changed: Facts<'_>) -> Option<String> {
     let first_worker = AgentId::default();
     let second_worker = changed.trace.agents().last()?;

@@ -1,4 +1,4 @@
-//! The reasons for the "What if" questions about a key that is ignored, expires or changes with the wording.
+//! Explains the answers to the "What if" questions about a key that is ignored, expires or changes with the wording.
 //!
 //! `before` is the original run, and `after` is the run with the question's change. Each function returns the first
 //! sentence that is true of the runs, or `None`, in which case the caller gives a general explanation. Checks such as
@@ -53,6 +53,7 @@ pub(super) fn key_expiry(before: Facts<'_>, after: Facts<'_>) -> Option<String> 
     }
     if ends_as_before && !after.has_retry() {
         return Some(if after.has_replay() {
+            // The repeat came from elsewhere, such as a second delivery by the network.
             format!(
                 "The agent does not retry, and the repeat arrives within the {retention} for which the key is kept."
             )
@@ -73,11 +74,12 @@ pub(super) fn key_expiry(before: Facts<'_>, after: Facts<'_>) -> Option<String> 
         return None;
     }
 
-    // Request 1 was so slow that it took effect after its retry.
+    // The original run kept its keys longer, and had no duplicate. That confirms the fix "keep keys longer" below.
+
+    // Request 1 may have been so slow that it took effect after its retry.
     let is_overtaken = after.attempts_that_took_effect().last() == Some(&1);
     let repeat = if is_overtaken { "the late request 1" } else { "the retry" };
     let forgets = format!("The service forgets the key after {retention}, so {repeat} looks new.");
-    // Keeping keys longer needs no simulation to confirm it: the original run did so, and had no duplicate.
     let alternative = advice_to_stop_resending(after).map(|fix| format!(", or {fix}")).unwrap_or_default();
     Some(format!("{forgets} Fix: keep keys longer{alternative}."))
 }

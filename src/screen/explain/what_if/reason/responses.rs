@@ -1,4 +1,4 @@
-//! The reasons for the "What if" questions about late, lost and failed responses, and how the agent reacts.
+//! Explains the answers to the "What if" questions about late, lost and failed responses, and how the agent reacts.
 //!
 //! `before` is the original run, and `after` is the run with the question's change. Each function returns the first
 //! sentence that is true of the runs, or `None`, in which case the caller gives a general explanation. Checks such as
@@ -63,6 +63,7 @@ pub(super) fn error_after_effect(after: Facts<'_>) -> Option<String> {
         return Some(format!("A 500 does not mean that nothing happened, and the lookup finds the {noun}."));
     }
     if !lookup_finds_effect && after.is_duplicated_by_retry() && after.retry_adds_effect() {
+        // Such as "makes" for a charge, or "sends" for an e-mail.
         let verb = after.verb();
         return Some(format!(
             "A 500 does not mean that nothing happened: the {noun} exists, and the retry {verb} another."

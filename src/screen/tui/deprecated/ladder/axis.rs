@@ -157,6 +157,7 @@ impl Axis {
         let mut marks: Vec<(u16, Time)> = Vec::new();
         for (from, until) in unfolded_starts.zip(unfolded_ends) {
             let multiples = from.as_ms().div_ceil(step)..=until.as_ms() / step;
+            // Limit the work: there cannot be more labels than columns.
             for at in multiples.take(usize::from(self.columns)).map(|multiple| Time::from_ms(multiple * step)) {
                 let column = self.column(at);
                 let min_distance = label_columns(self.label_step, until);

@@ -11,7 +11,7 @@
 //! ```
 //!
 //! A Braille cell is 2 *dots* wide and 4 high. Every `x` and `y` counts dots from the top left. A line is *strong* if
-//! it is a request that the agent sent, and not a copy that the network made.
+//! it is a request that the agent sent, and not a copy that the network made. Every other line is *weak*.
 
 mod line;
 
@@ -51,7 +51,7 @@ pub struct Cell {
     pub slope: &'static str,
     /// The colour. `None` in an empty cell.
     pub role: Option<StyleRole>,
-    /// The earliest time at which a message passes.
+    /// The earliest time at which a message passes. Redrawing a cell's only dot replaces this time.
     pub at: Time,
     /// The marker at the end of a lost message.
     pub end: Option<Glyph>,
@@ -73,7 +73,7 @@ impl Band {
         let mut band = Self { columns, cells: vec![Cell::default(); columns * usize::from(rows)] };
 
         let mut previous_strong_shape = None;
-        let mut previous_other_shape = None;
+        let mut previous_weak_shape = None;
         for message in visible_messages(trace, axis, until).filter(|message| only.is_none_or(|only| only == message.id))
         {
             let line = Line::of(message, trace, axis, rows);
@@ -84,7 +84,7 @@ impl Band {
                 role: line.role,
                 is_outbound: message.is_outbound(),
             };
-            let previous_shape = if line.is_strong() { &mut previous_strong_shape } else { &mut previous_other_shape };
+            let previous_shape = if line.is_strong() { &mut previous_strong_shape } else { &mut previous_weak_shape };
             if *previous_shape != Some(shape) {
                 *previous_shape = Some(shape);
                 band.draw_line(&line, axis, until);
@@ -132,19 +132,27 @@ impl Band {
         cell.dots |= drawn_dots;
         if line.is_strong() {
             cell.strong |= drawn_dots;
-        } else if before.strong != 0 {
-            // A strong line has already set the cell's time, slope and colour, and takes priority.
-            return;
         }
 
-        // Did a line of the same strength already pass through this cell, at any dot other than (x, y)?
-        let dots_of_same_strength = if line.is_strong() { before.strong } else { before.dots };
-        let other_dots = dots_of_same_strength & !dot_at_point;
-        let is_first_point = other_dots == 0;
+        // A cell can show many dots, but has only one time, slope and colour. A strong line takes priority for those.
+        let earlier_dots = if line.is_strong() {
+            // Disregard any weak lines in the cell.
+            before.strong
+        } else if before.strong == 0 {
+            // This line is weak, and so are all earlier lines in the cell.
+            before.dots
+        } else {
+            // This line is weak, and gives way to the strong line in the cell.
+            return;
+        };
 
-        cell.at = if is_first_point { at } else { before.at.min(at) };
-        // The first point sets the slope. A later point replaces the slope only if it also changes the colour.
-        if is_first_point || before.role != Some(line.role) {
+        // If no other position in the cell is taken, this point alone describes the cell.
+        let is_only_dot = earlier_dots == 0 || earlier_dots == dot_at_point;
+        cell.at = if is_only_dot { at } else { before.at.min(at) };
+
+        // The slope must belong to a line of the cell's colour, so a new colour brings a new slope.
+        let changes_colour = before.role != Some(line.role);
+        if is_only_dot || changes_colour {
             cell.slope = line.ascii_symbol(y % CELL_HEIGHT);
         }
         cell.role = Some(line.role);
@@ -177,23 +185,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_line_touches_both_lanes_at_any_size() {
+    fn every_line_touches_both_edges_at_any_size() {
         for (columns, rows) in [(1, 1), (7, 1), (30, 2), (190, 30)] {
             for scenario in Scenario::presets() {
                 let trace = simulate(&scenario).unwrap();
                 let axis = Axis::new(&IdlePeriods::between([trace.end()]), columns);
                 for message in trace.messages().filter(|message| message.arrives_at().is_some()) {
                     let line = Line::of(message, &trace, &axis, rows);
-                    let mut rows_seen = Vec::new();
+                    let mut ys_seen = Vec::new();
                     let mut steps = 0;
                     line.for_each_point(&axis, trace.end(), |Point { y, fills_cell_height, .. }| {
-                        rows_seen.extend(if fills_cell_height { y / 4 * 4..=y / 4 * 4 + 3 } else { y..=y });
+                        let cell_top = y - y % CELL_HEIGHT;
+                        ys_seen.extend(if fills_cell_height { cell_top..cell_top + CELL_HEIGHT } else { y..y + 1 });
                         steps += 1;
                     });
                     // Most lines of a long run are vertical, and must cost one step per row.
                     let is_upright = axis.dot(line.start) == axis.dot(line.end);
                     assert!(!is_upright || steps <= u64::from(rows).max(2), "{steps} steps in {rows} rows");
-                    assert!(rows_seen.contains(&0) && rows_seen.contains(&line.bottom_y));
+                    assert!(ys_seen.contains(&0) && ys_seen.contains(&line.bottom_y));
                 }
             }
         }

@@ -51,7 +51,7 @@ impl Fold {
     }
 }
 
-/// A scale and its folds that fill `columns`. `None` if folding would gain too little.
+/// A scale and its folds that fill `columns`. `None` if folding would gain too little, or if no scale fits.
 pub(super) fn fit(intervals: &Intervals, columns: u64) -> Option<(Scale, Vec<Fold>)> {
     if intervals.foldable.is_empty() {
         return None;
@@ -89,8 +89,9 @@ fn folds_at_scale(intervals: &Intervals, min_widths: &[u64], scale: Scale, axis_
     None
 }
 
-/// Ever smaller scales, starting with one at which a typical message can carry its label. For a typical gap of 1 s,
-/// they give 12, 11, and so on down to 2 columns per 1 s, then 3 and 2 columns per 2 s, then 3 and 2 per 4 s.
+/// Ever smaller scales, starting with one at which a typical gap between events can hold a message's label.
+/// For a typical gap of 1 s, they give 12, 11, and so on down to 2 columns per 1 s, then 3 and 2 columns per 2 s,
+/// then 3 and 2 per 4 s.
 fn shrinking_scales(typical_gap: SimDuration) -> impl Iterator<Item = Scale> {
     std::iter::successors(Some(Scale { step: typical_gap, columns: MESSAGE_COLUMNS }), |Scale { step, columns }| {
         Some(match columns {

@@ -8,7 +8,7 @@
 //! ledger   ---ch_1=============ch_2===========
 //! ```
 //!
-//! Each lane shows the run up to the time `until`.
+//! Each lane shows the run up to the time `visible_until`.
 
 mod placement;
 
@@ -22,6 +22,13 @@ use super::axis::Axis;
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::capped_u16;
 use crate::widgets::outcome::{OutcomeStyle, report_style};
+
+/// The `=` in the sketch above.
+const HEAVY_LINE: Glyph = Glyph::Holding;
+const SDK_RETRY_GLYPH: Glyph = Glyph::More;
+const SAVED_SUCCESS_GLYPH: Glyph = Glyph::Fresh;
+const SINGLE_EFFECT_COLOUR: StyleRole = StyleRole::Response;
+const DUPLICATE_COLOUR: StyleRole = StyleRole::Lost;
 
 /// A period that is filled with one glyph, such as an attempt or an outage.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,19 +77,21 @@ pub struct Lane {
     pub marks: Vec<Mark>,
 }
 
-/// Picks which of a lane's items to draw, and returns their indices. A long run has more items than fit, so only a few
-/// are kept for each column. `count_until` must return the number of items up to a given time.
+/// Picks which of a lane's items to draw, and returns their indices.
+///
+/// A long run has more items than fit. [`Axis::thinned`] then divides the axis into buckets, here one for each column,
+/// and keeps a few items in each bucket. `count_until` must return the number of items up to a given time. That count
+/// tells where a bucket's items end, without a scan of all items.
 fn indices_to_draw(axis: &Axis, item_count: usize, count_until: impl Fn(Time) -> usize) -> Vec<usize> {
-    // The axis measures widths in the dots of a Braille character, which is two dots wide.
-    const DOTS_PER_COLUMN: usize = 2;
-    axis.thinned(item_count, DOTS_PER_COLUMN, count_until)
+    const BUCKET_WIDTH_IN_HALF_COLUMNS: usize = 2;
+    axis.thinned(item_count, BUCKET_WIDTH_IN_HALF_COLUMNS, count_until)
 }
 
 impl Lane {
     /// Adds the visible part of a stretch.
-    fn add_stretch(&mut self, from: Time, until: Time, glyph: Glyph, role: StyleRole) {
+    fn add_stretch(&mut self, from: Time, end: Time, glyph: Glyph, role: StyleRole) {
         if from <= self.until {
-            self.stretches.push(Stretch { from, until: Some(until.min(self.until)), glyph, role });
+            self.stretches.push(Stretch { from, until: Some(end.min(self.until)), glyph, role });
         }
     }
 
@@ -96,10 +105,10 @@ impl Lane {
                 self.add_stretch(event.at, resumes_at, Glyph::Down, StyleRole::Lost);
             }
             EventKind::HarnessResumed { .. } => mark(Glyph::Resumed, StyleRole::Title),
-            EventKind::Resending { .. } => mark(Glyph::More, StyleRole::Late),
+            EventKind::Resending { .. } => mark(SDK_RETRY_GLYPH, StyleRole::Late),
             EventKind::NothingToRead { .. } => mark(Glyph::Lookup, StyleRole::Lost),
             // The agent finds a saved success, and sends nothing: `•`.
-            EventKind::Remembered => mark(Glyph::Fresh, StyleRole::Good),
+            EventKind::Remembered => mark(SAVED_SUCCESS_GLYPH, StyleRole::Good),
             // Each macro expands to a group of variants.
             attempt_event!() | wire_event!() | ledger_event!() | service_event!() | EventKind::Ended { .. } => {}
         }
@@ -107,7 +116,7 @@ impl Lane {
 
     fn add_attempt(&mut self, attempt: &Attempt, role: StyleRole) {
         let end = attempt.ended.map(|(at, _)| at).or(attempt.times_out_at).unwrap_or(self.until);
-        self.add_stretch(attempt.started_at, end, Glyph::Holding, role);
+        self.add_stretch(attempt.started_at, end, HEAVY_LINE, role);
         self.marks.push(Mark::word(attempt.started_at, attempt.number.to_string(), StyleRole::Title));
         let Some((at, ending)) = attempt.ended else { return };
         self.marks.extend(match ending {
@@ -122,7 +131,7 @@ impl Lane {
 
     fn add_lookup(&mut self, lookup: &Lookup) {
         let end = lookup.ended.map_or(self.until, |(at, _)| at);
-        self.add_stretch(lookup.asked_at, end, Glyph::Holding, StyleRole::Lookup);
+        self.add_stretch(lookup.asked_at, end, HEAVY_LINE, StyleRole::Lookup);
         self.marks.push(Mark::symbol(lookup.asked_at, Glyph::Lookup, StyleRole::Lookup));
         self.marks.extend(match lookup.ended {
             Some((at, LookupEnd::TimedOut)) => Some(Mark::symbol(at, Glyph::TimedOut, StyleRole::Unknown)),
@@ -133,11 +142,11 @@ impl Lane {
 }
 
 /// An agent's attempts, backoffs, lookups, crashes and report.
-pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
-    let snapshot = Snapshot::at(trace, until);
-    let mut lane = Lane { until, ..Lane::default() };
+pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, visible_until: Time) -> Lane {
+    let snapshot = Snapshot::at(trace, visible_until);
+    let mut lane = Lane { until: visible_until, ..Lane::default() };
     let role = if agent.index() == 0 { StyleRole::Request } else { StyleRole::Other };
-    let actions = trace.agent_actions(agent, until);
+    let actions = trace.agent_actions(agent, visible_until);
     let shown: Vec<Action> = indices_to_draw(axis, actions.len(), |at| trace.agent_actions(agent, at).len())
         .into_iter()
         .map(|n| actions[n])
@@ -172,11 +181,12 @@ pub fn agent(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
 }
 
 /// The service's commits, replays, refusals, errors, reads, processing times and outages.
-pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
-    let mut lane = Lane { until, stretches: ledger_stretches(trace, axis, until), marks: Vec::new() };
+pub fn ledger(trace: &Trace, axis: &Axis, visible_until: Time) -> Lane {
+    let mut lane =
+        Lane { until: visible_until, stretches: ledger_stretches(trace, axis, visible_until), marks: Vec::new() };
     let mut marks = Vec::new();
 
-    let actions = trace.service_actions(until);
+    let actions = trace.service_actions(visible_until);
     for index in indices_to_draw(axis, actions.len(), |at| trace.service_actions(at).len()) {
         let Some(event) = actions[index].event(trace) else { continue };
         let word = |word: String, role| Mark::word(event.at, word, role);
@@ -189,7 +199,7 @@ pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
             }
             // A request waits, because another request with the same key is in progress.
             EventKind::Held { until: held_until, .. } => {
-                lane.add_stretch(event.at, held_until.unwrap_or(until), Glyph::Working, StyleRole::Late);
+                lane.add_stretch(event.at, held_until.unwrap_or(visible_until), Glyph::Working, StyleRole::Late);
                 continue;
             }
             // The effect existed before the run started.
@@ -216,7 +226,7 @@ pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
     for outage in &trace.scenario().fault.plan.outages {
         lane.add_stretch(Time::ZERO + outage.from, Time::ZERO + outage.until, Glyph::Down, StyleRole::Lost);
     }
-    let expiries = trace.expiries(until);
+    let expiries = trace.expiries(visible_until);
     let indices = indices_to_draw(axis, expiries.len(), |at| trace.expiries(at).len()).into_iter();
     marks.extend(indices.map(|index| expiries[index]).map(|(at, _)| Mark::symbol(at, Glyph::Expired, StyleRole::Late)));
     lane.marks = place_marks(axis, marks);
@@ -224,35 +234,34 @@ pub fn ledger(trace: &Trace, axis: &Axis, until: Time) -> Lane {
 }
 
 /// A thin line for the whole run, and on top of it a heavy line for each period in which the ledger has an effect.
-fn ledger_stretches(trace: &Trace, axis: &Axis, until: Time) -> Vec<Stretch> {
-    let lane_end = last_stretch_end(trace, until);
+fn ledger_stretches(trace: &Trace, axis: &Axis, visible_until: Time) -> Vec<Stretch> {
+    let lane_end = last_stretch_end(trace, visible_until);
     let baseline = if trace.knows_ledger() { Glyph::Horizontal } else { Glyph::Unsure };
     let mut stretches = vec![Stretch { from: Time::ZERO, until: lane_end, glyph: baseline, role: StyleRole::Dim }];
 
-    let statuses = trace.ledger_statuses(until);
+    let statuses = trace.ledger_statuses(visible_until);
     for index in indices_to_draw(axis, statuses.len(), |at| trace.ledger_statuses(at).len()) {
         let (from, status) = statuses[index];
         if status.empty {
             continue;
         }
-        // These two roles are used only for their colours.
-        let role = if status.duplicate { StyleRole::Lost } else { StyleRole::Response };
+        let role = if status.duplicate { DUPLICATE_COLOUR } else { SINGLE_EFFECT_COLOUR };
         let next_change = statuses.get(index + 1).map(|(at, _)| *at);
-        stretches.push(Stretch { from, until: next_change.or(lane_end), glyph: Glyph::Holding, role });
+        stretches.push(Stretch { from, until: next_change.or(lane_end), glyph: HEAVY_LINE, role });
     }
     stretches
 }
 
 /// What an agent believes about its operation over time, such as that it is done.
-pub fn belief(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
-    let beliefs = trace.beliefs(agent, until);
+pub fn belief(trace: &Trace, agent: AgentId, axis: &Axis, visible_until: Time) -> Lane {
+    let beliefs = trace.beliefs(agent, visible_until);
     let effect = trace.task_of(agent).effect();
-    let mut lane = Lane { until, ..Lane::default() };
+    let mut lane = Lane { until: visible_until, ..Lane::default() };
     for index in indices_to_draw(axis, beliefs.len(), |at| trace.beliefs(agent, at).len()) {
         let (from, (belief, is_wrong)) = beliefs[index];
         let (role, glyph) = if is_wrong { (StyleRole::Bad, Glyph::Failed) } else { belief_style(belief) };
         let next_change = beliefs.get(index + 1).map(|(at, _)| *at);
-        let stretch_end = next_change.or_else(|| last_stretch_end(trace, until));
+        let stretch_end = next_change.or_else(|| last_stretch_end(trace, visible_until));
         lane.stretches.push(Stretch { from, until: stretch_end, glyph: Glyph::Dot, role });
 
         let word = if is_wrong { "wrong" } else { belief.word() };
@@ -263,12 +272,13 @@ pub fn belief(trace: &Trace, agent: AgentId, axis: &Axis, until: Time) -> Lane {
         };
         let labels = [format!("{word}{detail}"), word.to_owned()];
 
-        // Use the longest label that leaves a blank column before the next label. The last label needs no blank column,
-        // so pretend that its successor starts one column beyond the axis.
         let column = axis.column(from);
-        let next_column = next_change.map_or(axis.columns + 1, |at| axis.column(at));
-        let free_columns = usize::from(next_column.saturating_sub(column));
-        let mark = match labels.into_iter().find(|label| label.len() < free_columns) {
+        let label_columns_max = match next_change {
+            // Leave a blank column before the next label.
+            Some(at) => axis.column(at).saturating_sub(column).saturating_sub(1),
+            None => axis.columns.saturating_sub(column),
+        };
+        let mark = match labels.into_iter().find(|label| label.len() <= usize::from(label_columns_max)) {
             Some(label) => Mark::word(from, label, role),
             None => Mark::symbol(from, glyph, role),
         };
@@ -288,9 +298,9 @@ const fn belief_style(belief: Belief) -> (StyleRole, Glyph) {
 }
 
 /// The end of a lane's last stretch. Once the run is over, it is `None`, which extends to the end of the axis.
-fn last_stretch_end(trace: &Trace, until: Time) -> Option<Time> {
-    let is_over = until >= trace.end() && trace.has_ended();
-    if is_over { None } else { Some(until) }
+fn last_stretch_end(trace: &Trace, visible_until: Time) -> Option<Time> {
+    let is_over = visible_until >= trace.end() && trace.has_ended();
+    if is_over { None } else { Some(visible_until) }
 }
 
 #[cfg(test)]

@@ -33,10 +33,9 @@ pub fn role(trace: &Trace, message: &Message) -> StyleRole {
 /// The messages to draw, of those that were sent by `until`, in order.
 ///
 /// A long run has too many messages to draw, so [`Axis::thinned`] takes a sample. It divides the axis into buckets, and
-/// returns the indices of a few items from each bucket. Its arguments are the number of items, the width of a bucket,
-/// and a function that counts the items up to a given time.
+/// returns the indices of a few items from each bucket. Its arguments are the number of items, the width of a bucket
+/// in *dots* (half columns), and a function that counts the items up to a given time.
 pub(super) fn visible_messages<'a>(trace: &'a Trace, axis: &Axis, until: Time) -> impl Iterator<Item = &'a Message> {
-    // A dot is half a column.
     const BUCKET_DOTS: usize = 1;
     let sent_count = trace.sent_until(until);
     let mut indices = axis.thinned(sent_count, BUCKET_DOTS, |at| trace.sent_until(at));

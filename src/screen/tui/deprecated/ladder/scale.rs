@@ -5,7 +5,7 @@
 
 use retryscope_core::model::{SimDuration, Time};
 
-use crate::runs::clock::ROUND;
+use crate::runs::clock::ROUND as ROUND_STEPS_MS;
 
 /// The units of width in one column. They are small enough for rounding errors to stay invisible.
 pub(super) const UNITS_PER_COLUMN: u64 = 1_000;
@@ -28,8 +28,9 @@ impl Scale {
         fitting.unwrap_or(Self { step: whole, columns })
     }
 
-    /// The time between labels, for a scale whose own `step` may not be round: the shortest round step whose labels fit
-    /// on an axis that ends at `end`.
+    /// The time between labels: the shortest round step whose labels fit on an axis that ends at `end`.
+    ///
+    /// This is for a scale that does not come from [`Self::fitting`], and so can have any `step`, such as 7 s.
     pub(super) fn label_step(self, end: Time) -> SimDuration {
         let whole = end.since(Time::ZERO);
         round_steps(whole)
@@ -55,7 +56,7 @@ pub(super) fn mul_div(amount: u64, part: u64, whole: u64) -> u64 {
 /// The round steps, shortest first. Only a run of under 3 s is labelled in fractions of a second.
 fn round_steps(whole: SimDuration) -> impl Iterator<Item = SimDuration> {
     let shortest_ms = if whole >= SimDuration::secs(3) { 1_000 } else { 0 };
-    ROUND.into_iter().filter(move |step| *step >= shortest_ms).map(SimDuration::ms)
+    ROUND_STEPS_MS.into_iter().filter(move |step| *step >= shortest_ms).map(SimDuration::ms)
 }
 
 /// The room that each label needs: a tick, a time and a gap.

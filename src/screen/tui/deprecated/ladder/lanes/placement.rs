@@ -63,8 +63,8 @@ fn drop_overlapping_words(marks: Vec<Mark>) -> Vec<Mark> {
     let mut leftmost_taken = u16::MAX;
     let mut is_crowded = false;
     for mut mark in marks.into_iter().rev() {
-        let gap = u16::from(is_crowded);
-        if !mark.word.is_empty() && mark.end() + gap > leftmost_taken {
+        let needed_end = if is_crowded { mark.end() + 1 } else { mark.end() };
+        if !mark.word.is_empty() && needed_end > leftmost_taken {
             is_crowded = true;
             mark.word.clear();
         }
@@ -76,7 +76,7 @@ fn drop_overlapping_words(marks: Vec<Mark>) -> Vec<Mark> {
     kept.reverse();
 
     // The loop favours later marks, so it may have removed the word of the first mark. Clear the columns that the first
-    // mark needs, and put it back whole.
+    // mark needs, which also removes any remains of that mark. Then put it back whole.
     if is_crowded {
         kept.retain(|mark| is_clear_of(mark, &first));
         kept.insert(0, first);
