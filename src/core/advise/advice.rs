@@ -56,7 +56,7 @@ pub enum Remedy {
 impl Advice {
     /// Whether the task can complete, and no run ends in a duplicate, a false success or a false failure.
     pub const fn is_safe(&self) -> bool {
-        self.now.is_right()
+        self.now.passes()
     }
 
     /// The smallest failing run, if there is one.

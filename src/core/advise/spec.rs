@@ -138,7 +138,7 @@ impl SpecAdvice {
 
         // The report shows one failing run, and first lists the assumptions that this run breaks. If no run does harm,
         // the check can still fail because the service refuses every request. The report then shows a refused run.
-        let shown_failure = self.failure().or_else(|| extra_runs.failure_if_never_works(check_criteria));
+        let shown_failure = self.failure().or_else(|| extra_runs.failure_if_always_rejected(check_criteria));
         extra_runs.judge_assumptions(&self.run_with_file_fault(), check_criteria, shown_failure.as_ref())
     }
 

@@ -58,7 +58,7 @@ pub enum FaultKind {
     LookupLost,
     /// A lookup is delayed, and reads the ledger when it arrives.
     LookupLate,
-    /// A lookup reads on time, but its result is delayed.
+    /// A lookup reads on time, but its result (the *finding*) is delayed.
     FindingLate,
     /// A lookup returns an error.
     ReadError,
@@ -155,6 +155,18 @@ pub enum Delays {
     Listed(Vec<SimDuration>),
 }
 
+/// A fixed limit on delays, for a run in which a person decides an unknown outcome. `None` for any other run.
+///
+/// Normally, a late request may arrive until the run ends. The scenario's `horizon` says how long the run continues
+/// after the last report.
+///
+/// That rule would be unfair if a person decides, because the run then includes the person's wait. However long the
+/// person waits, a request could arrive after they have checked the ledger, and cause a duplicate. No policy would
+/// pass. So in a run with a person, a request arrives at most `horizon` after it was sent.
+pub(super) fn delay_limit(spec: &RunSpec) -> Option<SimDuration> {
+    spec.participants().can_person_decide().then(|| spec.settings().horizon)
+}
+
 impl Delays {
     /// The shortest allowed delay that is at least `wanted`, or else the longest allowed delay. For example, if
     /// 10 s and 2 min are listed, a wanted delay of 20 s becomes 2 min, and so does one of 5 min.
@@ -167,18 +179,6 @@ impl Delays {
             }
         }
     }
-}
-
-/// A fixed limit on delays, for a run in which a person decides an unknown outcome. `None` for any other run.
-///
-/// Normally, a late request may arrive until the run ends. The scenario's `horizon` says how long the run continues
-/// after the last report.
-///
-/// That rule would be unfair if a person decides, because the run then includes the person's wait. However long the
-/// person waits, a request could arrive after they have checked the ledger, and cause a duplicate. No policy would
-/// pass. So in a run with a person, a request arrives at most `horizon` after it was sent.
-pub(super) fn delay_limit(spec: &RunSpec) -> Option<SimDuration> {
-    spec.participants().can_person_decide().then(|| spec.settings().horizon)
 }
 
 /// The limits of a search. Its result says nothing about plans outside them.
@@ -297,8 +297,8 @@ pub enum Forbid {
 }
 
 impl Forbid {
-    /// The default: duplicates and false successes. False failures and honestly reported missing effects are
-    /// opt-in.
+    /// The default: duplicates and false successes ("completed" without an effect). False failures ("failed" despite
+    /// an effect) and honestly reported missing effects are opt-in.
     pub const USUAL: [Self; 2] = [Self::Duplicate, Self::Kind(OutcomeKind::FalseSuccess)];
 
     /// Whether an agent's result matches.

@@ -69,9 +69,9 @@ impl Chances {
     };
 
     /// Uses the given probabilities, 0 for other kinds, and the default delays.
-    pub fn new(likely: impl IntoIterator<Item = (FaultKind, f64)>) -> Self {
+    pub fn new(probabilities: impl IntoIterator<Item = (FaultKind, f64)>) -> Self {
         let mut chances = Self::NO_FAULTS;
-        for (kind, probability) in likely {
+        for (kind, probability) in probabilities {
             chances.by_kind[kind as usize] = probability;
         }
         chances
@@ -108,6 +108,8 @@ impl Chances {
     ///
     /// Omitted kinds have probability 0. `lateness` is a duration, `{"from": "40s", "to": "2h"}`, or a list of
     /// `{"delay": "60s", "probability": 0.5}`.
+    ///
+    /// The file's `calls` holds probabilities, and is unrelated to the limit [`Self::calls`].
     ///
     /// `calls` and `lookups` may also state `delivered`, the probability of no fault. The probabilities in that object
     /// must then sum to 1.

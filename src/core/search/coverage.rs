@@ -1,13 +1,17 @@
 //! The wording of what a safety check did and did not try.
 //!
-//! A check searches all faults within its bounds, and adds *extra runs*, such as an agent crash. Among those are the
-//! *ordinary events*: a fixed list of everyday faults, such as a 503, also tried with a slow service.
+//! A check searches all faults within its bounds. It then adds *extra runs*, each of which tries an event such as an
+//! agent crash. The enum [`Trigger`] names those events. Some extra runs try *ordinary events*: a fixed list of
+//! everyday faults, such as a 503.
 //!
 //! There are two main texts:
 //!
 //! - [`tried`] writes "up to 3 faults in 4 calls (…); an agent crash".
-//! - [`untested`] writes "more faults, other crashes, …". It goes on to name each kind of fault ([`Hazard`]) and each
-//!   circumstance that no run contained.
+//! - [`untested`] writes "more faults, other crashes, …". It goes on to name each kind of fault and each circumstance
+//!   that no run contained.
+//!
+//! [`Hazard`] lists every kind of fault that can be simulated. [`FaultKind`] lists the kinds that a user can select
+//! for the search.
 
 use strum::VariantArray as _;
 
@@ -26,7 +30,7 @@ use crate::trace::OutcomeKind;
 /// An event that the extra runs of a check have tried.
 #[derive(Clone, Copy, Debug)]
 pub struct ExtraOutcome {
-    /// The part of the check that tried it. For the crashes of several agents, this names the first agent.
+    /// Which event it is. The crashes of several agents count as one event, which names the first agent.
     pub trigger: Trigger,
     /// The event as a noun phrase: `an agent crash`.
     pub event: &'static str,
@@ -76,7 +80,7 @@ fn describe_search(bounds: &Bounds) -> String {
 /// The events of the extra runs, as noun phrases.
 pub(crate) fn extra_events(extra: &ExtraRuns) -> Vec<String> {
     let name = |outcome: ExtraOutcome| match outcome.trigger {
-        Trigger::OrdinaryEvent => counted(extra.ordinary.runs, "ordinary event"),
+        Trigger::OrdinaryEvent => counted(extra.ordinary_coverage.runs, "ordinary event"),
         Trigger::Witness => "tests of its assumptions".to_owned(),
         _ => outcome.event.to_owned(),
     };
@@ -92,7 +96,7 @@ pub fn describe_bounds(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> St
 
 /// A sentence that says what the ordinary events were. `None` if the check had none.
 pub fn describe_ordinary_events(spec: &RunSpec, extra: &ExtraRuns) -> Option<String> {
-    let coverage = &extra.ordinary;
+    let coverage = &extra.ordinary_coverage;
     if coverage.runs == 0 {
         return None;
     }
@@ -111,20 +115,24 @@ pub fn without_copies(mut bounds: Bounds) -> Bounds {
     bounds
 }
 
-/// Whether a verdict includes the run under the fault that the scenario file itself states.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum FileFault {
-    Tested,
-    Ignored,
-}
-
 /// Everything that a check with these extra runs leaves out, as a comma-separated list.
 pub fn untested(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
     untested_given_file_fault(FileFault::Ignored, spec, bounds, extra)
 }
 
-/// Like [`untested`], for a caller that may also have run the fault in the scenario file. If it has, and that fault is
-/// an outage, the list says "outages beyond the file's own".
+/// Whether the caller has also run the fault that the user's scenario file states. The safety check itself replaces
+/// that fault with its own.
+///
+/// For example, suppose that the file states an outage, and the check tries no outages.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum FileFault {
+    /// The file's outage was run. The list of untested things says "outages beyond the file's own".
+    Tested,
+    /// No outage was run. The list says "outages", and names the command that would run the file's outage.
+    Ignored,
+}
+
+/// Like [`untested`], for a caller that may also have run the fault in the scenario file.
 pub(crate) fn untested_given_file_fault(
     file_fault: FileFault,
     spec: &RunSpec,
@@ -138,11 +146,12 @@ pub(crate) fn untested_given_file_fault(
     let circumstances = CircumstanceKind::VARIANTS.iter().filter_map(|kind| untested_circumstance(*kind, spec, extra));
     names.extend(circumstances.map(str::to_owned));
 
-    if extra.ordinary.runs > 0 {
+    // The ordinary events combine only a few faults. For example, they never try a reset followed by a 503.
+    if extra.ordinary_coverage.runs > 0 {
         names.push("other combinations".to_owned());
     }
     // A service may lock a key for a limited time while it works on the request. If the contract says that the work is
-    // shorter than the lock, the check trusts the contract.
+    // shorter than the lock, the check trusts the contract, and tries no longer work.
     if let Some(lock) = ordinary::trusted_lock(spec.settings()) {
         names.push(format!("work that outlasts the lock of {}", lock.human()));
     }
@@ -182,9 +191,8 @@ fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static
     let tried_crash = tried.iter().any(|outcome| matches!(outcome.trigger, Trigger::Crash(_) | Trigger::ServiceCrash))
         || spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.crash.is_some())
         || bounds.kinds.contains(&FaultKind::Crash);
-    // A strategy's `drift` lists the arguments that change in a retry. A scenario can also have a drift without any
-    // arguments, which is its way to mark the key as hashed. That does not count as a rewording.
-    let tried_rewording = strategy.drift.as_ref().is_some_and(|drift| !drift.args.is_empty())
+    let strategy_changes_arguments = strategy.drift.as_ref().is_some_and(|changes| !changes.args.is_empty());
+    let tried_rewording = strategy_changes_arguments
         || spec.rewording().is_some()
         || tried.iter().any(|outcome| outcome.trigger == Trigger::Rewording);
 
@@ -199,10 +207,9 @@ fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static
 
 /// The kinds of fault that neither the search nor an ordinary event has injected.
 fn untested_faults(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> impl Iterator<Item = Hazard> {
-    let mut tested = extra.ordinary.hazards.clone();
+    let mut tested = extra.ordinary_coverage.hazards.clone();
     for kind in &bounds.kinds {
-        // The search names its faults by `FaultKind`, but this list uses `Hazard`. To convert a kind, build a plan with
-        // one such fault, and ask which hazards the plan contains.
+        // To convert a `FaultKind` to a `Hazard`, build a plan with one such fault, and ask which hazards it contains.
         let example_plan = single_fault(*kind, Call::new(1), SimDuration::ZERO);
         tested.extend(Hazard::all_in(&example_plan));
     }
@@ -216,15 +223,15 @@ fn untested_faults(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> impl I
     let looks_up = spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.verify != Verify::None);
     Hazard::VARIANTS.iter().copied().filter(move |hazard| {
         let can_occur = looks_up || !hazard.is_of_lookup();
-        let is_among_main_gaps = *hazard == Hazard::ServiceCrash;
-        can_occur && !is_among_main_gaps && !tested.contains(hazard)
+        let is_already_listed_as_crashes = *hazard == Hazard::ServiceCrash;
+        can_occur && !is_already_listed_as_crashes && !tested.contains(hazard)
     })
 }
 
 /// The name of a circumstance, if no run had it and no other entry covers it.
 fn untested_circumstance(kind: CircumstanceKind, spec: &RunSpec, extra: &ExtraRuns) -> Option<&'static str> {
     let is_in_file = spec.circumstances().iter().any(|stated| stated.kind() == kind);
-    if is_in_file || extra.ordinary.circumstances.contains(&kind) {
+    if is_in_file || extra.ordinary_coverage.circumstances.contains(&kind) {
         return None;
     }
 
@@ -257,7 +264,7 @@ fn untested_circumstance(kind: CircumstanceKind, spec: &RunSpec, extra: &ExtraRu
 
 fn untested_delays(spec: &RunSpec, bounds: &Bounds) -> String {
     match bounds.delays {
-        // The search has tried every delay that matters up to the `horizon`, for which a run awaits late messages.
+        // The `horizon` is how long a run waits for late messages. The search has covered the delays up to that limit.
         Delays::Critical => format!("delays over {}", spec.settings().horizon.human()),
         Delays::Listed(_) => "other delays".to_owned(),
     }

@@ -75,7 +75,8 @@ impl Culprit {
                 let stated_agents = 1 + without_circumstances.others.len();
                 one.max(other).index() >= stated_agents
             }
-            // True if the timeout would be long enough without the circumstances.
+            // Take the timeout that the run really used. If a response would normally arrive within that time, a
+            // circumstance must have slowed the response.
             Self::Timeout(agent) => round_trip(without_circumstances) <= timeout_of(spec.settings(), agent),
         }
     }
@@ -104,8 +105,8 @@ fn describe_lease(lease: SimDuration, work: SimDuration) -> String {
 }
 
 fn describe_agents(settings: &Scenario, one: AgentId, other: AgentId) -> String {
-    let (task, _, start) = settings.agent_settings(one.index());
-    let (other_task, _, other_start) = settings.agent_settings(other.index());
+    let (task, _strategy, start) = settings.agent_settings(one.index());
+    let (other_task, _strategy, other_start) = settings.agent_settings(other.index());
     let event = if task.id == other_task.id { "a second agent runs the same task" } else { "another operation starts" };
 
     let gap = SimDuration::ms(start.as_ms().abs_diff(other_start.as_ms()));
@@ -118,7 +119,7 @@ fn round_trip(settings: &Scenario) -> SimDuration {
 
 /// The timeout of the agent or of its SDK, whichever is shorter.
 fn timeout_of(settings: &Scenario, agent: AgentId) -> SimDuration {
-    let (_, strategy, _) = settings.agent_settings(agent.index());
+    let (_task, strategy, _start) = settings.agent_settings(agent.index());
     strategy.transport.as_ref().map_or(strategy.timeout, |sdk| sdk.timeout.min(strategy.timeout))
 }
 
@@ -138,7 +139,7 @@ fn without_leases(spec: &RunSpec) -> RunSpec {
 
 /// The run with this agent's policy, and no other agent.
 fn without_other_agents(spec: &RunSpec, agent: AgentId) -> RunSpec {
-    let (_, strategy, _) = spec.settings().agent_settings(agent.index());
+    let (_task, strategy, _start) = spec.settings().agent_settings(agent.index());
     // Flattening writes the circumstances into the scenario, so that an agent which they add is removed too.
     spec.flattened().with(|parts| {
         parts.base_scenario.others.clear();

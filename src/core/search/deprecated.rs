@@ -1,4 +1,4 @@
-//! Names from earlier releases, re-exported at their old paths.
+//! Names from earlier releases, re-exported at their old paths, and the code that only they need.
 
 #![expect(clippy::disallowed_methods, reason = "released items take plain scenarios")]
 #![expect(deprecated, missing_docs, reason = "each deprecation note names the documented replacement")]
@@ -65,6 +65,7 @@ pub mod turn {
     use crate::search::risk::Risk;
     use crate::sim::TooManyEvents;
 
+    /// Computes, for each moment of a run, how many of the ways in which it could continue end in a duplicate.
     #[derive(Debug)]
     pub struct Turn(Risk);
 
@@ -240,7 +241,7 @@ impl Policies {
         let scenario = self.at(key, verify, contract);
         let findings = scenario.check().is_ok().then(|| {
             let mut search = Exploration::new(&scenario, self.bounds.clone(), self.forbid.clone());
-            // `advance` adds this to the number of finished chunks, so leave room for that sum.
+            // `Exploration::advance` adds this to the number of finished chunks, so leave room for that sum.
             let all_chunks = usize::MAX / 2;
             search.advance(all_chunks, || stop.load(Ordering::Relaxed));
             search.findings().clone()

@@ -23,7 +23,7 @@ pub(super) struct Duplicate {
 pub(super) enum Origin {
     /// The network copied a request.
     Copy,
-    /// A queue delivered a request again after this lease.
+    /// A queue delivered a request again, after waiting this long for a response.
     Lease(SimDuration),
     /// These two agents ran the same operation.
     Workers(AgentId, AgentId),

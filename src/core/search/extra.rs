@@ -38,7 +38,8 @@ pub enum Trigger {
     ServiceCrash,
     /// A witness: this agent restarts after the service has forgotten its key, but still considers the key valid.
     LateRestart(AgentId),
-    /// A witness: every request is late, and a person decides whether to run the operation again.
+    /// A witness: every request is late, and may arrive after a person has decided to run the operation again. The
+    /// policy assumes that the person waits long enough.
     LateRequests,
     /// One of a fixed list of everyday faults, such as a 503, which is tried on every policy.
     OrdinaryEvent,

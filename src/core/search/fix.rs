@@ -24,7 +24,7 @@ use crate::model::number::thousands;
 use crate::model::spec::RunSpec;
 use crate::model::strategy::KeyPolicy;
 use crate::model::{FaultPlan, Scenario, Strategy};
-use crate::trace::{OutcomeKind, Verdict};
+use crate::trace::{Event, OutcomeKind, Verdict};
 
 /// A policy's results over all plans.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -39,7 +39,8 @@ pub struct SweepResult {
     pub calls: u32,
     /// The number of cases that were too large to simulate. If there are any, the result is inconclusive.
     pub too_long: u64,
-    /// `Some` if an agent reports "failed" or "unknown" even without faults. It holds that agent's outcome.
+    /// The outcome of an agent that gives up even without faults, by reporting "failed" or "unknown". Its operation may
+    /// still have taken effect.
     pub never_works: Option<OutcomeKind>,
     /// Whether some task has no effect even without faults, whatever the agent reports.
     pub does_nothing: bool,
@@ -60,8 +61,25 @@ impl SweepResult {
     }
 
     /// Whether the policy passes. An inconclusive sweep is not a pass.
-    pub const fn is_right(&self) -> bool {
-        self.wrong.is_none() && self.too_long == 0 && self.never_works.is_none()
+    pub(crate) const fn passes(&self) -> bool {
+        self.shown_failure().is_none() && self.too_long == 0 && self.never_works.is_none()
+    }
+
+    /// The plan that is shown to the user as an example of a forbidden outcome, with that outcome.
+    pub(super) const fn shown_failure(&self) -> Option<&(FaultPlan, OutcomeKind)> {
+        self.wrong.as_ref()
+    }
+
+    pub(super) fn set_shown_failure(&mut self, plan: &FaultPlan, outcome: OutcomeKind) {
+        self.wrong = Some((plan.clone(), outcome));
+    }
+
+    const fn forbidden_plan_count(&self) -> u64 {
+        self.wrongs
+    }
+
+    pub(super) const fn count_forbidden_plan(&mut self) {
+        self.wrongs += 1;
     }
 
     /// Counts one plan, with its calls and any escalation or false failure. A run can have several agents, and
@@ -71,18 +89,6 @@ impl SweepResult {
         self.calls = self.calls.max(calls);
         self.escalations += u64::from(has_outcome(OutcomeKind::HonestUnknown));
         self.false_failures += u64::from(has_outcome(OutcomeKind::FalseFailure));
-    }
-
-    fn keep_better_example<R: Ord>(
-        &mut self,
-        plan: &FaultPlan,
-        outcome: OutcomeKind,
-        rank: impl Fn(&FaultPlan, OutcomeKind) -> R,
-    ) {
-        let sort_key = |plan: &FaultPlan, kind| (rank(plan, kind), plan.len(), plan.describe().len());
-        if self.wrong.as_ref().is_none_or(|(example, kind)| sort_key(plan, outcome) < sort_key(example, *kind)) {
-            self.wrong = Some((plan.clone(), outcome));
-        }
     }
 }
 
@@ -120,7 +126,9 @@ pub static NEVER: AtomicBool = AtomicBool::new(false);
 /// How far a sweep goes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Until {
+    /// Runs every plan.
     End,
+    /// Stops at the first plan with a forbidden outcome.
     FirstFailure,
 }
 
@@ -146,7 +154,11 @@ pub(crate) fn run_plans(
     run_ranked_plans(spec, bounds, is_forbidden, until, || stop.load(Ordering::Relaxed), equal_rank)
 }
 
-/// Like [`run_plans`], but [`SweepResult::wrong`] gets the plan with the lowest `rank`, and size only breaks ties.
+/// Like [`run_plans`], but the caller has a say in which failure is shown.
+///
+/// The failure with the lowest `rank` is shown. For example, a caller can give a duplicate a lower rank than a false
+/// report of "failed". Among equal ranks, the smallest plan is shown.
+///
 /// `should_stop` is called once for each plan.
 pub(super) fn run_ranked_plans<R: Ord>(
     spec: &RunSpec,
@@ -159,36 +171,53 @@ pub(super) fn run_ranked_plans<R: Ord>(
     // The agents of the run, with their settings.
     let participants = spec.participants();
     let mut swept = SweepResult::default();
-    let mut works_without_faults = false;
-    let skipped_plans = every_plan_while(&participants, bounds, |plan, tally, events| {
+    let mut completes_without_faults = false;
+    let mut given_up_without_faults = None;
+
+    // The closure gets each plan with its simulated run. `totals` holds the run's effect counts and reports.
+    let skipped_plans = every_plan_while(&participants, bounds, |plan, totals, events| {
         if should_stop() {
             return ControlFlow::Break(());
         }
 
-        let agent_outcomes = || tally.kinds(&participants);
-        let calls_and_lookups = events.iter().filter_map(Target::sent_in);
-        let calls = calls_and_lookups.filter(|target| !target.is_lookup());
+        let agent_outcomes = || totals.kinds(&participants);
         let has_outcome = |outcome| agent_outcomes().any(|kind| kind == outcome);
-        swept.count_plan(u32::try_from(calls.count()).unwrap_or(u32::MAX), has_outcome);
+        swept.count_plan(count_calls(events), has_outcome);
 
-        // A sweep can have several plans without faults, which differ only in the lengths of jittered backoffs. The
-        // policy works if it completes under any of those plans.
         if plan.is_empty() {
-            let given_up = agent_outcomes().find(|kind| gives_up(*kind));
-            works_without_faults |= given_up.is_none();
-            swept.never_works = if works_without_faults { None } else { given_up };
-            swept.does_nothing |= participants.agents().any(|agent| tally.verdict_of(agent.task) == Verdict::Missing);
+            match agent_outcomes().find(|kind| gives_up(*kind)) {
+                Some(outcome) => given_up_without_faults = Some(outcome),
+                None => completes_without_faults = true,
+            }
+            swept.does_nothing |= participants.agents().any(|agent| totals.verdict_of(agent.task) == Verdict::Missing);
         }
 
         let forbidden = agent_outcomes().filter(|kind| is_forbidden(*kind)).min_by_key(|kind| rank(plan, *kind));
         let Some(outcome) = forbidden else { return ControlFlow::Continue(()) };
-        swept.wrongs += 1;
-        swept.keep_better_example(plan, outcome, &rank);
+        swept.count_forbidden_plan();
+
+        let sort_key = |plan: &FaultPlan, kind| (rank(plan, kind), plan.len(), plan.describe().len());
+        if swept.shown_failure().is_none_or(|(shown, kind)| sort_key(plan, outcome) < sort_key(shown, *kind)) {
+            swept.set_shown_failure(plan, outcome);
+        }
         if until == Until::FirstFailure { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
 
+    // A sweep can have several plans without faults, which differ only in the lengths of jittered backoffs. It is
+    // enough if the policy completes under one of those plans.
+    if !completes_without_faults {
+        swept.never_works = given_up_without_faults;
+    }
     // Some circumstances add an agent, and are not simulated if the run would then have too many agents.
-    SweepResult { too_long: skipped_plans + spec.unsimulated_circumstances().len() as u64, ..swept }
+    swept.too_long = skipped_plans + spec.unsimulated_circumstances().len() as u64;
+    swept
+}
+
+/// The number of requests that the client sends in a run, not counting lookups.
+fn count_calls(events: &[Event]) -> u32 {
+    let calls_and_lookups = events.iter().filter_map(Target::sent_in);
+    let calls = calls_and_lookups.filter(|message| !message.is_lookup());
+    u32::try_from(calls.count()).unwrap_or(u32::MAX)
 }
 
 /// Whether the agent reports "failed" or unknown, without having caused a duplicate.
@@ -206,7 +235,7 @@ pub fn smallest_fix(
     is_forbidden: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> Option<Fix> {
-    let passing_fixes = all_right(scenario, bounds, is_forbidden, stop);
+    let passing_fixes = passing_candidates(scenario, bounds, is_forbidden, stop);
     passing_fixes.into_iter().min_by_key(|fix| (fix.strategy.verify.looks_alike(), fix.size(&scenario.strategy)))
 }
 
@@ -221,8 +250,7 @@ impl Fix {
     }
 }
 
-/// Every candidate that passes.
-pub fn all_right(
+pub(crate) fn passing_candidates(
     scenario: &Scenario,
     bounds: &Bounds,
     is_forbidden: fn(OutcomeKind) -> bool,
@@ -232,11 +260,11 @@ pub fn all_right(
     let passing_fixes = candidates(scenario).into_par_iter().filter_map(|strategy| {
         let candidate = RunSpec::from_scenario(Scenario { strategy: strategy.clone(), ..scenario.clone() });
         // One fault breaks most policies, so try that before the full search.
-        if !run_plans(&candidate, &one_fault, is_forbidden, Until::FirstFailure, stop).is_right() {
+        if !run_plans(&candidate, &one_fault, is_forbidden, Until::FirstFailure, stop).passes() {
             return None;
         }
         let swept = run_plans(&candidate, bounds, is_forbidden, Until::FirstFailure, stop);
-        swept.is_right().then_some(Fix { strategy, swept })
+        swept.passes().then_some(Fix { strategy, swept })
     });
     passing_fixes.collect()
 }
@@ -278,15 +306,16 @@ enum Baseline {
 
 /// A sort key: behaviour without faults, then the number of plans with a forbidden outcome.
 fn harm(swept: &SweepResult) -> (Baseline, u64) {
-    (baseline(swept), swept.wrongs)
+    (baseline(swept), swept.forbidden_plan_count())
 }
 
 fn baseline(swept: &SweepResult) -> Baseline {
-    let is_wrong_without_faults = swept.wrong.as_ref().is_some_and(|(plan, _)| plan.is_empty());
-    if is_wrong_without_faults {
+    let is_forbidden_without_faults = swept.shown_failure().is_some_and(|(plan, _)| plan.is_empty());
+    if is_forbidden_without_faults {
         return Baseline::DoesHarmOrNothing;
     }
-    match swept.never_works {
+    let given_up_without_faults = swept.never_works;
+    match given_up_without_faults {
         None => Baseline::Works,
         Some(OutcomeKind::HonestUnknown) if !swept.does_nothing => Baseline::Escalates,
         Some(_) => Baseline::DoesHarmOrNothing,
@@ -318,4 +347,23 @@ fn changed_settings(one: &Strategy, other: &Strategy) -> usize {
         differs_elsewhere,
     ];
     differences.into_iter().filter(|differs| *differs).count()
+}
+
+// The released names of two functions above.
+
+impl SweepResult {
+    /// Whether the policy passes. An inconclusive sweep is not a pass.
+    pub const fn is_right(&self) -> bool {
+        self.passes()
+    }
+}
+
+/// Every candidate that passes.
+pub fn all_right(
+    scenario: &Scenario,
+    bounds: &Bounds,
+    is_forbidden: fn(OutcomeKind) -> bool,
+    stop: &AtomicBool,
+) -> Vec<Fix> {
+    passing_candidates(scenario, bounds, is_forbidden, stop)
 }

@@ -12,7 +12,7 @@ use crate::model::fault::{
 };
 use crate::model::{FaultPlan, SimDuration};
 
-/// A kind of fault. Unlike the released [`FaultKind`], it covers everything that a fault plan can state.
+/// A kind of fault. Unlike the released [`FaultKind`], it covers every fault that a fault plan can state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, VariantArray)]
 pub(super) enum Hazard {
     LostRequest,
@@ -40,7 +40,7 @@ pub(super) enum Hazard {
 
 impl Hazard {
     /// The plan that has only this fault, on the call or lookup with the number `target`. `None` if it is not an
-    /// ordinary event.
+    /// ordinary fault.
     pub(super) fn ordinary_plan(self, target: Call, delay: SimDuration) -> Option<FaultPlan> {
         let kind = match self {
             Self::LostRequest => FaultKind::RequestLost,
@@ -95,6 +95,7 @@ impl Hazard {
 
     /// The hazards in a plan.
     pub(super) fn all_in(plan: &FaultPlan) -> impl Iterator<Item = Self> {
+        // `pauses` holds the lengths of jittered backoffs, which are not faults.
         let FaultPlan { calls, lookups, outages, pauses: _ } = plan;
         let of_messages = calls.iter().flat_map(Self::of_call).chain(lookups.iter().flat_map(Self::of_lookup));
         of_messages.chain(outages.iter().map(|_| Self::Outage))

@@ -19,7 +19,8 @@
 //! The times include deadlines that never become events, such as that timeout or the expiry of a key.
 //!
 //! That finds every critical delay of one late message. With several, the search takes them in arrival order, and tries
-//! each at both ends of every range. This covers every arrival order, but not every combination of milliseconds.
+//! each at both ends of every range between two crossings. This covers every arrival order, but not every combination
+//! of milliseconds.
 //!
 //! The same method finds the critical lengths of a *pause*, which is a backoff with jitter. `x` is then its end.
 
@@ -75,7 +76,7 @@ pub struct Sweep {
 }
 
 impl Sweep {
-    /// Splits `from..=until` into ranges (*stretches*) with the same order of events. Returns `(ranges, is_complete)`,
+    /// Splits `from..=until` into ranges with the same order of events. Returns `(ranges, is_complete)`,
     /// in which the flag is false if the sweep gave up after [`CROSSINGS_MAX`].
     ///
     /// `run` simulates an arrival at the given time into an empty event list. `plan` holds the other faults.
@@ -167,9 +168,9 @@ impl Sweep {
 
 /// Marks the end of a pause with a dummy event of an arbitrary kind.
 ///
-/// The client waits for the longer of its pause and the service's `Retry-After`. If `Retry-After` is 20 s, pauses of 2
-/// s and 3 s give identical events, and the sweep would conclude that the length never matters. A dummy event at the
-/// end of the pause lets the sweep find the change at 20 s.
+/// The sweep can find a crossing only if some time moves with the pause. Normally, the retry does. But if the service
+/// sent a `Retry-After` of 20 s, the retry is fixed at 20 s for every shorter pause. With no moving time, the sweep
+/// would skip all other lengths, even those above 20 s. The dummy event always moves, so it crosses the retry at 20 s.
 pub(super) fn add_end_of_pause(events: &mut Vec<Event>, at: Time) {
     events.push(Event { at, agent: AgentId(0), what: EventKind::Ended { never_landed: 0 } });
 }

@@ -126,6 +126,7 @@ pub const PARAMETERS: [Parameter; 14] = [
     ),
     duration_field!("processing", "processing time", contract.processing),
     duration_field!("read-lag", "read lag", contract.reads.lag),
+    // How long a run waits for late messages after the last report.
     duration_field!("horizon", "horizon", horizon),
     Parameter::count(
         "seed",
@@ -233,11 +234,11 @@ impl Map {
 
     /// Computes up to `cells` more cells, and returns whether any remain.
     pub fn advance(&mut self, cells: usize) -> bool {
-        self.advance_as(&RunSpec::from_scenario(self.base.clone()), cells)
+        self.advance_with_spec(&RunSpec::from_scenario(self.base.clone()), cells)
     }
 
     /// Like [`Map::advance`], but varies `spec`, which must be `base` plus any pinned or hashed keys and circumstances.
-    pub(super) fn advance_as(&mut self, spec: &RunSpec, cells: usize) -> bool {
+    pub(super) fn advance_with_spec(&mut self, spec: &RunSpec, cells: usize) -> bool {
         let columns = self.x.values.len();
         let first = self.cells.len();
         let end = (first + cells).min(columns * self.y.values.len());

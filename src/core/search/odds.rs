@@ -87,6 +87,8 @@ pub fn odds(scenario: &Scenario, chances: &Chances, cut: f64) -> Result<Odds, To
 
 /// Like [`odds`], but lowers the threshold towards `cut` in steps and ends early, with a larger error, if the work
 /// grows too large. If `stop` is set, returns the last complete step, if any.
+///
+/// Despite this function's name, the limit is on simulated events, and no clock is read.
 pub fn odds_in_time(
     scenario: &Scenario,
     chances: &Chances,
@@ -148,7 +150,7 @@ fn enumerate_runs(spec: &RunSpec, chances: &Chances, cut: f64, stop: &AtomicBool
         stop,
     };
     let root =
-        Branch { decided_calls: 0, decided_lookups: 0, delay: None, probability_without_delay: 1.0, is_exact: true };
+        Branch { decided_calls: 0, decided_lookups: 0, delay: None, probability_of_fixed_choices: 1.0, is_exact: true };
     tree.visit(&mut FaultPlan::default(), root);
 
     // A cancelled enumeration has incomplete sums.
@@ -171,7 +173,7 @@ struct Branch {
     delay: Option<RandomDelay>,
     /// The product of the probabilities of all choices so far, except the range of `delay`, which may still shrink.
     /// If 10 % of requests are late and the range covers half of those, this is 0.1, and [`Self::probability`] is 0.05.
-    probability_without_delay: f64,
+    probability_of_fixed_choices: f64,
     /// False once a shortcut was taken. All leaves below then add to [`Odds::error`].
     is_exact: bool,
 }
@@ -179,11 +181,11 @@ struct Branch {
 impl Branch {
     /// This branch after a further choice that has the given probability.
     fn scaled(self, probability: f64) -> Self {
-        Self { probability_without_delay: self.probability_without_delay * probability, ..self }
+        Self { probability_of_fixed_choices: self.probability_of_fixed_choices * probability, ..self }
     }
 
     fn probability(self, chances: &Chances) -> f64 {
-        self.probability_without_delay * self.delay.map_or(1.0, |delay| delay.probability(&chances.lateness))
+        self.probability_of_fixed_choices * self.delay.map_or(1.0, |delay| delay.probability(&chances.lateness))
     }
 
     const fn has_decided(self, target: Target) -> bool {
@@ -259,11 +261,11 @@ impl Tree<'_> {
         let probability = branch.probability(self.chances);
         match self.next_choice(branch) {
             Some(choice) if probability >= self.cut => self.visit_each_option(plan, branch, choice),
-            // Choices remain, but the branch is too unlikely to follow, so prune it.
+            // Shortcut 1: choices remain, but the branch is too unlikely to follow, so prune it.
             Some(_) => self.add_leaf(Branch { is_exact: false, ..branch }, probability),
             None => {
                 // If the plan gives no length for a pause, the simulator has drawn one. The other lengths were not
-                // tried, so the leaf is approximate.
+                // tried, so the leaf is approximate (shortcut 2).
                 let are_all_pauses_planned = self.simulator.jittered_pauses().len() <= plan.pauses.len();
                 self.add_leaf(Branch { is_exact: branch.is_exact && are_all_pauses_planned, ..branch }, probability);
             }
@@ -293,7 +295,7 @@ impl Tree<'_> {
 
     /// The earliest choice in the last run that `branch` has not made yet.
     fn next_choice(&self, branch: Branch) -> Option<Choice> {
-        // If the branch already has a random delay, a pause is not a choice: the simulator draws its length.
+        // Shortcut 2: if the branch already has a random delay, a pause is no choice. The simulator draws its length.
         let pause = if branch.delay.is_none() { self.simulator.jittered_pauses().first().copied() } else { None };
 
         let events_before_pause = pause.map_or(self.events.len(), |pause| pause.event_index as usize);
@@ -348,16 +350,16 @@ impl Tree<'_> {
                 }
             }
             Lateness::Tail { from, to } => {
-                // A branch can split only one random delay, and from here on that is this message's delay. An earlier
-                // delay stays at the mean of its range, which makes the branch approximate. The probability of that
-                // range is now final, so it becomes part of `probability_without_delay`.
+                // Shortcut 3: a branch can split only one random delay, and from here on that is this message's delay.
+                // An earlier delay stays at the mean of its range, which makes the branch approximate. The probability
+                // of that range is now final, so it becomes part of `probability_of_fixed_choices`.
                 if let Some(earlier_delay) = branch.delay {
                     // A sibling branch may have left another length in the shared plan.
                     earlier_delay.write_mean_into(plan);
                 }
                 let late_branch = Branch {
                     delay: Some(RandomDelay::new(DelaySource::LateMessage(target, kind), *from, *to)),
-                    probability_without_delay: branch.probability(chances),
+                    probability_of_fixed_choices: branch.probability(chances),
                     is_exact: branch.is_exact && branch.delay.is_none(),
                     ..branch
                 };
@@ -383,9 +385,9 @@ impl Tree<'_> {
             // If the run exceeds the event limit, the events up to that limit are compared.
             self.simulator.run_under(participants, &trial_plan, participants.scenario.seed, events).ok();
             if let DelaySource::FirstPause { starts_at, .. } = delay.source {
-                // The client waits for the longer of its pause and the service's `Retry-After`. If `Retry-After` is 20
-                // s, pauses of 2 s and 3 s give identical events, and the sweep would conclude that the length never
-                // matters. A dummy event at the end of the pause lets the sweep find the change at 20 s.
+                // The sweep lengthens the pause by 1 ms, sees which events move, and computes when one of them would
+                // overtake another. So some event has to move with the pause. None does if the client is also waiting
+                // for a longer `Retry-After`, so add a dummy event at the end of the pause.
                 add_end_of_pause(events, starts_at + length);
             }
         };

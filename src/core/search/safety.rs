@@ -3,17 +3,17 @@
 //! The check first searches every *plan* (list of faults) within [`Bounds`], such as 3 faults in 4 calls. It then adds
 //! the [`ExtraRuns`], which no such plan reaches:
 //!
-//! | The run | It exposes |
-//! |---|---|
-//! | The agent crashes after its commit, and restarts. | a key that is not stored |
-//! | Every attempt fails (*exhaustion*). | a false report after the last one |
-//! | An everyday fault (*ordinary event*), such as a 500 after the charge | a guessed report, such as "failed" |
+//! | The extra run | What it can expose | Its label, a [`Trigger`] |
+//! |---|---|---|
+//! | The agent crashes after its charge, and restarts. | A key that is not stored | `Crash` |
+//! | Every attempt fails. | A false report at the end | `Exhaustion` |
+//! | An everyday fault occurs, such as a 500. | A guessed report, such as "failed" | `OrdinaryEvent` |
+//! | Something that the policy assumes is false. | An unsafe assumption | `Witness` |
 //!
-//! Further runs test the policy's *assumptions*. For example, a hashed key assumes that every retry has the same
-//! arguments, so one run rewords the retry. A run that breaks an assumption is called its *witness*.
+//! A run of the last kind is called a *witness*. For example, a hashed key assumes that every retry has the same
+//! arguments, so a witness rewords the retry. The main witnesses have a more specific label, such as `Rewording`.
 //!
-//! A run's [`Trigger`] says which part of the check it is from: `Faults` for the search, and `Crash`, `Exhaustion` or
-//! `OrdinaryEvent` for the rows of the table. All other triggers, such as `Rewording`, label witnesses.
+//! A run from the search itself has the label `Faults`.
 //!
 //! [`Exploration::failure`](super::Exploration::failure) gives the result of the whole check.
 
@@ -45,10 +45,10 @@ pub struct Failure {
     pub counterexample: Counterexample,
     /// The run, including its crash or its second operation, ready to save or simulate.
     pub scenario: Scenario,
-    /// The same run in full. `scenario` is the released copy, which cannot express everything, such as a pinned key.
+    /// The same run as a `RunSpec`, which can also hold a pinned key. `scenario` remains because it is released.
     spec: RunSpec,
     /// Whether the agent reports "completed" after one effect with the wrong arguments, such as another amount.
-    has_other_arguments: bool,
+    effect_has_wrong_arguments: bool,
 }
 
 impl HasSpec for Failure {
@@ -60,7 +60,7 @@ impl HasSpec for Failure {
 impl Failure {
     pub(super) fn new(trigger: Trigger, counterexample: Counterexample, base: &RunSpec) -> Self {
         let spec = base.with(|parts| parts.base_scenario = counterexample.scenario(&parts.base_scenario));
-        Self { trigger, scenario: spec.to_scenario(), counterexample, spec, has_other_arguments: false }
+        Self { trigger, scenario: spec.to_scenario(), counterexample, spec, effect_has_wrong_arguments: false }
     }
 
     /// What goes wrong in the run, as a clause.
@@ -81,7 +81,7 @@ impl Failure {
     /// Lists every cause: a setting such as a short timeout, the scenario's crash, its circumstances, and the faults.
     fn describe_causes(&self) -> String {
         let Counterexample { plan, at: settled_at, .. } = &self.counterexample;
-        let mut causes = Vec::from_iter(self.describe_culprit());
+        let mut causes = Vec::from_iter(self.describe_harmful_setting());
 
         // A crash after the last commit or report cannot be a cause.
         if let Some(crash) = &self.spec.base_scenario().strategy.crash
@@ -111,7 +111,7 @@ impl Failure {
 
     /// Describes the setting that has led to the harm, such as a short timeout. `None` if there is no such setting, or
     /// if the description of a fault or a circumstance already names it.
-    fn describe_culprit(&self) -> Option<String> {
+    fn describe_harmful_setting(&self) -> Option<String> {
         let culprit = Culprit::of(&self.spec.simulate().ok()?, self.counterexample.kind)?;
         // A queue that redelivers a request when its lease expires is part of the fault plan.
         let is_described_as_fault = matches!(culprit, Culprit::Lease(_));
@@ -135,8 +135,8 @@ impl Failure {
 }
 
 impl Bounds {
-    /// Whether these bounds call for the [`ExtraRuns`]. They must allow every kind of fault in [`FaultKind::USUAL`],
-    /// because a user who picks fewer kinds asks a narrower question.
+    /// Whether the check makes its [`ExtraRuns`]. It does so only if the bounds allow every default kind of fault. A
+    /// user who selects only lost responses, for example, has not asked about crashes.
     pub(super) fn has_extra_runs(&self) -> bool {
         self.faults > 0 && FaultKind::USUAL.iter().all(|kind| self.kinds.contains(kind))
     }
@@ -150,8 +150,10 @@ pub struct ExtraRuns {
     runs: Vec<ExtraRun>,
     /// All assumptions of the policy, even if the bounds leave out their witnesses.
     assumptions: Vec<Assumption>,
+    /// Whether a run was left out for having too many events.
     is_partial: bool,
-    pub(super) ordinary: OrdinaryCoverage,
+    /// Which everyday faults and circumstances were tried, and in how many runs.
+    pub(super) ordinary_coverage: OrdinaryCoverage,
 }
 
 #[derive(Clone, Debug)]
@@ -163,6 +165,8 @@ struct ExtraRun {
 }
 
 impl ExtraRun {
+    /// A run that is not a witness. It is judged by the agent's report and the number of effects. Only a witness also
+    /// checks the effect's arguments, such as the amount charged.
     fn new(trigger: Trigger, trace: Trace) -> Self {
         Self { trigger, run: JudgedRun::ignoring_arguments(trace), assumption_index: None }
     }
@@ -176,10 +180,14 @@ impl ExtraRuns {
 
     /// Like [`Self::new`], for a [`RunSpec`].
     pub(crate) fn of(spec: &RunSpec, bounds: &Bounds) -> Self {
-        if bounds.has_extra_runs() { Self::simulate_all(spec, bounds) } else { Self::only_listing_assumptions(spec) }
+        if bounds.has_extra_runs() {
+            Self::simulate_all(spec, bounds)
+        } else {
+            Self::with_assumptions_but_no_runs(spec)
+        }
     }
 
-    pub(super) fn only_listing_assumptions(spec: &RunSpec) -> Self {
+    pub(super) fn with_assumptions_but_no_runs(spec: &RunSpec) -> Self {
         Self { assumptions: assumption::of(spec), ..Self::default() }
     }
 
@@ -215,11 +223,12 @@ impl ExtraRuns {
         self.assumptions = assumption::of(spec);
         for (index, assumption) in self.assumptions.iter().enumerate() {
             for witness in assumption.witnesses() {
-                let trigger = witness.listed_as;
+                let trigger = witness.report_label;
                 match witness.run_within(bounds, spec) {
                     Some(Ok(run)) => self.runs.push(ExtraRun { trigger, run, assumption_index: Some(index) }),
                     Some(Err(TooManyEvents)) => self.is_partial = true,
-                    // The bounds exclude this witness, or it is not one that can fail the check.
+                    // The witness was skipped. For example, it needs a fault that the bounds exclude, or something
+                    // far-fetched, such as a request that takes an hour.
                     None => {}
                 }
             }
@@ -229,10 +238,11 @@ impl ExtraRuns {
     }
 
     pub(crate) fn with_ordinary_events(mut self, spec: &RunSpec, bounds: &Bounds) -> Self {
+        // There are many such runs, so only a few examples of each outcome are kept.
         let (examples, coverage) = ordinary::runs(spec, bounds);
         self.add(Trigger::OrdinaryEvent, examples);
         self.is_partial |= coverage.is_partial;
-        self.ordinary = coverage;
+        self.ordinary_coverage = coverage;
         self
     }
 
@@ -261,9 +271,11 @@ impl ExtraRuns {
         worst_of(self.runs.iter().filter(|extra| extra.trigger == Trigger::Exhaustion))
     }
 
-    /// The first run that ends in a forbidden duplicate or false report. One that the client can prevent comes first.
+    /// Finds a run that ends in a duplicate or a false report that `forbid` lists. Prefers a failure that the client
+    /// can prevent to a failure that only the service can prevent.
     ///
-    /// An honest report never fails here, even if it is forbidden: no policy can succeed when every attempt fails.
+    /// `forbid` may also list an honest report, such as "unknown". Those entries are ignored here, because no policy
+    /// can succeed in a run in which every attempt fails.
     pub fn failure(&self, forbid: &[Forbid]) -> Option<Failure> {
         self.runs
             .iter()
@@ -285,8 +297,8 @@ fn failure_of(trigger: Trigger, run: &JudgedRun, forbid: &[Forbid]) -> Option<Fa
         let verdict = trace.tally().verdict_of(trace.task_id_of(agent));
         let forbidden = forbid.iter().copied().find(|rule| rule.is(verdict, kind))?;
         // With exactly one effect, "completed" can be false only because that effect has the wrong arguments.
-        let has_other_arguments = kind == OutcomeKind::FalseSuccess && verdict == Verdict::ExactlyOnce;
+        let effect_has_wrong_arguments = kind == OutcomeKind::FalseSuccess && verdict == Verdict::ExactlyOnce;
         let failure = Failure::new(trigger, Counterexample::of_run(trace, forbidden, kind), trace.spec());
-        Some(Failure { has_other_arguments, ..failure })
+        Some(Failure { effect_has_wrong_arguments, ..failure })
     })
 }

@@ -80,6 +80,7 @@ pub fn sample(scenario: &Scenario, chances: &Chances, runs: u64, seed: u32, stop
 }
 
 pub(super) fn sample_spec(spec: &RunSpec, chances: &Chances, runs: u64, seed: u32, stop: &AtomicBool) -> Sample {
+    // Let each run last until even the slowest message can arrive.
     let spec = spec.with_horizon_for(chances.lateness.longest());
     let participants = spec.participants();
     (0..runs.div_ceil(CHUNK_RUNS))
@@ -105,7 +106,7 @@ fn count_runs(
     let mut sample = Sample::default();
     let mut plan = FaultPlan::default();
     for run in runs {
-        // The run's number determines its faults. The upper half of the same bits seeds its random delays.
+        // The run's number determines its faults. The upper half of `plan_seed` then seeds its random delays.
         let plan_seed = draw::bits(u64::from(seed), Stream::Sample, run);
         draw_plan(&mut plan, chances, max_faulty_calls, plan_seed);
         let simulator_seed = u32::try_from(plan_seed >> 32).unwrap_or_default();
@@ -115,7 +116,8 @@ fn count_runs(
             sample.too_long += 1;
             continue;
         };
-        sample.counts.add(tally.worst(participants));
+        let worst_outcome = tally.worst(participants);
+        sample.counts.add(worst_outcome);
         if let Some((at, report)) = tally.report() {
             sample.reported_after_ms += at.as_ms();
             if report == Report::UnknownEscalate {

@@ -26,8 +26,8 @@ impl RunSpec {
         self.exploration(bounds, forbid).without_copies()
     }
 
-    /// Runs only the *ordinary events*, which `explore` adds to its search: everyday faults, such as a 503 or a lost
-    /// response from a slow service.
+    /// Besides its search, `explore` makes extra runs, such as an agent crash. This method makes only the extra runs
+    /// with everyday faults, such as a 503. Reports call those faults "ordinary events".
     pub fn run_ordinary_events(&self, bounds: &Bounds) -> ExtraRuns {
         ExtraRuns::default().with_ordinary_events(self, bounds)
     }
@@ -59,9 +59,11 @@ impl RunSpec {
         sample::sample_spec(self, chances, runs, seed, stop)
     }
 
-    /// Simulates up to `cells` more cells of a grid over two parameters, and returns whether any remain. `map.base`
-    /// must be this spec's scenario without the circumstances.
+    /// Simulates up to `cells` more cells of `map`, and returns whether any remain.
+    ///
+    /// A [`Map`] is a grid of runs that vary two parameters, such as the timeout and the latency. Each cell runs this
+    /// spec with one pair of values. The map must have been created from this spec's `base_scenario()`.
     pub fn advance_map(&self, map: &mut Map, cells: usize) -> bool {
-        map.advance_as(self, cells)
+        map.advance_with_spec(self, cells)
     }
 }

@@ -136,6 +136,7 @@ fn waiting_with_heavy_tail() -> Part {
 fn waiting_line(wait_secs: u64, lateness: Lateness, paper: Option<PaperPercent>) -> Line {
     let wait = SimDuration::secs(wait_secs);
     let waiting = Strategy {
+        // Look for a charge with the same customer and amount, made since the first attempt.
         verify: Verify::LookAlikeSince,
         verify_after: wait,
         on_exhausted: OnExhausted::Escalate,
@@ -143,7 +144,7 @@ fn waiting_line(wait_secs: u64, lateness: Lateness, paper: Option<PaperPercent>)
     };
     // The horizon is long enough for every late request to arrive.
     let scenario = Scenario { horizon: SimDuration::hours(4), ..scenario(waiting) };
-    let chances = Chances::new([(FaultKind::RequestLate, 1.0)]).with(lateness, FAULTY_CALLS);
+    let chances = Chances { lateness, calls: FAULTY_CALLS, ..Chances::new([(FaultKind::RequestLate, 1.0)]) };
     compute_line(&format!("waits {}", wait.human()), &scenario, &chances, paper)
 }
 
@@ -184,7 +185,8 @@ fn one_of_eight_faults() -> Chances {
         FaultKind::RateLimited,
         FaultKind::ResponseLost,
     ];
-    Chances::new(eight.map(|kind| (kind, 1.0 / 8.0))).with(Lateness::fixed(FIXED_DELAY), FAULTY_CALLS)
+    let equally_likely = Chances::new(eight.map(|kind| (kind, 1.0 / 8.0)));
+    Chances { lateness: Lateness::fixed(FIXED_DELAY), calls: FAULTY_CALLS, ..equally_likely }
 }
 
 fn strategy(name: &str) -> Strategy {

@@ -98,7 +98,7 @@ fn row(simulator: &mut Simulator, plans: &[FaultPlan], strategy: Strategy, contr
     row.counts = Some(counts);
 
     // Count the distinct plans. The search visits only those in which every fault changes the run, and with `pauses: 0`
-    // it does not vary jittered backoffs.
+    // it does not vary jittered backoffs. The default bounds have the same five kinds of fault as the table.
     let delays = Delays::Listed(vec![LATE]);
     let bounds = Bounds { calls: CALLS, faults: CALLS, delays, pauses: 0, ..Bounds::default() };
     super::explore::every_plan(scenario, &bounds, |_, _, _| row.distinct += 1);

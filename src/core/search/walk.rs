@@ -6,31 +6,26 @@
 //! no fault
 //! ├─ request 1 is lost
 //! │  └─ and response 2 is lost
-//! └─ request 1 is late                  not counted, because its delay is undecided
-//!    ├─ and arrives before the retry
-//!    └─ and arrives after the retry
+//! └─ request 1 is late                  not a complete plan yet, because the delay is undecided
+//!    ├─ and arrives at 20 s
+//!    │  └─ and response 2 is lost       call 2 is the retry, which is sent at 31 s
+//!    └─ and response 2 is lost          request 1 is still in flight
+//!       └─ and request 1 arrives at 40 s
 //! ```
 //!
-//! Here, a *call* is one request with its response. An attempt has several calls if an SDK resends it. An *outage* is a
-//! period in which the service is down.
+//! Decisions are made in the order of simulated time. Above, an arrival at 20 s is decided before the retry's fault,
+//! and an arrival at 40 s after it. This order leaves only one path to each plan. It also ensures that no fault is
+//! planned for a call that is never made.
 //!
-//! | Decision | Is made when | Children |
-//! |---|---|---|
-//! | The fault of a *target*, such as call 2 or lookup 1 | the client sends it | one per request or response fault |
-//! | A late message's delay | the message arrives | the shortest and the longest delay for each order of events |
-//! | The start or the end of an outage | a message reaches the service | one for each such time |
-//! | The length of a *pause*, which is a backoff with jitter | the pause starts | as for a late message |
+//! There are four kinds of decision:
 //!
-//! Decisions are made in the order of simulated time, and never change earlier events. So each plan is visited once,
-//! and none is built for a call that is never made. A pause does not count as a fault.
-//!
-//! For example, the plan "request 1 is late, and response 2 is lost" is reached along one of two paths. If the retry
-//! is sent at 00:31, they are:
-//!
-//! | Request 1 arrives at | First decision | Second | Third |
-//! |---|---|---|---|
-//! | 00:20 | Request 1 is late. | Request 1 arrives at 00:20. | Response 2 is lost. |
-//! | 00:40 | Request 1 is late. | Response 2 is lost. | Request 1 arrives at 00:40. |
+//! - The fault of a [`Target`], such as call 2 or lookup 1. A *call* is one request with its response.
+//! - The arrival of a late message. The message first stays in flight. The search then lets it arrive in each later
+//!   gap between events, once as early and once as late as possible. The tree above shows only two of those times.
+//! - The start or the end of an *outage*, in which the service is down. The search tries this whenever a message
+//!   reaches the service.
+//! - The length of a *pause*, which is a backoff with jitter. The search tries each length that changes the order of
+//!   events. A pause does not count as a fault.
 
 mod delays;
 mod frontier;
@@ -87,6 +82,9 @@ pub(super) enum NodeResult {
     /// The run has too many events, or too many delays to try.
     TooLong,
 }
+
+/// A late message or a pause has so many delays to try that only some of them became children.
+struct TooManyDelays;
 
 /// A partial plan. The root is empty.
 #[derive(Clone, Debug, Default)]
@@ -147,7 +145,8 @@ impl<'a> Walk<'a> {
             return NodeResult::TooLong;
         }
 
-        // The next undecided pause moves every later event, so the children decide only what happens before it.
+        // The length of a pause shifts every later event. While that length is undecided, faults and arrivals are
+        // decided only up to the start of the pause.
         let pause = self.next_pause_to_decide(node);
         let end_index = pause.map_or(self.events.len(), |pause| pause.event_index as usize);
         let result = self.classify(node, pause);
@@ -156,13 +155,17 @@ impl<'a> Walk<'a> {
             self.branch_on_faults(node, end_index, children);
             self.branch_on_outage_start(node, pause, children);
         }
-        // `branch_on_late_arrivals` and `branch_on_pause` return false if there are too many delays to try.
-        let mut found_all_delays = self.branch_on_late_arrivals(node, pause, children);
+        let arrivals = self.branch_on_late_arrivals(node, pause, children);
         self.branch_on_outage_end(node, pause, children);
-        if let Some(pause) = pause {
-            found_all_delays &= self.branch_on_pause(node, pause, children);
+        let pause_lengths = match pause {
+            Some(pause) => self.branch_on_pause(node, pause, children),
+            None => Ok(()),
+        };
+
+        match arrivals.and(pause_lengths) {
+            Ok(()) => result,
+            Err(TooManyDelays) => NodeResult::TooLong,
         }
-        if found_all_delays { result } else { NodeResult::TooLong }
     }
 
     /// Whether the search should count the node's plan, which has just been simulated.

@@ -21,8 +21,8 @@ use crate::model::spec::RunSpec;
 use crate::model::{AgentId, Scenario};
 #[expect(clippy::unsafe_removed_from_name, reason = "the name is about retries, not memory safety")]
 use crate::search::fix::{
-    Fix, SweepResult, all_right as passing_variants, is_unsafe as is_duplicate_or_false_success,
-    is_wrong as is_duplicate_or_any_false_report,
+    Fix, SweepResult, is_unsafe as is_duplicate_or_false_success, is_wrong as is_duplicate_or_any_false_report,
+    passing_candidates,
 };
 use crate::search::{Bounds, safety};
 use crate::sim::simulate;
@@ -85,7 +85,7 @@ fn policy_fixes_smallest_first(scenario: &Scenario, stop: &AtomicBool) -> Vec<Fi
     } else {
         // The full search would take too long, but a fix for this one run is still useful. So settle for all variants
         // that are right in a run without faults, and skip the extra runs.
-        passing_variants(&searched, &Bounds { faults: 0, ..bounds(scenario) }, is_forbidden, stop)
+        passing_candidates(&searched, &Bounds { faults: 0, ..bounds(scenario) }, is_forbidden, stop)
     };
 
     // A lookup that compares arguments can match another task's charge of the same amount, so never introduce one.
@@ -141,7 +141,7 @@ impl Prevention {
     ///
     /// If the original run had a duplicate or a false success, the search tolerates a false report of "failed".
     pub const fn is_safe(&self) -> bool {
-        let passed_search = self.swept.is_right();
+        let passed_search = self.swept.passes();
         // The first plan of every search has no fault.
         let tried_other_faults = self.swept.plans > 1;
         passed_search && tried_other_faults

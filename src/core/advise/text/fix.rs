@@ -61,7 +61,7 @@ impl SpecAdvice {
     fn describe_fixed_client(&self, changes: &Changes) -> Vec<String> {
         let fixed_client = self.recommended();
         let outcomes = self.results().recommended_results();
-        let passed_check = outcomes.is_right();
+        let passed_check = outcomes.passes();
         if passed_check && changes.service().is_empty() {
             return vec![describe_safe_fix(&fixed_client, outcomes), self.not_tested_after_fix(changes, &fixed_client)];
         }

@@ -81,7 +81,7 @@ pub(in crate::search) struct Witness {
     spec: RunSpec,
     plan: FaultPlan,
     /// What a report names as the trigger if this run fails, such as `Trigger::ServiceCrash`.
-    pub(in crate::search) listed_as: Trigger,
+    pub(in crate::search) report_label: Trigger,
     affects_verdict: bool,
 }
 
@@ -92,7 +92,7 @@ impl Witness {
     }
 
     pub(super) fn of_spec(spec: RunSpec) -> Self {
-        Self { spec, plan: FaultPlan::default(), listed_as: Trigger::Witness, affects_verdict: true }
+        Self { spec, plan: FaultPlan::default(), report_label: Trigger::Witness, affects_verdict: true }
     }
 
     /// Adds a fault to one call.
@@ -140,8 +140,8 @@ impl Witness {
         self.affects_verdict_if(false)
     }
 
-    pub(super) fn listed_as(self, listed_as: Trigger) -> Self {
-        Self { listed_as, ..self }
+    pub(super) fn with_report_label(self, report_label: Trigger) -> Self {
+        Self { report_label, ..self }
     }
 
     /// Runs the witness for the check of `checked_spec`, with each delay replaced by the nearest one that `bounds`

@@ -11,7 +11,7 @@
 //! assumptions have several, with the simplest first. The modules build them from the pieces at the end of this file.
 
 mod arguments;
-mod ready_record;
+mod refusals;
 mod repeats;
 mod reports;
 mod second_operation;
@@ -43,21 +43,31 @@ const FAULTS_THAT_HIDE_AN_EFFECT: [Injection; 3] = [LostResponse, ResetResponse,
 /// The witnesses that test one assumption of this agent.
 pub(super) fn of(kind: AssumptionKind, profile: &Profile) -> Vec<Witness> {
     match kind {
-        // Only a client whose requests are always rejected has this assumption, so no fault is needed to break it.
+        // Assumed: the service accepts the client's requests. This assumption is listed only if it is already false, as
+        // when a required key is missing. A run without any fault is then enough to show the problem.
         AssumptionKind::RequestsAccepted => vec![Witness::of(profile)],
+        // Assumed: a request without a clear response had no effect.
         AssumptionKind::NoHiddenEffect => repeats::hidden_effects(profile),
+        // Assumed: no restart or second worker starts the operation again.
         AssumptionKind::StartedOnce => repeats::second_starts(profile),
+        // Assumed: the network never delivers a request twice.
         AssumptionKind::NoCopies => vec![Witness::of(profile).on_call(1, CopyAfter(ONE_SECOND))],
+        // Assumed: every retry has the same arguments as the first request.
         AssumptionKind::SameArguments => arguments::changed_retries(profile),
         // Assumed: a retry that changes an argument such as the amount is meant to do so.
         AssumptionKind::ChangeIntended => arguments::only_changed_retry_takes_effect(profile),
-        AssumptionKind::UniqueArguments => second_operation::all(profile),
+        // Assumed: no other operation has the same arguments.
+        AssumptionKind::UniqueArguments => second_operation::with_same_arguments(profile),
+        // Assumed: if the agent reports "completed", the operation has taken effect.
         AssumptionKind::CompletedIsTrue => reports::runs_without_effect(profile),
+        // Assumed: if the agent reports "failed", nothing has taken effect.
         AssumptionKind::FailedIsTrue => reports::runs_without_confirmation(profile),
-        // Assumed: if an SDK resends a request on its own, the connection is never refused.
-        AssumptionKind::ResendsConnect => ready_record::refused_resends(profile),
+        // Assumed: if an SDK resends a request on its own, the resend can connect. An SDK passes on only its last
+        // error. After "connection refused", the harness would believe that nothing was sent, although the first
+        // request may have charged.
+        AssumptionKind::ResendsConnect => refusals::refused_resends(profile),
         // Assumed: no other worker runs the operation after a report of "failed".
-        AssumptionKind::FailedIsFinal => ready_record::workers_after_failure(profile),
+        AssumptionKind::FailedIsFinal => refusals::workers_after_failure(profile),
         // Assumed: all workers on one operation make their keys in the same way.
         AssumptionKind::OneKeySource => repeats::workers_with_different_keys(profile),
         // Assumed: every request has ended before a person decides an unknown outcome.
@@ -80,11 +90,11 @@ fn with_restart(run: Witness, profile: &Profile) -> Witness {
 fn with_restart_after_downtime(run: Witness, profile: &Profile, downtime: SimDuration) -> Witness {
     // A crash can lose only a `PerRun` key, which is random and held in memory. A pinned key is in a database, and a
     // hashed key is computed again.
-    let key = if *profile.key_source() == KeySource::PerRun { profile.crash.key } else { Survival::Kept };
+    let key_survival = if *profile.key_source() == KeySource::PerRun { profile.crash.key } else { Survival::Kept };
     let run = run.with_crash(Crash {
         at: time_until_agent_crash(profile),
         resume_after: downtime,
-        key,
+        key: key_survival,
         ..profile.crash.clone()
     });
     // Without latency, the response could arrive before the crash. Losing the response keeps the agent waiting.
@@ -96,7 +106,8 @@ fn time_until_agent_crash(profile: &Profile) -> SimDuration {
     profile.latency().min(saturating_sub(profile.client.timeout, ONE_MS)).max(ONE_MS)
 }
 
-/// Adds a second worker on the same operation. Not every system has one, so harm here does not make a policy unsafe.
+/// Adds a second worker on the same operation. Not every system has a second worker, so the run only illustrates a
+/// risk to the user. It cannot make the verdict "Not safe".
 fn with_second_worker_at(run: Witness, starts_at: SimDuration) -> Witness {
     run.with(Circumstance::SecondWorker(capped_to_max_duration(starts_at))).for_illustration_only()
 }
@@ -105,14 +116,16 @@ fn slow_service(profile: &Profile, processing: SimDuration) -> Witness {
     Witness::of(profile).with(Circumstance::SlowService(capped_to_max_duration(processing)))
 }
 
-/// The processing time of a slow service. It outlasts an attempt unless the contract rules that out.
+/// The processing time of a slow service. It is longer than the client's timeout, unless the service's contract
+/// rules that out.
 fn longest_plausible_processing(profile: &Profile) -> SimDuration {
     slow_processing(profile.spec_of_agent_alone.settings())
 }
 
-/// A processing time during which a copy can arrive, but which ends within an attempt.
+/// A processing time that lets a copy of the request arrive during the work, but ends before the client times out.
 fn processing_within_timeout(profile: &Profile) -> SimDuration {
-    profile.client.timeout.scaled(1, 2).min(longest_plausible_processing(profile))
+    let half_timeout = profile.client.timeout.scaled(1, 2);
+    half_timeout.min(longest_plausible_processing(profile))
 }
 
 fn round_trip(profile: &Profile) -> SimDuration {

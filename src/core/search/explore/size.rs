@@ -9,10 +9,10 @@
 //!
 //! 1. [`estimate_from_run_length`] simulates one run, and guesses the critical delays from its number of events.
 //! 2. [`estimate_from_first_call`] makes the first call late, and really counts its critical delays.
-//! 3. [`estimate_after_one_fault`] allows for a fault that makes the run much longer, which adds critical delays.
+//! 3. [`estimate_after_one_fault`] allows for a fault that makes the run much longer. Long runs are slow to simulate,
+//!    so this estimate also weights the plans by the length of their run.
 //!
-//! In [`Bounds`], `faults` is the most faults in a plan, and only the first `calls` calls can get a fault. With jitter,
-//! a backoff has a random length, and `pauses` says how many backoffs are tried at several lengths.
+//! In [`Bounds`], `faults` is the most faults in a plan, and only the first `calls` calls can get a fault.
 
 use std::ops::ControlFlow;
 
@@ -25,18 +25,6 @@ use crate::search::walk::every_plan_while;
 use crate::sim::{EVENTS_MAX, Simulator};
 use crate::trace::{Event, EventKind};
 
-/// The size of a typical run. A longer run takes more time, so a plan with 500 events counts as 5 plans.
-const EVENTS_PER_PLAN: u64 = 100;
-
-// A run with more events has more critical delays. These three ratios are heuristics, from low to high.
-
-/// For a first, rough guess, which the other two estimates can still raise.
-const ROUGH_EVENTS_PER_DELAY: u64 = 4;
-/// For a run that already has a fault: a late message can arrive between any two events.
-const DELAYS_PER_EVENT_AFTER_FAULT: u64 = 1;
-/// For the worst case: the search tries both ends of each gap between events.
-const DELAYS_PER_EVENT_MAX: u64 = 2;
-
 /// Whether there are at most [`Bounds::PLANS_MAX`] plans within bounds.
 pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
     is_spec_affordable(&RunSpec::from_scenario(scenario.clone()), bounds)
@@ -44,8 +32,9 @@ pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
 
 pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> bool {
     let participants = &spec.participants();
-    // No estimate is needed if the search is affordable even with the longest possible run.
-    let most_critical_delays = DELAYS_PER_EVENT_MAX * u64::from(EVENTS_MAX);
+    // No estimate is needed if the search is affordable even with the longest possible run. At worst, the search tries
+    // two delays for each event: one at each end of the gap before the next event.
+    let most_critical_delays = 2 * u64::from(EVENTS_MAX);
     plans_at_most(participants, bounds, most_critical_delays) <= Bounds::PLANS_MAX
         || highest_estimate(participants, bounds) <= Bounds::PLANS_MAX
 }
@@ -64,7 +53,8 @@ fn highest_estimate(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
     rough.max(estimate_from_first_call(participants, bounds)).max(estimate_after_one_fault(participants, bounds))
 }
 
-/// Estimates the number of plans from one run. It has an endless outage if the bounds include outages, else no fault.
+/// Estimates the number of plans from one run. That run normally has no fault. If the search includes outages, the
+/// service is down throughout the run.
 fn estimate_from_run_length(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
     let mut plan = FaultPlan::default();
     if let Some(&response) = bounds.outages.first() {
@@ -74,7 +64,8 @@ fn estimate_from_run_length(participants: &Participants<'_>, bounds: &Bounds) ->
     // A run that exceeds the event limit fails, but its events up to that limit still give its length.
     Simulator::default().run_under(participants, &plan, participants.scenario.seed, &mut events).ok();
 
-    let critical_delays = (events.len() as u64 / ROUGH_EVENTS_PER_DELAY).max(1);
+    // Guess one critical delay for every four events. If that is too few, the other estimates raise the result.
+    let critical_delays = (events.len() as u64 / 4).max(1);
     plans_at_most(participants, bounds, critical_delays)
 }
 
@@ -100,6 +91,9 @@ fn estimate_from_first_call(participants: &Participants<'_>, bounds: &Bounds) ->
     highest
 }
 
+/// A plan whose run has this many events has a weight of 1. With 500 events it counts as 5 plans, and with 50 as half.
+const EVENTS_PER_TYPICAL_RUN: u64 = 100;
+
 /// Estimates the number of plans if one fault makes the run much longer.
 ///
 /// For example, a service may store an error under the key, and replay it to every retry. A policy with a thousand
@@ -111,28 +105,30 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
     // Leave out the kinds that delay a message. They need a run for each delay, and `estimate_from_first_call` has
     // already counted those runs.
     let kinds = bounds.kinds.iter().copied().filter(|kind| !kind.is_late()).collect();
+    // With jitter, a backoff has a random length. `pauses` says how many backoffs are tried at several lengths.
     let first_fault = Bounds { calls: 1, faults: 1, kinds, pauses: 1, ..Bounds::default() };
     let other_faults = Bounds { faults: bounds.faults - 1, ..bounds.clone() };
 
+    // Simulate each possible first fault, and estimate how many plans the other faults would add to that run.
     let mut highest: u64 = 0;
     every_plan_while(participants, &first_fault, |_, _, events| {
         let event_count = events.len() as u64;
-        let critical_delays = event_count * DELAYS_PER_EVENT_AFTER_FAULT;
+        // A late message can arrive between any two events.
+        let critical_delays = event_count;
         // The first fault was tried on call 1 only, but it could hit any call.
         let plans = plans_at_most(participants, &other_faults, critical_delays)
             .saturating_mul(bounds.calls.into())
             .saturating_mul(jitter_combinations(participants.scenario, bounds, events));
-        let weighted_by_run_length = plans.saturating_mul(event_count) / EVENTS_PER_PLAN;
+        let weighted_by_run_length = plans.saturating_mul(event_count) / EVENTS_PER_TYPICAL_RUN;
         highest = highest.max(weighted_by_run_length);
         ControlFlow::Continue(())
     });
     highest
 }
 
-/// A rough factor by which jitter multiplies the plans.
+/// A rough factor by which jitter multiplies the plans. [`Bounds::at_most`] does not allow for jitter.
 ///
-/// The caller already varies the first backoff, with `pauses: 1`. Each further backoff is assumed to need two lengths.
-/// With three searched backoffs, the factor is 2 × 2.
+/// As a rule of thumb, the factor is 1 if the search varies one backoff, and doubles with each further backoff.
 fn jitter_combinations(scenario: &Scenario, bounds: &Bounds, events: &[Event]) -> u64 {
     if !scenario.has_jitter() {
         return 1;
@@ -145,10 +141,10 @@ fn jitter_combinations(scenario: &Scenario, bounds: &Bounds, events: &[Event]) -
 
 /// [`Bounds::at_most`] for the calls and lookups that these agents can make.
 fn plans_at_most(participants: &Participants<'_>, bounds: &Bounds, critical_delays: u64) -> u64 {
-    let calls = calls_at_most(participants);
+    let faultable_calls = calls_at_most(participants).min(bounds.calls);
     let looks_up = participants.agents().any(|agent| agent.strategy.verify != Verify::None);
-    let lookups = if looks_up { calls } else { 0 };
-    bounds.at_most(bounds.calls.min(calls), bounds.calls.min(lookups), critical_delays)
+    let faultable_lookups = if looks_up { faultable_calls } else { 0 };
+    bounds.at_most(faultable_calls, faultable_lookups, critical_delays)
 }
 
 /// The number of calls if every agent uses all its attempts, and its SDK all its resends. With 3 attempts, 2

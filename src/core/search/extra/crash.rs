@@ -25,25 +25,26 @@ use crate::trace::{EventKind, Payload, Trace};
 pub(in crate::search) const DEFAULT_CRASH: Crash =
     Crash { at: SimDuration::ZERO, resume_after: SimDuration::secs(5), key: Survival::Lost, progress: Survival::Lost };
 
-/// The agents that get a new crash.
+/// Which agents crash at the worst moment.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum CrashScope {
+    /// One agent. It stops sharing its strategy, so that the other agents do not inherit the new crash.
     OneAgent,
     /// The first agent, and all that inherit its strategy.
     SharedStrategy,
 }
 
-/// One run for each of the [`cases`] whose agent commits an effect when nothing goes wrong.
+/// One run for each of the [`crash_cases`] whose agent commits an effect when nothing goes wrong.
 pub(in crate::search) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, TooManyEvents> {
-    // The user can also ask for a crash with the circumstance `agent-restarts`. `flattened` normally moves that crash
-    // into the `crash` field. If the field already holds a crash at a separate time, the circumstance remains as a
-    // *second crash*, whose time these runs do not change.
+    // Only a spec's `base_scenario` can be edited. Flattening writes the circumstances, such as a second worker, into
+    // that scenario. It then has the same agents as `settings()`.
     let spec = &spec.flattened();
     let scenario = spec.settings();
     let faultless = with_fault_plan(spec, FaultPlan::default());
 
     let mut runs = Vec::new();
-    for (agent, scope) in cases(spec) {
+    for (agent, scope) in crash_cases(spec) {
+        // Simulate the agent without its crash, to learn when its request takes effect.
         let uninterrupted = with_crash(&faultless, agent, scope, None).simulate()?;
         let Some((committed_at, call)) = first_commit(&uninterrupted, agent) else { continue };
 
@@ -62,18 +63,23 @@ pub(in crate::search) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, T
 }
 
 /// The crashes to try. In each case, the given agent's first effect sets the time of the crash.
-fn cases(spec: &RunSpec) -> Vec<(AgentId, CrashScope)> {
-    let has_second_crash = |agent: &AgentId| {
-        spec.circumstances().iter().any(|restart| restart.second_crash_of(agent.index(), spec.settings()).is_some())
-    };
-    let restarting: Vec<AgentId> = spec.agents().filter(has_second_crash).collect();
-
+///
+/// Normally, there is one case for each agent, in which that agent crashes alone.
+///
+/// More cases are needed if several agents crash twice. Suppose that two workers share a strategy whose `crash` is at
+/// 3 s. The user adds a *second crash* of both workers at 60 s, with the circumstance `agent-restarts`. That second
+/// crash hits worker 2 only while it shares the strategy. `OneAgent` ends the sharing, so worker 2 would never crash
+/// twice. The workers are therefore also tested with `SharedStrategy`.
+fn crash_cases(spec: &RunSpec) -> Vec<(AgentId, CrashScope)> {
     let mut cases: Vec<_> = spec.agents().map(|agent| (agent, CrashScope::OneAgent)).collect();
-    // To crash one agent alone, `with_crash` gives agents their own strategies. But a second crash applies only to the
-    // first agent and to agents that inherit its strategy, so the cases above can lose it. To test the second crash
-    // too, add cases in which the agents keep one strategy and crash together.
-    if restarting.len() > 1 {
-        cases.extend(restarting.into_iter().map(|agent| (agent, CrashScope::SharedStrategy)));
+
+    let has_second_crash = |agent: &AgentId| {
+        let mut circumstances = spec.circumstances().iter();
+        circumstances.any(|circumstance| circumstance.second_crash_of(agent.index(), spec.settings()).is_some())
+    };
+    let agents_with_second_crash: Vec<AgentId> = spec.agents().filter(has_second_crash).collect();
+    if agents_with_second_crash.len() > 1 {
+        cases.extend(agents_with_second_crash.into_iter().map(|agent| (agent, CrashScope::SharedStrategy)));
     }
     cases
 }
@@ -92,27 +98,22 @@ fn strategy_of(scenario: &Scenario, agent: AgentId) -> &Strategy {
     strategy
 }
 
-/// Replaces an agent's crash. Agents outside `scope` keep the original.
+/// Replaces an agent's crash, or removes it if `crash` is `None`. Agents outside `scope` keep the original.
 fn with_crash(spec: &RunSpec, agent: AgentId, scope: CrashScope, crash: Option<Crash>) -> RunSpec {
     let original = strategy_of(spec.base_scenario(), agent);
     let mut strategy = Strategy { crash, ..original.clone() };
-    // A preset's name on other settings would be misleading.
+    // If the strategy was a preset such as `naive-retry`, the changed strategy must not keep that name.
     if original.known_as().is_some() && strategy != *original {
         strategy.name = Text::new(&format!("{}-with-crash", original.name));
     }
 
-    if scope == CrashScope::SharedStrategy {
-        return spec.with(|parts| {
-            // An agent cannot crash before it starts. An agent that starts after the new crash therefore keeps the
-            // original strategy.
-            for (index, other) in spec.base_scenario().others.iter().enumerate() {
-                if strategy.crash.as_ref().is_some_and(|crash| crash.at < other.starts_at) {
-                    parts.unshare_strategy(index + 1);
-                }
-            }
-            parts.base_scenario.strategy = strategy;
-        });
+    match scope {
+        CrashScope::OneAgent => with_strategy_of_one_agent(spec, agent, strategy),
+        CrashScope::SharedStrategy => with_shared_strategy(spec, strategy),
     }
+}
+
+fn with_strategy_of_one_agent(spec: &RunSpec, agent: AgentId, new_strategy: Strategy) -> RunSpec {
     spec.with(|parts| {
         // Other agents can inherit the first agent's strategy, so give them their own copies before it changes.
         let is_first_agent = agent == AgentId::default();
@@ -121,7 +122,21 @@ fn with_crash(spec: &RunSpec, agent: AgentId, scope: CrashScope, crash: Option<C
                 parts.unshare_strategy(other);
             }
         }
-        *parts.unshare_strategy(agent.index()) = strategy;
+        let own_strategy: &mut Strategy = parts.unshare_strategy(agent.index());
+        *own_strategy = new_strategy;
+    })
+}
+
+fn with_shared_strategy(spec: &RunSpec, new_strategy: Strategy) -> RunSpec {
+    spec.with(|parts| {
+        // An agent cannot crash before it starts. An agent that starts after the new crash therefore keeps a copy of
+        // the original strategy.
+        for (agent_index, other) in (1..).zip(&spec.base_scenario().others) {
+            if new_strategy.crash.as_ref().is_some_and(|crash| crash.at < other.starts_at) {
+                parts.unshare_strategy(agent_index);
+            }
+        }
+        parts.base_scenario.strategy = new_strategy;
     })
 }
 

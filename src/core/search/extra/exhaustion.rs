@@ -16,7 +16,7 @@ use crate::trace::{Payload, Trace};
 /// The faults after which a client cannot tell whether its call took effect.
 const AMBIGUOUS: [FaultKind; 3] = [ResponseLost, RequestLost, ErrorAfter];
 
-/// A description lists at most this many faulty calls.
+/// A plan with up to this many faulty calls is described in full. A longer plan is abridged.
 const CALLS_DESCRIBED: usize = 3;
 
 /// One run for each distinct list of faults, sorted by the number of faults.

@@ -66,8 +66,8 @@ pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, O
             for outcome in tally.kinds(&participants) {
                 has_new_outcome |= seen_outcomes.insert((outcome, needs_service_change));
             }
-            if has_new_outcome {
-                examples.extend(with_fault_plan(&variant, plan.clone()).trace_with(&mut simulator));
+            if has_new_outcome && let Ok(trace) = with_fault_plan(&variant, plan.clone()).trace_with(&mut simulator) {
+                examples.push(trace);
             }
         }
         coverage.circumstances.extend(variant.circumstances().iter().map(Circumstance::kind));
@@ -92,11 +92,12 @@ fn variants(spec: &RunSpec) -> Vec<RunSpec> {
 /// The plans within `bounds`, from the shortest.
 fn plans(spec: &RunSpec, bounds: &Bounds) -> Vec<FaultPlan> {
     let [first, second] = [1, 2].map(Call::new);
-    // `single_faults` returns the faults of both call 1 and lookup 1, so separate them.
-    let (on_first_call, on_lookup): (Vec<_>, Vec<_>) =
-        single_faults(spec, bounds, first).into_iter().partition(|plan| plan.lookups.is_empty());
-    let mut on_second_call = single_faults(spec, bounds, second);
-    on_second_call.retain(|plan| plan.lookups.is_empty() && bounds.calls >= second.get());
+    let (lookup_hazards, call_hazards): (Vec<Hazard>, Vec<Hazard>) =
+        Hazard::VARIANTS.iter().partition(|hazard| hazard.is_of_lookup());
+    let on_lookup = single_faults(&lookup_hazards, first, spec, bounds);
+    let on_first_call = single_faults(&call_hazards, first, spec, bounds);
+    let on_second_call =
+        if bounds.calls >= 2 { single_faults(&call_hazards, second, spec, bounds) } else { Vec::new() };
 
     let mut plans = vec![FaultPlan::default()];
     plans.extend(on_first_call);
@@ -114,10 +115,11 @@ fn plans(spec: &RunSpec, bounds: &Bounds) -> Vec<FaultPlan> {
     plans
 }
 
-/// One plan for each ordinary fault on the call or lookup with the number `target`, with each of its delays.
-fn single_faults(spec: &RunSpec, bounds: &Bounds, target: Call) -> Vec<FaultPlan> {
+/// One plan for each of the `hazards` that is ordinary, with each of its delays. `target` is the number of the call or
+/// lookup that gets the fault.
+fn single_faults(hazards: &[Hazard], target: Call, spec: &RunSpec, bounds: &Bounds) -> Vec<FaultPlan> {
     let mut plans = Vec::new();
-    for hazard in Hazard::VARIANTS {
+    for hazard in hazards {
         let delays = match hazard {
             // The user can exclude copies and late requests from the check, for example with `--no-copies`.
             Hazard::Copy if !bounds.kinds.contains(&FaultKind::Copied) => continue,
@@ -142,7 +144,7 @@ fn delays_to_try(usual: SimDuration, spec: &RunSpec, bounds: &Bounds) -> Vec<Sim
 }
 
 /// The time that a late message takes: three timeouts. It is capped at the `horizon`, which is how long a run waits for
-/// late messages.
+/// late messages. It is never less than the normal latency.
 pub(crate) fn usual_delay(settings: &Scenario) -> SimDuration {
     settings.strategy.timeout.scaled(3, 1).min(settings.horizon).max(settings.network.latency)
 }

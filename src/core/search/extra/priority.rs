@@ -67,7 +67,7 @@ pub(crate) fn key_expiry_margin(settings: &Scenario) -> Option<SimDuration> {
         return None;
     }
     let fraction_ms = settings.contract.retention.limit()?.as_ms().div_ceil(24);
-    // Round up to whole seconds, because nobody configures a lifetime of minutes to the millisecond.
+    // Round a margin of over 1 s up to whole seconds, which are easier to configure.
     let fraction_ms = if fraction_ms > 1_000 { fraction_ms.next_multiple_of(1_000) } else { fraction_ms };
     let timeouts = settings.all_agent_settings().map(|(_, strategy, _)| strategy.timeout);
     Some(timeouts.fold(SimDuration::ms(fraction_ms), SimDuration::max))

@@ -4,7 +4,8 @@ use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, Success
 use crate::model::{Scenario, Strategy};
 
 /// The candidates: the scenario's strategy combined with each key, each lookup, 1 to 3 attempts, and a final report of
-/// "failed" or "unknown".
+/// "failed" or "unknown". If the strategy has defects, such as reporting an error as a success, each combination
+/// appears with and without those defects.
 ///
 /// If an SDK retries too (`transport`), there are two more variants: the SDK repeats the key, or it does not retry.
 pub(crate) fn candidates(scenario: &Scenario) -> Vec<Strategy> {

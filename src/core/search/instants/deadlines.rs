@@ -85,8 +85,8 @@ pub(super) fn collect_times(
                     }
                 }
             }
-            // The client waits until its backoff has ended and any lookup is due (`verify_after`). `scheduled_end`
-            // above is the later of those times, so the end of the backoff has to be added separately.
+            // The client waits until its backoff has ended and any lookup is due (`verify_after`). If the backoff
+            // ends at 31 s and the lookup is due at 60 s, `scheduled_end` is 60 s. So 31 s has to be added here.
             EventKind::Paused { .. } => {
                 add_time(at + strategy.backoff.pause(attempts.saturating_sub(1), shortest_jitter));
             }
@@ -131,7 +131,7 @@ fn pinned_key_deadlines(participants: &Participants<'_>, agent: AgentId, at: Tim
         let key_expiry = at + pin.key_lifetime;
         // If an earlier attempt is still in flight, the harness waits a while for its result before it resends.
         let end_of_wait = at + wait_before_resend(timeout);
-        // The harness skips that wait if the key would expire by this time, because it needs a moment to resend.
+        // The resend itself takes a moment. If the key would expire by `key_needed_until`, the harness does not wait.
         let key_needed_until = end_of_wait + SENDING_MARGIN;
         [end_of_wait, key_needed_until, key_expiry]
     })

@@ -83,9 +83,10 @@ impl RandomDelay {
         let last = self.range.last.as_ms();
         let mean = match self.source {
             DelaySource::FirstPause { .. } => first.midpoint(last),
-            // The mean of a log-uniform distribution from a to b is (b - a) / ln(b / a).
+            // The mean of a log-uniform distribution is (end - first) / ln(end / first).
             DelaySource::LateMessage(..) => {
-                ((last + 1 - first) as f64 / libm::log((last + 1) as f64 / first as f64)) as u64
+                let end = last + 1;
+                ((end - first) as f64 / libm::log(end as f64 / first as f64)) as u64
             }
         };
         self.source.set_length(plan, SimDuration::ms(mean.clamp(first, last)));

@@ -1,21 +1,11 @@
 //! `explore` has checked a retry policy. Which of the policy's assumptions should the report blame?
 //!
 //! For example, a hashed key assumes that every retry has the same arguments. The check tests that with a *witness*: a
-//! run built to break the assumption, here by rewording the retry. That run charges twice, so the assumption has
-//! *failed*, and the report says "It wrongly assumes that …".
+//! run in which the assumption is false, here because the retry is reworded. That run charges twice, so the report
+//! blames the assumption: "It wrongly assumes that …".
 //!
-//! An assumption has failed if it explains the harm in any of these runs:
-//!
-//! - One of its own witnesses.
-//! - `shown_failure`: the failing run that the report shows.
-//! - `file_failure`: the user's scenario file, run with the fault that the file states.
-//!
-//! All other assumptions are *relied on*, and the verdict states them: "Safe, if every retry arrives within 24 h."
-//!
-//! One case is special. A client *never works* if the service refuses it even without a fault, as when a required key
-//! is missing. Only such a client has the assumption `RequestsAccepted`. It causes no duplicate, but a search of it has
-//! tested nothing. So it fails any check that forbids both duplicates and false successes ([`Forbid::USUAL`]). A check
-//! that forbids less lets it pass.
+//! An assumption that is not blamed is *relied on*, and the verdict states it: "Safe, if every retry arrives within
+//! 24 h."
 //!
 //! [`ExtraRuns`] holds the list of assumptions and their simulated witnesses. Each `index` here refers to that list.
 //! `forbid` lists the outcomes that fail the check, such as a duplicate.
@@ -41,7 +31,8 @@ const PINNED_KEY_RECOMMENDATION: &str =
 
 /// The harm of a failing run, as the end of the sentence "It can …".
 pub fn harm_of(failure: &Failure) -> &'static str {
-    if failure.has_other_arguments {
+    // For example, the customer is charged only once, but $99 instead of $49.
+    if failure.effect_has_wrong_arguments {
         return "take effect with other arguments than intended, and report \"completed\"";
     }
     words::of_outcome(failure.counterexample.kind).verb_phrase
@@ -50,13 +41,13 @@ pub fn harm_of(failure: &Failure) -> &'static str {
 /// The assumptions of a policy, grouped by what its check has found.
 #[derive(Clone, Debug, Default)]
 pub struct Assumptions {
-    /// Those that a run has broken, beginning with the cause of the shown failure. Empty if the check passes.
+    /// Those that the report blames, beginning with the cause of the shown failure. Empty if the check passes.
     pub failed: Vec<FailedAssumption>,
-    /// Those that no run has broken. The policy is safe only while they hold.
+    /// All others. The policy is safe only while they hold.
     pub relied_on: Vec<Assumption>,
 }
 
-/// An assumption that a run of the check has broken.
+/// An assumption that the report blames for some harm.
 #[derive(Clone, Debug)]
 pub struct FailedAssumption {
     /// The assumption.
@@ -66,7 +57,7 @@ pub struct FailedAssumption {
 }
 
 impl Assumptions {
-    /// "It wrongly assumes that …" for the first failed assumption, and one more sentence if others have failed too.
+    /// "It wrongly assumes that …" for the first blamed assumption, and one more sentence for any others.
     pub fn describe_failed(&self) -> Vec<String> {
         wrongly_assumed(self.failed.iter().map(|failed| &failed.assumption))
     }
@@ -77,17 +68,20 @@ impl Assumptions {
         self.relied_on.iter().any(Assumption::is_fixed_by_pinned_key).then(|| PINNED_KEY_RECOMMENDATION.to_owned())
     }
 
-    /// Whether the service refuses the client even without a fault, as when a required key is missing.
+    /// Whether the service rejects every request even without a fault, as when a required key is missing.
     pub fn never_works(&self) -> bool {
-        // Search both lists, because the check may have let this client pass.
+        // The assumption "the service accepts the requests" is listed only if it is false. So it is enough to find it
+        // in either list.
         let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.relied_on);
         all.any(|assumption| assumption.kind == AssumptionKind::RequestsAccepted)
     }
 }
 
 impl ExtraRuns {
-    /// Divides the policy's assumptions into those that failed and those that are relied on.
-    /// A check that has passed has no `shown_failure`, and relies on all of them.
+    /// Divides the policy's assumptions into those that are blamed and those that are relied on.
+    ///
+    /// `shown_failure` is the harmful run that the report shows. If there is none, the check has passed, and nothing is
+    /// blamed. `file_spec` is the user's scenario file, with the fault that the file states.
     pub(crate) fn judge_assumptions(
         &self,
         file_spec: &RunSpec,
@@ -97,28 +91,34 @@ impl ExtraRuns {
         let Some(shown_failure) = shown_failure else {
             return Assumptions { failed: Vec::new(), relied_on: self.assumptions.clone() };
         };
+
+        // The user's file may go wrong under its own fault too, and for other reasons than the shown failure.
         let file_failure = failure_under_file_fault(file_spec, forbid);
         let file_causes = file_failure.as_ref().map(|failure| self.causes_of(failure)).unwrap_or_default();
 
-        // The report leads with the assumptions that explain the shown failure, and then those of the file's run.
-        let mut judged = Assumptions::default();
-        let mut listed_indices = BTreeSet::new();
-        for Cause { index, assumption } in self.causes_of(shown_failure).iter().chain(&file_causes) {
-            if !listed_indices.insert(*index) {
-                continue;
+        // Each blamed assumption comes with one run as evidence. The best evidence is the user's own file. The next
+        // best is a witness, which was built for this one assumption.
+        let best_evidence = |index: usize| {
+            if let Some(file_failure) = &file_failure
+                && file_causes.iter().any(|cause| cause.index == index)
+            {
+                return file_failure.clone();
             }
-            // As evidence, prefer the user's own run, and then a witness, which was built for this one assumption.
-            let explains_file_run = file_causes.iter().any(|cause| cause.index == *index);
-            let failure = match &file_failure {
-                Some(file_failure) if explains_file_run => file_failure.clone(),
-                _ => self.failing_witness(*index, forbid).unwrap_or_else(|| shown_failure.clone()),
-            };
-            judged.failed.push(FailedAssumption { assumption: assumption.clone(), failure });
+            self.failing_witness(index, forbid).unwrap_or_else(|| shown_failure.clone())
+        };
+
+        // First blame the assumptions that explain the shown failure, and then those that explain the file's failure.
+        let mut judged = Assumptions::default();
+        let mut blamed_indices = BTreeSet::new();
+        for Cause { index, assumption } in self.causes_of(shown_failure).iter().chain(&file_causes) {
+            if blamed_indices.insert(*index) {
+                judged.failed.push(FailedAssumption { assumption: assumption.clone(), failure: best_evidence(*index) });
+            }
         }
 
-        // Each remaining assumption is judged by its witnesses alone.
+        // Any other assumption is blamed only if one of its witnesses does harm.
         for (index, assumption) in self.assumptions.iter().cloned().enumerate() {
-            if listed_indices.contains(&index) {
+            if blamed_indices.contains(&index) {
                 continue;
             }
             match self.failing_witness(index, forbid) {
@@ -136,7 +136,7 @@ impl ExtraRuns {
     }
 
     /// A witness that fails for the same reason as the run under the file's fault.
-    pub(in crate::search) fn failure_with_same_cause_as_scenario(
+    pub(in crate::search) fn witness_failing_like_file(
         &self,
         file_spec: &RunSpec,
         forbid: &[Forbid],
@@ -145,8 +145,12 @@ impl ExtraRuns {
         causes.into_iter().find_map(|cause| self.failing_witness(cause.index, forbid))
     }
 
-    /// The failure of a client that never works. `None` if the client works, or if the check lets it pass.
-    pub(crate) fn failure_if_never_works(&self, forbid: &[Forbid]) -> Option<Failure> {
+    /// A failure if the service rejects every request of this client.
+    ///
+    /// The search finds no duplicate for such a client, because nothing ever takes effect. That must not count as safe.
+    pub(crate) fn failure_if_always_rejected(&self, forbid: &[Forbid]) -> Option<Failure> {
+        // By default, a check forbids duplicates and false successes. A user who forbids less is asking about specific
+        // outcomes, and not whether the client is safe in general.
         if !Forbid::USUAL.iter().all(|usual| forbid.contains(usual)) {
             return None;
         }
@@ -159,9 +163,9 @@ impl ExtraRuns {
     /// The first witness of the assumption with this index that fails the check.
     fn failing_witness(&self, index: usize, forbid: &[Forbid]) -> Option<Failure> {
         let kind = self.assumptions[index].kind;
-        // A client that never works needs its own test, because `failure_of` finds only duplicates and false reports.
+        // Rejected requests need their own test, because `failure_of` finds only duplicates and false reports.
         if kind == AssumptionKind::RequestsAccepted {
-            return self.failure_if_never_works(forbid);
+            return self.failure_if_always_rejected(forbid);
         }
         let witnesses = self.runs.iter().filter(|extra| extra.assumption_index == Some(index));
         let mut failures = witnesses.filter_map(|extra| failure_of(extra.trigger, &extra.run, forbid));
@@ -175,5 +179,7 @@ fn failure_under_file_fault(file_spec: &RunSpec, forbid: &[Forbid]) -> Option<Fa
     if file_spec.base_scenario().fault.plan.is_empty() {
         return None;
     }
-    failure_of(Trigger::Faults, &JudgedRun::checking_arguments(file_spec.simulate().ok()?), forbid)
+    // An effect with the wrong arguments, such as another amount, counts as harm too.
+    let run = JudgedRun::checking_arguments(file_spec.simulate().ok()?);
+    failure_of(Trigger::Faults, &run, forbid)
 }

@@ -13,7 +13,7 @@ use super::{ExtraRuns, Trigger};
 use crate::model::Scenario;
 use crate::model::spec::RunSpec;
 use crate::search::bounds::Bounds;
-use crate::search::fix::{Fix, all_right as variants_passing_search};
+use crate::search::fix::{Fix, passing_candidates};
 use crate::trace::OutcomeKind;
 
 /// The variants that pass both rounds. Each [`Fix`] holds one variant's strategy, and the results of its runs.
@@ -23,8 +23,10 @@ pub(crate) fn passing_safety_check(
     is_forbidden: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> Vec<Fix> {
+    let passed_search = passing_candidates(scenario, bounds, is_forbidden, stop);
+
     let mut passed = Vec::new();
-    for Fix { strategy, swept: mut results } in variants_passing_search(scenario, bounds, is_forbidden, stop) {
+    for Fix { strategy, swept: mut results } in passed_search {
         if stop.load(Ordering::Relaxed) {
             break;
         }
@@ -32,8 +34,7 @@ pub(crate) fn passing_safety_check(
         let extra_runs = simulate_extra_runs(&variant, bounds);
         extra_runs.merge_outcomes_into(&mut results, variant.settings(), bounds, is_forbidden);
 
-        let still_passes = results.is_right();
-        if still_passes {
+        if results.passes() {
             passed.push(Fix { strategy, swept: results });
         }
     }

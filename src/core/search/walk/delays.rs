@@ -1,16 +1,15 @@
 //! `explore` has decided to make a message late. Which delays should it try?
 //!
 //! Suppose that request 1 is late, and the client times out at 30 s. An arrival at 10 s gives the same order of events
-//! as one at 20 s, but an arrival at 40 s does not. `sweep.stretches` splits the possible times into *stretches* with
-//! one order of events each, and only the two ends of each stretch are tried. The length of a *pause*, which is a
-//! backoff with jitter, is chosen in the same way.
+//! as one at 20 s, but an arrival at 40 s does not. So the possible times are split into *stretches* with one order of
+//! events each, and only the two ends of each stretch are tried. The helper `self.sweep` finds the stretches by making
+//! trial runs.
 //!
 //! The search is a tree. A [`Node`] is a partly decided plan, and each child adds one decision, such as "request 1
-//! arrives at 40 s". Decisions are made in the order of simulated time, and a node's `frontier` marks its latest one.
-//! `self.events` is the node's own run, in which a message with an undecided delay never arrives.
+//! arrives at 40 s". `self.events` is the node's own run, in which a message with an undecided delay never arrives.
 
 use super::frontier::{Frontier, PauseStart};
-use super::{Node, Target, Walk};
+use super::{Node, Target, TooManyDelays, Walk};
 use crate::model::fault::{Call, FaultPlan, Pause};
 use crate::model::{SimDuration, Time};
 use crate::search::bounds::FaultKind;
@@ -19,14 +18,16 @@ use crate::sim::JitteredPause;
 use crate::trace::{Event, EventKind};
 
 impl Walk<'_> {
-    /// Adds a child for each arrival time to try, for each message whose delay is undecided. `next_pause` is the first
-    /// pause whose length is undecided. Returns false if there were too many stretches to find them all.
+    /// Adds a child for each arrival time to try, for each message whose delay is undecided.
+    ///
+    /// A *pause* is a backoff with jitter, whose length the search also decides. `next_pause` is the first pause whose
+    /// length is undecided.
     pub(super) fn branch_on_late_arrivals(
         &mut self,
         node: &Node,
         next_pause: Option<JitteredPause>,
         children: &mut Vec<Node>,
-    ) -> bool {
+    ) -> Result<(), TooManyDelays> {
         let Self { participants, is_cancelled, .. } = *self;
         let events = &self.events;
         let scenario = participants.scenario;
@@ -40,7 +41,8 @@ impl Walk<'_> {
             // minimum: it may arrive together with its original.
             let late_from =
                 if kind == FaultKind::Copied { delay_start } else { delay_start + latency + SimDuration::ms(1) };
-            // The arrival must not come before the latest decision either.
+            // Decisions are made in the order of simulated time. The node's `frontier` marks its latest decision, and
+            // the arrival must not come before that.
             let earliest = late_from.max(node.frontier.earliest_arrival(target, events));
 
             // The sweep calls this for each time that it wants to try, and compares the resulting `trial_events`.
@@ -63,11 +65,16 @@ impl Walk<'_> {
                 children.push(child);
             }
         }
-        is_complete
+        if is_complete { Ok(()) } else { Err(TooManyDelays) }
     }
 
-    /// The last arrival time to try. A run awaits late messages for a time called the `horizon` after the agent's last
-    /// report. `None` if the run has no report to measure that from.
+    /// The last arrival time to try. `None` if no agent ever reports a status.
+    ///
+    /// The scenario's `horizon` says how long a run waits for late messages. With a horizon of 1 h, the limit is:
+    ///
+    /// - Normally, 1 h after the agent's last report.
+    /// - If the length of a pause is still undecided, the start of that pause instead.
+    /// - If a person can run the operation again, never more than 1 h after the start of the delay.
     fn latest_arrival(&self, start_of_delay: Time, next_pause: Option<JitteredPause>) -> Option<Time> {
         let horizon = self.participants.scenario.horizon;
         let last_report = self.events.iter().rfind(|event| matches!(event.what, EventKind::Reported(_)))?;
@@ -89,8 +96,13 @@ impl Walk<'_> {
         Some(latest)
     }
 
-    /// Adds a child for each length of `pause` at which the order of events changes. Returns whether all were found.
-    pub(super) fn branch_on_pause(&mut self, node: &Node, pause: JitteredPause, children: &mut Vec<Node>) -> bool {
+    /// Adds a child for each length of `pause` at which the order of events changes.
+    pub(super) fn branch_on_pause(
+        &mut self,
+        node: &Node,
+        pause: JitteredPause,
+        children: &mut Vec<Node>,
+    ) -> Result<(), TooManyDelays> {
         let Self { participants, is_cancelled, .. } = *self;
         let event_index = pause.event_index as usize;
         let start = PauseStart { event_index, at: self.events[event_index].at };
@@ -101,9 +113,9 @@ impl Walk<'_> {
                 let plan = node.plan_with_pause(end - start.at);
                 self.simulator.run_under(participants, &plan, participants.scenario.seed, trial_events).ok();
             }
-            // The client waits for the longer of its pause and the service's `Retry-After`. If `Retry-After` is 20 s,
-            // pauses of 2 s and 3 s give identical events, and the sweep would conclude that the length never matters.
-            // A dummy event at the end of the pause lets the sweep find the change at 20 s.
+            // The sweep lengthens the pause by 1 ms, sees which events move, and computes when one of them would
+            // overtake another. So some event has to move with the pause. None does if the client is also waiting
+            // for a longer `Retry-After`, so add a dummy event at the end of the pause.
             add_end_of_pause(trial_events, end);
         };
         let (stretches, is_complete) = self.sweep.stretches(participants, &node.plan, possible_ends, simulate_pause);
@@ -113,7 +125,7 @@ impl Walk<'_> {
             undecided_delays: node.undecided_delays.clone(),
             frontier: Frontier::at_pause(start),
         }));
-        is_complete
+        if is_complete { Ok(()) } else { Err(TooManyDelays) }
     }
 }
 

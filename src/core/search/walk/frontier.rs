@@ -30,10 +30,10 @@ pub(super) struct PauseStart {
     pub(super) at: Time,
 }
 
-/// A decision of step 1, 2 or 3.
+/// A decision about a fault, an arrival or an outage.
 ///
-/// `sent_anyway` lists the targets that the client sends at time `at` even without this decision. Their faults were
-/// already decided in step 1. Any other target sent at that time is caused by this decision, and may still get a fault.
+/// `sent_anyway` lists the targets that the client sends at time `at` even without this decision. Their faults are
+/// already decided. Any other target sent at that time is caused by this decision, and may still get a fault.
 #[derive(Clone, Debug)]
 enum Decision {
     Fault(Target),
@@ -76,6 +76,7 @@ impl Frontier {
         remaining.iter().filter_map(|event| {
             let target = Target::sent_in(event)?;
             let is_later = match &self.last_decision {
+                // Any earlier targets were already skipped above.
                 None | Some(Decision::Fault(_)) => true,
                 Some(Decision::Arrival { at, sent_anyway, .. } | Decision::OutageChange { at, sent_anyway }) => {
                     let is_caused_by_decision = event.at == *at && !sent_anyway.contains(&target);

@@ -16,7 +16,8 @@
 //! latest decision.
 //!
 //! The search also decides the length of each *pause*, which is a backoff with jitter. `next_pause` is the first pause
-//! whose length is undecided. The times of all arrivals after that pause are still unknown.
+//! whose length is undecided. The times of all arrivals after that pause are still unknown, so an outage is decided
+//! only up to that pause.
 //!
 //! The search simulates a node's plan before it calls these methods, and `self.events` holds that run.
 
@@ -81,6 +82,7 @@ impl Walk<'_> {
     /// The distinct times at which a message reaches the service, or the service resumes a request that had to wait.
     fn arrivals_at_service(&self, period: &RangeInclusive<Time>) -> Vec<Time> {
         // For each message ID, this says which call or lookup it is, such as call 2. A response has `None`.
+        // IDs count up in the order of sending, so `push` puts each message at the index of its ID.
         let mut targets: Vec<Option<Target>> = Vec::new();
         let mut arrivals = Vec::new();
         for event in &self.events {

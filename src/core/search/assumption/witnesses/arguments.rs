@@ -26,8 +26,10 @@ pub(super) fn changed_retries(profile: &Profile) -> Vec<Witness> {
     let mut all = Vec::new();
     // A `drift` is a change that the strategy itself makes in a later attempt, such as a new timestamp.
     if profile.client.drift.is_some() {
-        for calls in calls_before_change(profile) {
-            all.extend(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| Witness::of(profile).on_calls(1..=calls, fault)));
+        for failing_call_count in call_counts_before_change(profile) {
+            all.extend(
+                FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| Witness::of(profile).on_calls(1..=failing_call_count, fault)),
+            );
         }
     }
 
@@ -36,7 +38,7 @@ pub(super) fn changed_retries(profile: &Profile) -> Vec<Witness> {
     let is_known_danger = profile.key_follows_arguments() || profile.stated_rewording.is_some();
     let label = label_for_reworded_runs(profile);
     for run in reworded_retries(profile, &profile.spec_of_agent_alone) {
-        all.push(run.listed_as(label).affects_verdict_if(is_known_danger));
+        all.push(run.with_report_label(label).affects_verdict_if(is_known_danger));
     }
 
     // A `PerIntent` key is meant to be the same on all attempts, but it is not saved in a record. The real client may
@@ -51,11 +53,8 @@ pub(super) fn changed_retries(profile: &Profile) -> Vec<Witness> {
 /// Chooses how the output of `explore` lists the reworded runs. `Trigger::Rewording` says that the check has added "a
 /// reworded retry", and blames any harm on a hashed key. `Trigger::Witness` says only "tests of its assumptions".
 fn label_for_reworded_runs(profile: &Profile) -> Trigger {
-    // The rewording is part of the user's scenario, so the check has not added it.
-    if profile.stated_rewording.is_some() {
-        return Trigger::Witness;
-    }
-    if profile.key_source().is_hashed() { Trigger::Rewording } else { Trigger::Witness }
+    let is_added_by_check = profile.stated_rewording.is_none();
+    if is_added_by_check && profile.key_source().is_hashed() { Trigger::Rewording } else { Trigger::Witness }
 }
 
 /// The runs in which the model has a reason to repeat its call, and does so in other words.
@@ -84,8 +83,8 @@ pub(super) fn only_changed_retry_takes_effect(profile: &Profile) -> Vec<Witness>
     }
 
     let mut all = Vec::new();
-    for calls in calls_before_change(profile) {
-        all.extend(FAULTS_WITHOUT_EFFECT.map(|fault| run.clone().on_calls(1..=calls, fault)));
+    for failing_call_count in call_counts_before_change(profile) {
+        all.extend(FAULTS_WITHOUT_EFFECT.map(|fault| run.clone().on_calls(1..=failing_call_count, fault)));
     }
     all.push(with_restart(run, profile).on_call(1, LostRequest));
     all
@@ -96,7 +95,7 @@ pub(super) fn only_changed_retry_takes_effect(profile: &Profile) -> Vec<Witness>
 /// Suppose that attempt 3 changes the arguments, so two attempts must fail first. That takes 2 calls if the SDK does
 /// not resend, and 4 calls if it resends once in each attempt. An SDK resends only after some faults, so both numbers
 /// are returned.
-fn calls_before_change(profile: &Profile) -> Vec<u32> {
+fn call_counts_before_change(profile: &Profile) -> Vec<u32> {
     let per_attempt = profile.client.requests_per_attempt();
     let mut counts = Vec::new();
     // A rewording changes the arguments after one attempt.

@@ -22,6 +22,9 @@ use crate::search::assumption::witness::Witness;
 use crate::search::extra::Trigger;
 use crate::search::extra::ordinary::usual_delay;
 
+/// Stands for the longest delay that `explore` searches. The safety check replaces this value with its actual limit.
+const LONGEST_SEARCHED_DELAY: SimDuration = SimDuration::MAX;
+
 /// The runs in which a request takes effect, but the client does not learn that in time.
 pub(super) fn hidden_effects(profile: &Profile) -> Vec<Witness> {
     let run = || Witness::of(profile);
@@ -34,8 +37,10 @@ pub(super) fn hidden_effects(profile: &Profile) -> Vec<Witness> {
     // No call gets a clear response, and a lookup cannot prevent the retry by finding the effect.
     all.extend(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().on_calls_from(1, fault).with_lost_lookups()));
 
-    // Some SDKs leave the key out of their resends. To test that, call 1 fails, which makes call 2 a resend. Call 2
-    // takes effect, and is then repeated: either the client sees no success, or the network copies the request.
+    // Some SDKs leave the key out of their resends. These runs test that in two steps:
+    //
+    // 1. Call 1 fails without an effect, for example with a 503. The SDK resends the request as call 2.
+    // 2. Call 2 takes effect, and is repeated. For example, its response is lost, or the network copies the request.
     for first_fault in FAULTS_WITHOUT_EFFECT {
         let second_faults = FAULTS_THAT_HIDE_AN_EFFECT.into_iter().chain([CopyAfter(ONE_SECOND)]);
         all.extend(second_faults.map(|second_fault| run().on_call(1, first_fault).on_call(2, second_fault)));
@@ -64,12 +69,12 @@ pub(super) fn requests_after_person_decides(profile: &Profile) -> Vec<Witness> {
     let late_by =
         |delay| Witness::of(profile).with(Circumstance::PersonDecides(wait)).on_calls_from(1, LateRequest(delay));
 
-    // Here, the requests always arrive after the person has decided. The delay grows with the person's wait, so no wait
-    // is long enough. That would be an unfair test, so the run is only an illustration.
-    let outlasts_any_wait = late_by(longest_run_duration(profile) + wait + ONE_SECOND).for_illustration_only();
+    // These requests are timed to arrive just after the person has decided, however long the person waits. No policy
+    // could pass such a test, so the run is only an illustration.
+    let just_after_decision = late_by(longest_run_duration(profile) + wait + ONE_SECOND).for_illustration_only();
 
-    // The fair test uses the longest delay that `explore` searches. An illustration keeps its delays, but in a run that
-    // affects the verdict, the check shortens `MAX` to that limit.
-    let within_search = late_by(SimDuration::MAX).listed_as(Trigger::LateRequests);
-    vec![outlasts_any_wait, within_search]
+    // This delay does not depend on the person's wait, so a policy can pass by waiting long enough. The output of
+    // `explore` calls this run "every request being late".
+    let with_fixed_delay = late_by(LONGEST_SEARCHED_DELAY).with_report_label(Trigger::LateRequests);
+    vec![just_after_decision, with_fixed_delay]
 }

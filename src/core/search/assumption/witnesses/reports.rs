@@ -20,8 +20,11 @@ use crate::search::assumption::witness::Witness;
 
 /// The runs in which nothing takes effect, so that a report of "completed" would be false.
 pub(super) fn runs_without_effect(profile: &Profile) -> Vec<Witness> {
+    // Every call fails, and the lookups get no answer.
     let mut all =
         Vec::from(FAULTS_WITHOUT_EFFECT.map(|fault| Witness::of(profile).on_calls_from(1, fault).with_lost_lookups()));
+
+    // The service rejects the request.
     all.push(Witness::of(profile).with(Circumstance::Rejected));
 
     // A retry arrives while call 1 is being processed, and gets a 409. A client may take that for "already done", but

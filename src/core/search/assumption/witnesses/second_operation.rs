@@ -19,7 +19,8 @@ use crate::search::assumption::witness::Injection::{self, RateLimit};
 use crate::search::assumption::witness::{Witness, capped_to_max_duration};
 use crate::search::extra::Trigger;
 
-pub(super) fn all(profile: &Profile) -> Vec<Witness> {
+/// The runs in which a second operation has the same arguments as the first.
+pub(super) fn with_same_arguments(profile: &Profile) -> Vec<Witness> {
     let mut all = Vec::from(without_faults(profile));
     all.extend(FAULTS_WITHOUT_EFFECT.map(|fault| first_operation_fails(profile, fault)));
 
@@ -54,7 +55,8 @@ fn without_faults(profile: &Profile) -> [Witness; 3] {
         // `explore` lists these runs only as "tests of its assumptions".
         Trigger::Witness
     };
-    [long_after, round_trip(profile), SimDuration::ZERO].map(|at| with_second_operation(profile, at).listed_as(label))
+    [long_after, round_trip(profile), SimDuration::ZERO]
+        .map(|at| with_second_operation(profile, at).with_report_label(label))
 }
 
 /// The first operation's attempt fails, and its lookup may find the second operation's effect.

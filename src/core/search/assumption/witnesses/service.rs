@@ -9,6 +9,9 @@
 //!
 //! A duplicate or a false report in a witness makes the verdict "Not safe". Far-fetched runs are exempt: they are only
 //! offered to the user as illustrations, and do not affect the verdict.
+//!
+//! The output of `explore` names a run that has a report label, as in "a service crash". It sums up all other runs as
+//! "tests of its assumptions".
 
 use super::{
     ONE_MS, ONE_SECOND, longest_plausible_processing, round_trip, saturating_sub, slow_service, time_until_agent_crash,
@@ -20,7 +23,7 @@ use crate::search::assumption::witness::Injection::{CopyAfter, LateRequest, Serv
 use crate::search::assumption::witness::Witness;
 use crate::search::extra::Trigger;
 
-/// How long before its deadline an agent makes the last resend of a pinned key.
+/// A harness resends a pinned key only for a limited time. The last resend in a test comes this long before that limit.
 const RESEND_LEAD: SimDuration = SimDuration::secs(2);
 
 /// The runs in which a request arrives after the service has forgotten its key. The service keeps a key for its
@@ -48,7 +51,7 @@ fn restarts_after_expiry(profile: &Profile, retention: SimDuration) -> [Witness;
     let round_downtime = retention;
     [round_downtime, shortest_downtime].map(|downtime| {
         with_restart_after_downtime(Witness::of(profile), profile, downtime)
-            .listed_as(Trigger::LateRestart(AgentId::default()))
+            .with_report_label(Trigger::LateRestart(AgentId::default()))
             .affects_verdict_if(lifetime_exceeds_retention)
     })
 }
@@ -99,7 +102,7 @@ pub(super) fn expired_locks(profile: &Profile) -> Vec<Witness> {
 pub(super) fn service_crashes(profile: &Profile) -> Vec<Witness> {
     let crash = || Witness::of(profile).on_call(1, ServiceCrash);
     vec![
-        crash().listed_as(Trigger::ServiceCrash),
+        crash().with_report_label(Trigger::ServiceCrash),
         crash().on_call(1, CopyAfter(profile.service.processing + ONE_SECOND)),
         with_restart(crash(), profile),
         with_second_worker_at(crash(), round_trip(profile) + ONE_MS),

@@ -9,7 +9,7 @@
 //! "crash": {"at": "2s", "resumeAfter": "5s", "key": "kept", "progress": "lost"}
 //! ```
 
-use super::{CrashScope, agent_name, cases, strategy_of, with_crash};
+use super::{CrashScope, agent_name, crash_cases, strategy_of, with_crash};
 use crate::model::spec::RunSpec;
 use crate::model::strategy::{Crash, KeyPolicy, Survival};
 use crate::model::{AgentId, Scenario, SimDuration};
@@ -29,8 +29,8 @@ pub(in crate::search) fn hint(crashed_run: &RunSpec, agent: AgentId) -> Option<S
     }
     let advised = if key_is_enough { saving_key } else { saving_both };
 
-    // A crash can lose only a `PerRun` key, which is random and held in memory. So the hint mentions the key only if it
-    // is of that kind.
+    // A crash can lose only a `PerRun` key, which is random and held in memory. So the sentence before the JSON
+    // mentions the key only if it is of that kind.
     let saves = match strategy.key {
         KeyPolicy::PerRun if key_is_enough => "saves its key before the first request",
         KeyPolicy::PerRun => "saves its key and each attempt before sending",
@@ -54,7 +54,7 @@ fn suggested_crash_time(scenario: &Scenario, crash: &Crash) -> SimDuration {
         // An agent that saves its attempts could restart with none left, and give up. So put the crash an hour into the
         // run, when the agent has normally finished.
         Survival::Kept => SimDuration::hours(1),
-        // The agent restarts with all its attempts, so the time can stay.
+        // The agent forgets its attempts, and can use them all again after the restart. So the time can stay.
         Survival::Lost => crash.at,
     };
     // Other agents may share the strategy, and a crash before an agent's start is invalid.
@@ -65,7 +65,7 @@ fn suggested_crash_time(scenario: &Scenario, crash: &Crash) -> SimDuration {
 /// Whether the run ends without a duplicate or a false report if the agent crashes in this way.
 fn is_harmless(spec: &RunSpec, agent: AgentId, crash: &Crash) -> bool {
     // In some scenarios, the safety check crashes all agents that share a strategy at once. Do the same here.
-    let scope = if cases(spec).contains(&(agent, CrashScope::SharedStrategy)) {
+    let scope = if crash_cases(spec).contains(&(agent, CrashScope::SharedStrategy)) {
         CrashScope::SharedStrategy
     } else {
         CrashScope::OneAgent

@@ -18,8 +18,6 @@
 //!
 //! A duplicate or a false report in a witness makes the verdict "Not safe". But not every system has a second worker,
 //! so a run with one is only shown as an illustration. Assumption 1 therefore never changes the verdict.
-//!
-//! The examples below are for an agent that makes 2 attempts, with an SDK that sends up to 3 requests in each.
 
 use super::{
     FAULTS_THAT_HIDE_AN_EFFECT, ONE_MS, ONE_SECOND, longest_run_duration, processing_within_timeout, slow_service,
@@ -33,14 +31,15 @@ use crate::search::assumption::witness::Witness;
 /// Breaks assumption 1: the agent is refused until it reports "failed", and a second worker then succeeds.
 pub(super) fn workers_after_failure(profile: &Profile) -> Vec<Witness> {
     // Calls are numbered across both workers. All of the agent's calls must be refused, and the second worker's call
-    // must succeed. The number of the agent's calls is not known in advance, so try each possibility:
+    // must succeed. The number of the agent's calls is not known in advance, so try each possibility. With up to
+    // 2 attempts, and an SDK that sends up to 3 requests in each, there are four:
     //
     //                                  the SDK stops at a refusal    the SDK resends
     //   the agent makes 1 attempt      1 call                        3 calls
     //   the agent makes 2 attempts     2 calls                       2 × 3 = 6 calls
     let counts = [1, profile.client.requests_per_attempt(), profile.client.attempts, calls_in_all_attempts(profile)];
     let mut all = Vec::new();
-    for &refusal in proofs_of_no_effect(profile) {
+    for &refusal in trusted_refusals(profile) {
         // Lookups are lost too, because some agents report "failed" only after a lookup that gets no answer.
         let refused = counts.map(|calls| Witness::of(profile).on_calls(1..=calls, refusal).with_lost_lookups());
         all.extend(refused.map(|run| with_second_worker_at(run, longest_run_duration(profile))));
@@ -61,7 +60,7 @@ pub(super) fn refused_resends(profile: &Profile) -> Vec<Witness> {
 
     let mut all = Vec::new();
     for run in &unnoticed_effects {
-        for &refusal in proofs_of_no_effect(profile) {
+        for &refusal in trusted_refusals(profile) {
             all.push(then_false_failure(run, refusal));
             all.extend(then_new_key(run, refusal, &rewording, profile));
             all.extend(then_expired_key(run, refusal, profile));
@@ -79,7 +78,7 @@ fn then_false_failure(run: &Witness, refusal: Injection) -> Witness {
 /// again.
 fn then_new_key(run: &Witness, refusal: Injection, rewording: &Circumstance, profile: &Profile) -> Vec<Witness> {
     let mut all = Vec::new();
-    // Attempt 1 ends with call 2 if the SDK stops at a refusal, and with call 3 if it resends.
+    // Attempt 1 ends with call 2 if the SDK stops at a refusal. Otherwise, it ends with the SDK's last resend.
     for last_call in fewest_and_most(2, profile.client.requests_per_attempt()) {
         // Some strategies change an argument themselves, such as a timestamp. That needs no further set-up.
         let refused = run.clone().on_calls(2..=last_call, refusal);
@@ -98,6 +97,8 @@ fn then_expired_key(run: &Witness, refusal: Injection, profile: &Profile) -> Vec
     let Some(retention) = profile.service.retention else { return Vec::new() };
     let after_expiry = retention + profile.client.timeout;
 
+    // For example, with 2 attempts, and an SDK that sends up to 3 requests in each:
+    //
     //                                attempt 1    attempt 2    calls to refuse
     //   the SDK stops at a refusal   calls 1-2    call 3       2-3
     //   the SDK resends              calls 1-3    calls 4-6    2-6
@@ -111,7 +112,7 @@ fn then_expired_key(run: &Witness, refusal: Injection, profile: &Profile) -> Vec
 ///
 /// A 429 normally counts as an unclear result. But a harness that *sends once*, because its service takes no keys,
 /// cannot retry after an unclear result. Every rate limit would need a person, so that harness trusts a 429 too.
-fn proofs_of_no_effect(profile: &Profile) -> &'static [Injection] {
+fn trusted_refusals(profile: &Profile) -> &'static [Injection] {
     if profile.sends_once() { &[RefusedConnection, RateLimit(ONE_SECOND)] } else { &[RefusedConnection] }
 }
 
