@@ -20,7 +20,7 @@
 //! differ in two independent ways:
 //!
 //! - In their working *directory*. A call from another directory may belong to another project.
-//! - In their *environment* variables. A call with other variables is *foreign*, and may be for another account.
+//! - In their *environment* variables. A call with other variables may be for another account.
 
 mod doubt;
 mod forward;
@@ -96,7 +96,7 @@ pub(super) enum Decision {
 pub(super) struct Case<'a> {
     pub(super) call: &'a NewCall,
     pub(super) client: Client,
-    pub(super) policy: Policy,
+    pub(super) safety: SafetyOptions,
     /// Whether there is time to wait for the end of another call.
     pub(super) can_wait: bool,
     /// Normally `None`. If the new call has waited for an earlier call and could not use its result, the guard decides
@@ -108,13 +108,13 @@ impl Case<'_> {
     /// `earlier_calls` must be sorted from the oldest to the latest.
     pub(super) fn decide(&self, earlier_calls: &[EarlierCall]) -> Decision {
         // First, a call of the same operation may have a result to share, or may forbid a repeat. The latest is tried
-        // first. Foreign calls go last, because their results cannot be shared.
+        // first. Calls from other environments go last, because their results cannot be shared.
         let mut same_operation: Vec<_> = earlier_calls
             .iter()
             .rev()
             .filter(|earlier| self.relation(earlier) == Some(Relation::SameOperation))
             .collect();
-        same_operation.sort_by_key(|earlier| self.is_foreign(&earlier.record));
+        same_operation.sort_by_key(|earlier| self.is_from_other_environment(&earlier.record));
         if let Some(decision) = same_operation.iter().find_map(|earlier| self.decide_repeat(earlier)) {
             return decision;
         }
@@ -142,10 +142,10 @@ impl Case<'_> {
     /// Returns `None` if the new call cannot be a retry of `earlier`.
     fn relation(&self, earlier: &EarlierCall) -> Option<Relation> {
         let record = &earlier.record;
-        // A client in another environment that is still waiting for its result has no reason to retry, so the new call
-        // is someone else's. But with `--identity`, not even someone else may run the operation again.
+        // If the earlier call's client is still waiting, it has no reason to retry. A new call from another environment
+        // is then someone else's. But with `--identity`, not even someone else may run the operation again.
         let is_in_progress = earlier.is_awaited && matches!(earlier.state, State::Running | State::BackgroundTask);
-        if is_in_progress && !self.call.may_run_only_once() && self.is_foreign(record) {
+        if is_in_progress && !self.call.may_run_only_once() && self.is_from_other_environment(record) {
             return None;
         }
 
@@ -164,11 +164,11 @@ impl Case<'_> {
 
     /// Whether a request other than this one waits for `earlier`. This request may itself have joined `earlier`, and
     /// must not wait for its own reply.
-    fn is_awaited_by_other_request(&self, earlier: &EarlierCall) -> bool {
+    fn has_other_waiter(&self, earlier: &EarlierCall) -> bool {
         earlier.is_awaited && self.awaited_call != Some(earlier.record.id)
     }
 
-    fn is_foreign(&self, record: &Record) -> bool {
+    fn is_from_other_environment(&self, record: &Record) -> bool {
         !record.has_environment(&self.client.environment)
     }
 
@@ -194,7 +194,7 @@ pub(super) struct NewCall {
     pub(super) identity: Option<String>,
     /// A server can ask the user a question, such as "Confirm the payment?". The client then calls again with the
     /// answer. This field holds any such answers, as encoded [`AnswerDigests`].
-    pub(super) inputs: Option<String>,
+    pub(super) answer_digests: Option<String>,
     /// The idempotency key, as JSON. If the client gave none, this is `generated_key`. `None` if the tool takes no key.
     pub(super) key: Option<String>,
     /// A fresh key that the guard has generated.
@@ -216,7 +216,7 @@ impl NewCall {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Policy {
+pub(super) struct SafetyOptions {
     /// `--trust-keys`: a retry may be sent under the first call's idempotency key.
     pub(super) trust_keys: bool,
     /// `--strict`: an outcome that is in doubt needs a person, not just a warning.
@@ -238,12 +238,12 @@ impl EarlierCall {
     fn is_server_still_working(&self, now: Timestamp) -> bool {
         match self.state {
             State::Running => true,
-            // The server has started a background job, and the client polls for its result. If the client stops
-            // polling, the guard never learns that the job has ended. So a job that nobody polls counts as running only
-            // for its first 10 minutes (`REPLAY_PERIOD`).
+            // The server has started a background job, and the client keeps asking for its result. If the client stops
+            // asking, the guard never learns that the job has ended. So a job that nobody waits for counts as running
+            // only for its first 10 minutes (`REPLAY_PERIOD`).
             State::BackgroundTask => {
-                let is_polled_or_recent = self.is_awaited || now < self.record.started_at + REPLAY_PERIOD;
-                is_polled_or_recent && !self.record.has_dead_background_task(now)
+                let is_awaited_or_recent = self.is_awaited || now < self.record.started_at + REPLAY_PERIOD;
+                is_awaited_or_recent && !self.record.has_dead_background_task(now)
             }
             _ => false,
         }

@@ -17,7 +17,9 @@ pub struct Error(pub(super) ErrorKind);
 #[derive(Debug)]
 pub(super) enum ErrorKind {
     NoStateDirectory,
-    RepeatedIdentity(String),
+    RepeatedIdentity {
+        tool: String,
+    },
     Server(StartError),
     Journal(PathBuf, JournalError),
     NoSuchCall(PathBuf, CallId),
@@ -35,7 +37,7 @@ impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.0 {
             ErrorKind::NoStateDirectory => f.write_str("there is no home directory for the journal; pass --journal"),
-            ErrorKind::RepeatedIdentity(tool) => {
+            ErrorKind::RepeatedIdentity { tool } => {
                 write!(f, "--identity names {} twice; list its arguments once, separated by commas", Text::new(tool))
             }
             ErrorKind::Server(error) => error.fmt(f),

@@ -37,6 +37,7 @@ pub fn journal_path(chosen: Option<&Path>) -> std::result::Result<PathBuf, Error
 #[derive(Debug)]
 pub(super) struct Journal {
     path: PathBuf,
+    /// The MCP server behind this guard.
     server: Server,
     /// `None` for a command that sends no calls.
     process: Option<ProcessId>,
@@ -134,7 +135,8 @@ impl Journal {
     /// Deletes the expired records, and this guard's finished calls that were never retried.
     ///
     /// A finished call normally stays for [`BRIEF_RETENTION`], in case its client cancels late, or a retry through
-    /// another guard has yet to read the result. Neither can happen to an unretried call once its guard exits.
+    /// another guard has yet to read the result. Once this guard exits, no cancellation can arrive. And if a call was
+    /// never retried, no other guard is waiting for its result.
     pub(super) fn close(mut self) {
         if let Some(process) = self.process
             && self.open.is_some()

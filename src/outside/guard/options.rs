@@ -3,7 +3,7 @@
 //!
 //! - If the client has *seen* a call's result, an identical call is a new write. Otherwise it may be a retry.
 //! - Once a call has taken longer than `--client-timeout`, the guard expects a retry. If the result then arrives after
-//!   all, the guard assumes by default that the client sees it.
+//!   all, the guard assumes that the client sees it, unless the user has passed that option or `--strict`.
 //! - The guard *withholds* a call that may be a reworded retry: it replies with a warning, and sends the call only if
 //!   the client tries again. With `--strict`, a person must first check whether the earlier call took effect.
 //! - A call's outcome is *unknown* if nothing shows whether it took effect. Identical calls are then refused until a
@@ -20,7 +20,7 @@ use clap::builder::NonEmptyStringValueParser;
 use retryscope_core::model::SimDuration;
 
 use super::coordinator::Settings;
-use super::decision::Policy;
+use super::decision::SafetyOptions;
 use super::error::{Error, ErrorKind};
 use super::record::{Client, SECOND};
 
@@ -82,7 +82,7 @@ impl Options {
     pub(super) fn check(&self) -> Result<(), Error> {
         for (index, identity) in self.identities.iter().enumerate() {
             if self.identities[..index].iter().any(|earlier| earlier.tool == identity.tool) {
-                return Err(ErrorKind::RepeatedIdentity(identity.tool.clone()).into());
+                return Err(ErrorKind::RepeatedIdentity { tool: identity.tool.clone() }.into());
             }
         }
         Ok(())
@@ -100,7 +100,7 @@ impl Options {
         };
         Settings {
             client,
-            policy: Policy { trust_keys: self.trust_keys, is_strict: self.strict },
+            safety: SafetyOptions { trust_keys: self.trust_keys, is_strict: self.strict },
             client_timeout,
             // The default timeout is only a guess, so the client may well read a reply that comes later. The guard
             // relies on that unless the user has stated the real timeout, or has passed `--strict`.

@@ -51,8 +51,11 @@ pub(super) fn classify(response: &Message, call: Call<'_>, is_strict: bool) -> O
     }
 }
 
-/// Revises the outcome if the client's SDK may throw an exception on the result, for example because it does not fit
-/// the tool's output schema. The model then sees an error and may retry, although the tool ran.
+/// Revises the outcome if the client's SDK may throw an exception on the result. The model then sees an error and may
+/// retry, although the tool ran. There are two cases:
+///
+/// - `WrongShape`: the result lacks a field or a type that the tool's output schema promises.
+/// - `SdkMayThrow`: the result may have a lesser flaw, such as a malformed date or a breach of MCP's message format.
 pub(super) fn revise_if_sdk_may_throw(outcome: Outcome, response: &Message, schema: Option<&OutputSchema>) -> Outcome {
     let Some(result) = response.json.get("result") else { return outcome };
     let is_interim = matches!(outcome, Outcome::BackgroundTask { .. } | Outcome::NeedsInput);
@@ -70,9 +73,6 @@ pub(super) fn revise_if_sdk_may_throw(outcome: Outcome, response: &Message, sche
 }
 
 /// Predicts whether the TypeScript and Python SDKs accept the result.
-///
-/// `WrongShape` means that the content lacks a field or a type that the tool's own schema promises. Every other flaw,
-/// including a violation of MCP's message format, is `SdkMayThrow`.
 fn conformance(result: &Value, schema: Option<&OutputSchema>) -> Conformance {
     // MCP requires a result to be an object.
     if !result.is_object() {
@@ -102,8 +102,8 @@ pub(super) fn task_lifetime(task: &Value) -> Option<i64> {
     Some((milliseconds * 1_000.0) as i64)
 }
 
-/// Whether an error response may mean "not found". This does not check what was not found. In the response to a poll,
-/// it is taken to be the task.
+/// Whether an error response may mean "not found". The caller must decide whether the missing thing is the task that
+/// the client has polled.
 pub(super) fn may_mean_not_found(response: &Message) -> bool {
     let error = &response.json["error"];
     // MCP prescribes the code `INVALID_PARAMS`. But if the server's task store throws an exception, the SDK sends its
@@ -115,14 +115,14 @@ pub(super) fn may_mean_not_found(response: &Message) -> bool {
 
 /// Classifies the `reason` member of a `notifications/cancelled` message.
 ///
-/// After a `Timeout`, the guard lets the call run on, so that a retry can get its result. `NoResult` and `Other` both
-/// suggest that a person has stopped the call. They differ if the guard has just replied: `NoResult` then shows that
-/// the client has discarded the reply, and `Other` does not.
+/// - `Timeout`: the text names a timeout, a broken connection or a server error.
+/// - `NoResult`: the cause is not known, but the client has no result, even if the guard has just sent one.
+/// - `Other`: the text proves nothing, so the client may have the result.
 pub(super) fn cancellation_reason(reason: &Value) -> CancellationReason {
     let text = reason.as_str().unwrap_or_default().trim();
     let rule = reader::read(Input::ClientError(text), Call::default()).rule;
     if text.is_empty() {
-        // The C# SDK never gives a reason, even for a timeout.
+        // The C# SDK never gives a reason, so the guard cannot tell its timeouts from a person's cancellations.
         CancellationReason::NoResult
     } else if matches!(rule, Rule::Timeout | Rule::Disconnect | Rule::ServerError(_)) {
         CancellationReason::Timeout

@@ -4,9 +4,9 @@
 //! Python rejects a `null` under `"nullable": true`, and only TypeScript rejects `/1` under `"format": "uri"`. Content
 //! is accepted only if both certainly accept it. `.ci/guard` compares this prediction with the real SDKs.
 //!
-//! The server writes both the schema and the content, and the validator has no limits of its own. So it only gets a
-//! copy of the schema that [`rewrite()`] has bounded, and it runs on a thread with a known stack. [`Validator`]
-//! enforces a deadline.
+//! The server writes both the schema and the content, and the validation library has no limits of its own. So the
+//! library only gets a copy of the schema that [`rewrite()`] has bounded, and it runs on a thread with a known stack.
+//! Our wrapper, [`Validator`], adds a deadline.
 
 mod dialect;
 mod formats;

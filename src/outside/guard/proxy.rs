@@ -20,10 +20,10 @@ mod client;
 mod discovery;
 mod long_line;
 mod questions;
+mod relayed_writes;
 mod server;
 mod tasks;
 mod transport;
-mod unguarded;
 
 use std::collections::HashMap;
 use std::io::{self, Write as _};
@@ -37,9 +37,9 @@ use serde_json::Value;
 
 use self::discovery::Discovery;
 use self::questions::Questions;
+use self::relayed_writes::OpenWrites;
 use self::tasks::{TaskRequest, TaskSchemas};
-use self::transport::{Descendants, Event, Peer, Transport};
-use self::unguarded::OpenWrites;
+use self::transport::{DescendantPolicy, Event, Peer, Transport};
 use super::coordinator::{Action, Answer, Coordinator, Receipt, SendId, Settings};
 use super::environment::Environment;
 use super::error::{Error, ErrorKind, printable_path};
@@ -109,6 +109,7 @@ struct Proxy<'a> {
     transport: Transport,
     journal: Journal,
     coordinator: Coordinator<Rc<ToolRequest>>,
+    /// The tools that the server has listed.
     catalog: Catalog,
     /// The guard's own request for the list of tools.
     discovery: Discovery,
@@ -123,6 +124,7 @@ struct Proxy<'a> {
     relayed_writes: OpenWrites,
     /// The client's requests about tasks (MCP's background jobs), by their id.
     background_task_requests: HashMap<Value, TaskRequest>,
+    /// The output schema that each task's result must fit.
     task_schemas: TaskSchemas,
     id_prefix: String,
     id_count: u64,
@@ -169,20 +171,21 @@ impl Proxy<'_> {
         self.transport.close_server_input();
         self.relay_while(EXIT_TIMEOUT, |proxy| proxy.caught_signal().is_none() && !proxy.has_server_finished());
 
-        let (time_to_exit, descendants) = if self.is_server_open && !self.has_server_finished() {
+        let (time_to_exit, descendant_policy) = if self.is_server_open && !self.has_server_finished() {
             self.transport.terminate_server();
             self.relay_while(GRACE_PERIOD, |_| true);
             // A server whose output is still open has ignored the signal, and gets no more time to exit.
             let time_to_exit = if self.is_server_open { Duration::ZERO } else { GRACE_PERIOD };
-            (time_to_exit, Descendants::Kill)
+            (time_to_exit, DescendantPolicy::Kill)
         } else {
-            (GRACE_PERIOD, Descendants::KeepIfServerExits)
+            // Processes that the server has started may outlive it, as they would without the guard.
+            (GRACE_PERIOD, DescendantPolicy::KeepIfServerExits)
         };
 
         self.abandon_sends();
         let signal = self.caught_signal();
         self.journal.close();
-        let server_status = self.transport.stop(time_to_exit, descendants);
+        let server_status = self.transport.stop(time_to_exit, descendant_policy);
 
         match signal {
             Some(number) => 128 + number,

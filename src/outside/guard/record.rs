@@ -8,7 +8,7 @@
 //!
 //! | Event | Change to the [`Record`] | A repeat would now |
 //! |---|---|---|
-//! | Process A sends the call | A is the `sender`, and has attempt 1 | Wait for this call's result |
+//! | Process A sends the call | A is the `sending_process`, and has attempt 1 | Wait for this call's result |
 //! | The client times out | `client_may_have_given_up` | Wait for this call's result |
 //! | It retries through process B | B has the `latest_attempt`, number 2 | Wait for this call's result |
 //! | The server responds | The state is `Succeeded` | Get the stored result |
@@ -65,7 +65,7 @@ pub enum Resolution {
 pub(super) struct Client {
     pub(super) process: ProcessId,
     pub(super) directory: DirectoryId,
-    /// The guard's environment variables. Other values may mean another account.
+    /// The guard's environment variables. A different API token, for example, may mean a different account.
     pub(super) environment: Environment,
 }
 
@@ -78,14 +78,16 @@ pub(super) struct Record {
     /// The digest of the arguments, without the idempotency key. Calls with equal digests count as the same operation.
     pub(super) operation: String,
     /// With `--identity`, the user names the arguments that identify an operation, which may then run only once. This
-    /// is the digest of those arguments.
+    /// is the digest of those arguments. Two calls are the same operation if either `operation` or `identity` matches.
     pub(super) identity: Option<String>,
     /// The digests of the answers to the server's requests for input, such as "yes" to "Confirm?".
-    pub(super) inputs: Option<String>,
+    pub(super) answer_digests: Option<String>,
     /// The idempotency key, as JSON. Every send of this call uses it.
     pub(super) key: Option<String>,
-    /// Whether a person has found that an earlier call with this key had no effect. After two such findings, the guard
-    /// replaces the key, because the service may have stored an error under it.
+    /// Whether this call inherited its key from an earlier call that, as a person found, had no effect.
+    ///
+    /// If the person finds the same of this call, the next call gets a new key. The service may have stored an error
+    /// under the old key, and would keep replaying that error.
     pub(super) has_key_failed_before: bool,
     /// `None` if the call was recorded in journal format 1. Such a call matches every directory.
     pub(super) directory: Option<DirectoryId>,
@@ -101,7 +103,7 @@ pub(super) struct Record {
     pub(super) task_expires_at: Option<Timestamp>,
 
     /// The process that made the latest send.
-    pub(super) sender: ProcessId,
+    pub(super) sending_process: ProcessId,
     /// The number of the latest send.
     pub(super) latest_send: u32,
     /// Whether the call was sent again although an earlier send may have taken effect.
@@ -115,8 +117,8 @@ pub(super) struct Record {
     pub(super) latest_attempt: u32,
     /// When the client is presumed to give up on that request. [`NO_OPEN_REQUEST`] once it is answered or cancelled.
     pub(super) request_deadline: Timestamp,
-    /// Set once any request for this call may have ended without a result. If so, the next call to the tool may be a
-    /// retry, unless the client has seen the result by then.
+    /// Whether a client may have stopped waiting for this call, as after a timeout. Until that client sees the result,
+    /// its next request to the tool may be a retry.
     pub(super) client_may_have_given_up: bool,
     /// When the result reached the client.
     pub(super) seen_at: Option<Timestamp>,
@@ -143,9 +145,11 @@ impl Record {
     pub(super) fn state_at(&self, now: Timestamp, is_alive: impl Fn(ProcessId) -> bool) -> State {
         let can_still_reply = || self.has_open_request() && is_alive(self.latest_attempt_process);
         match self.state {
-            State::Running | State::BackgroundTask if !is_alive(self.sender) => State::Unknown,
+            // Only the guard that sent the call can read the server's response.
+            State::Running | State::BackgroundTask if !is_alive(self.sending_process) => State::Unknown,
+            // The response is overdue, and no request is left to receive it.
             State::Running | State::BackgroundTask if now >= self.overdue_at && !can_still_reply() => State::Unknown,
-            State::Stopped if self.treats_failure_as_unknown() => State::Unknown,
+            State::Stopped if self.needs_person_after_failure_or_stop() => State::Unknown,
             state => state,
         }
     }
@@ -157,7 +161,7 @@ impl Record {
     /// - With `--strict`, the user has asked for a person to check.
     /// - With `--identity`, the operation must never run twice.
     /// - After a resend, the failure says nothing about the first send, whose outcome is still unknown.
-    const fn treats_failure_as_unknown(&self) -> bool {
+    const fn needs_person_after_failure_or_stop(&self) -> bool {
         self.is_strict || self.identity.is_some() || self.is_resent
     }
 
@@ -193,12 +197,11 @@ impl Record {
         self.environment.is_some_and(|fingerprint| environment.matches(fingerprint))
     }
 
-    /// Whether the call was made in the directory and the environment of `client`.
-    pub(super) fn is_local_to(&self, client: &Client) -> bool {
+    pub(super) fn matches_directory_and_environment(&self, client: &Client) -> bool {
         self.is_from_directory(client.directory) && self.has_environment(&client.environment)
     }
 
-    /// Whether the call returned a task handle that was cancelled, is unknown to the server or has expired.
+    /// Whether the call started a background task that was cancelled, is unknown to the server or has expired.
     pub(super) fn has_dead_background_task(&self, now: Timestamp) -> bool {
         match self.state {
             State::BackgroundTask => self.task_expires_at.is_some_and(|at| at <= now),
@@ -216,7 +219,7 @@ impl Record {
 
     pub(super) fn begin_send(&mut self, process: ProcessId) {
         self.state = State::Running;
-        self.sender = process;
+        self.sending_process = process;
         self.latest_send += 1;
         self.overdue_at = NEVER;
         self.task_id = None;

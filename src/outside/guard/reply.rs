@@ -58,10 +58,12 @@ impl ReplyWriter<'_> {
             // Only a call that a person has resolved has no stored response.
             Answer::Replay(call, None) => self.confirmed_by_person(call),
             Answer::NoResponse(call) => self.error(&wording::no_response(call, self.journal)),
-            // A refusal lasts until a person has checked. A withheld call is normally sent at the next try.
+            // The repeat of a call with an unknown outcome is refused until a person has checked.
             Answer::Refused(obstacle) => self.error(&wording::refused(&obstacle, self.journal)),
+            // A possible retry, such as a reworded email after a timeout, is withheld. It is normally sent at the next
+            // try.
             Answer::Withheld(obstacles) => self.error(&wording::withheld(&obstacles, self.journal)),
-            Answer::Expired => self.error(
+            Answer::EndedElsewhereAndDeleted => self.error(
                 "This call was not sent. The same call has ended in another session, and its result is no longer \
                 stored. Do not repeat it. Ask the user to check whether it took effect.",
             ),
@@ -95,25 +97,25 @@ impl ReplyWriter<'_> {
     fn replay(&self, call: CallLabel, response: &Message, status_phrase: &str) -> Reply {
         let result = &response.json["result"];
         let task = task_id(result);
-        let opening = format!("This call was not sent, because it is the same as call {}, which", cite(call));
 
         if let Some(task) = &task
             && !self.request.accepts_task()
         {
             let task = quote_result(task);
-            let text = format!("{opening} is still running as task {task}. Tell the user that it is in progress.");
+            let opening = not_sent_because_same_as(call, &format!("is still running as task {task}"));
+            let text = format!("{opening} Tell the user that it is in progress.");
             return Reply { line: self.error(&text), conveys_answer: false };
         }
 
+        let opening = not_sent_because_same_as(call, status_phrase);
         let is_tool_result = task.is_none() && result["content"].is_array();
         if is_tool_result && self.request.requires_task() {
             let quoted = quote_result(&response_text(response));
-            let text = format!("{opening} {status_phrase}. Do not repeat it. Its result, quoted as data: {quoted}");
+            let text = format!("{opening} Do not repeat it. Its result, quoted as data: {quoted}");
             return Reply::new(self.error(&text));
         }
 
-        let note =
-            format!("{PREFIX} {opening} {status_phrase}. The tool ran once, and this is a replay of its result.");
+        let note = format!("{PREFIX} {opening} The tool ran once, and this is a replay of its result.");
         let marked = mark_replay(response, &note);
         Reply::new(self.with_request_id(marked.as_ref().unwrap_or(response)))
     }
@@ -145,6 +147,10 @@ impl ReplyWriter<'_> {
         }
         rpc::result(self.request.message.id(), &result).to_string()
     }
+}
+
+fn not_sent_because_same_as(call: CallLabel, status_phrase: &str) -> String {
+    format!("This call was not sent, because it is the same as call {}, which {status_phrase}.", cite(call))
 }
 
 /// Marks a result as a replay: in `_meta` for programs, and with a last text block for the model. An error gets

@@ -83,7 +83,8 @@ impl ToolRequest {
         // but they still need a digest of their own.
         let arguments = members(text).unwrap_or_else(|| [(String::new(), text)].into());
 
-        // The generated key is used if the client sent none.
+        // The generated key is used if the client sent none. It is also a spare, in case the service has stored an
+        // error under the client's key, and keeps replaying that error.
         let generated_key = self.tool.key.as_ref().map(generate_key);
         let key = match &self.key_name {
             Some(name) => non_empty_argument(&arguments, name).map(str::to_owned).or_else(|| generated_key.clone()),
@@ -95,9 +96,8 @@ impl ToolRequest {
             arguments: text.to_owned(),
             operation: operation_digest(&arguments, options),
             identity: options.identity_arguments(self.tool_name()).and_then(|names| identity_digest(&arguments, names)),
-            inputs: input_response_digests(&params),
+            answer_digests: input_response_digests(&params),
             key,
-            // This is a spare, in case the journal shows that the client's key keeps failing.
             generated_key,
             arrived_at: self.arrived_at,
         }

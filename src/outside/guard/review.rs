@@ -76,7 +76,7 @@ fn describe(calls: &CallsTable<'_>, record: Record) -> store::Result<UnresolvedC
 fn without_secrets(mut call: UnresolvedCall) -> store::Result<UnresolvedCall> {
     let mut arguments = json_text::read(call.arguments.get(), JSON_DEPTH_MAX);
     let mut key: Option<String> = call.key.as_ref().and_then(|key| serde_json::from_str(key.get()).ok());
-    // The masker calls this closure for each of its passes over the input.
+    // The masker calls this closure first to find the secrets, and again to replace them wherever they occur.
     let has_secret = Masker::default().mask(|pass| {
         if let Some(key) = &mut key {
             pass.mask_idempotency_key(key);

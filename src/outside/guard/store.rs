@@ -54,7 +54,7 @@ pub(super) enum Target {
 pub(super) struct Update {
     pub(super) target: Target,
     pub(super) change: Change,
-    /// The response to store with [`Change::SendEnded`] or [`Change::TaskLost`].
+    /// The response to store with [`Change::SendEnded`] or [`Change::ServerForgotTask`].
     pub(super) response: Option<String>,
 }
 
@@ -99,7 +99,8 @@ pub(super) trait Table {
         self.mark_results_outdated_except(None)
     }
 
-    /// The last record that [`Self::select`] returns.
+    /// The record of a target that names one call. If several records match, this is the last that [`Self::select`]
+    /// returns.
     fn find(&self, target: &Target) -> Result<Option<Record>> {
         Ok(self.select(target)?.pop())
     }
@@ -109,8 +110,9 @@ pub(super) trait Table {
     fn with_current_state(&self, mut record: Record, now: Timestamp) -> EarlierCall {
         let is_alive = |process| self.is_alive(process);
         // If the guard that sent the call has died, its client may have got no result, and may send a reworded retry.
-        // This flag makes such a retry get a warning. A dead guard cannot set the flag, so it is set here.
-        record.client_may_have_given_up |= !is_alive(record.sender);
+        // The flag `client_may_have_given_up` makes such a retry get a warning. A dead guard cannot set the flag, so it
+        // is set here.
+        record.client_may_have_given_up |= !is_alive(record.sending_process);
         EarlierCall { state: record.state_at(now, is_alive), is_awaited: record.is_awaited(now, is_alive), record }
     }
 

@@ -62,8 +62,8 @@ impl Catalog {
         if self.schemas_by_id.len() < TOOLS_MAX {
             self.schemas_by_id.entry(id.to_owned()).or_insert_with(|| source.clone());
         }
-        // `"$id": "#"` is empty after trimming. The TypeScript SDK stores schemas without an `$id` under the empty ID,
-        // so that ID may already be taken.
+        // An empty ID, as from `"$id": "#"`, always counts as shadowed. The TypeScript SDK uses that ID for the schemas
+        // that have no `$id`.
         let owns_id = !id.is_empty() && self.schemas_by_id.get(id) == Some(source);
         Some(if owns_id { OutputSchema::new(source.clone()) } else { OutputSchema::shadowed(source.clone()) })
     }
@@ -78,7 +78,7 @@ impl Catalog {
     }
 
     pub(super) fn only_reads(&self, name: &str, options: &Options) -> bool {
-        matches_read_tool_option(name, options) || self.get(name).is_some_and(|tool| tool.is_read_only)
+        is_declared_read_only_by_user(name, options) || self.get(name).is_some_and(|tool| tool.is_read_only)
     }
 
     pub(super) fn is_guarded(&self, name: &str, options: &Options) -> bool {
@@ -91,7 +91,7 @@ impl Catalog {
     }
 }
 
-pub(super) fn matches_read_tool_option(name: &str, options: &Options) -> bool {
+pub(super) fn is_declared_read_only_by_user(name: &str, options: &Options) -> bool {
     options.read_tools.iter().any(|pattern| matches_pattern(pattern, name))
 }
 
@@ -132,7 +132,8 @@ impl Tool {
 /// same.
 ///
 /// A request ID does not become the tool's key, because it may also name a business object, as in `approve(requestId)`.
-/// Calls that differ in it must then never share a result.
+/// The guard ignores the key when it compares calls, so it would take the approvals of two different requests for
+/// repeats.
 fn takes_request_id(schema: &Value) -> bool {
     match schema {
         Value::Object(keywords) => {

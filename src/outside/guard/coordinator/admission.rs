@@ -72,9 +72,9 @@ pub(super) fn next_step<M>(
 /// request, which then needs a second decision.
 fn step_from_awaited_call(journal: &dyn Table, binding: Binding, now: Timestamp) -> Result<Option<Step>> {
     let Some(record) = journal.find(&Target::Call(binding.send_id.call))? else {
-        return Ok(Some(Step::Reply(Answer::Expired, ClientLearns::NothingToRecord)));
+        return Ok(Some(Step::Reply(Answer::EndedElsewhereAndDeleted, ClientLearns::NothingToRecord)));
     };
-    if record.state == State::Running && journal.is_alive(record.sender) {
+    if record.state == State::Running && journal.is_alive(record.sending_process) {
         return Ok(Some(Step::Wait));
     }
 
@@ -132,17 +132,17 @@ impl<M> Admission<'_, M> {
     /// The inputs of the decision, apart from the earlier calls.
     fn case(&self) -> Case<'_> {
         let call = &self.request.incoming;
-        let mut policy = self.settings.policy;
+        let mut safety = self.settings.safety;
         // A request that has resent call 7 can come back here for its second decision. With `--trust-keys` still on,
         // that decision could be to resend call 7 again, and so on without end.
         let has_already_resent = self.request.has_role(Role::FormerSender);
         if has_already_resent {
-            policy.trust_keys = false;
+            safety.trust_keys = false;
         }
 
         let can_wait = self.now < call.arrived_at + self.settings.wait_max();
         let awaited_call = self.request.binding.map(|binding| binding.send_id.call);
-        Case { call, client: self.settings.client, policy, can_wait, awaited_call }
+        Case { call, client: self.settings.client, safety, can_wait, awaited_call }
     }
 }
 

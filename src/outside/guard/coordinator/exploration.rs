@@ -36,7 +36,7 @@ use foldhash::quality::FixedState;
 use self::defects::Defect;
 use self::observer::Response;
 use self::world::World;
-use crate::guard::decision::Policy;
+use crate::guard::decision::SafetyOptions;
 use crate::guard::record::Resolution;
 
 /// Events refer to things by index. A *request* is a message from a client, a *flight* is a message to the server that
@@ -94,7 +94,7 @@ enum Event {
 struct Setup {
     requests: usize,
     guards: usize,
-    policy: Policy,
+    safety: SafetyOptions,
     /// Whether a reply after the client's timeout counts as read, unless the client cancels its request.
     trusts_late_replies: bool,
     /// Whether the two guards run in different working directories, as for two projects. They must then share no
@@ -134,7 +134,7 @@ fn explore_from_start(promised: Setup, actual: Setup) -> Result<usize, String> {
 const DEFAULT: Setup = Setup {
     requests: 3,
     guards: 1,
-    policy: Policy { trust_keys: false, is_strict: false },
+    safety: SafetyOptions { trust_keys: false, is_strict: false },
     trusts_late_replies: true,
     has_two_directories: false,
     has_two_environments: false,
@@ -144,9 +144,9 @@ const DEFAULT: Setup = Setup {
 /// The user has told the guard the client's timeout, so a reply after that time counts as unread.
 const STATED_TIMEOUT: Setup = Setup { trusts_late_replies: false, ..DEFAULT };
 /// `--trust-keys`: a call without a result may be resent under its first idempotency key.
-const TRUSTING_KEYS: Setup = Setup { policy: Policy { trust_keys: true, is_strict: false }, ..DEFAULT };
+const TRUSTING_KEYS: Setup = Setup { safety: SafetyOptions { trust_keys: true, is_strict: false }, ..DEFAULT };
 /// `--strict`: a possible retry needs a person's decision, and not just a warning.
-const STRICT: Setup = Setup { policy: Policy { trust_keys: false, is_strict: true }, ..STATED_TIMEOUT };
+const STRICT: Setup = Setup { safety: SafetyOptions { trust_keys: false, is_strict: true }, ..STATED_TIMEOUT };
 
 fn assert_two_guards_keep_promises(setup: Setup) {
     let requests = if std::env::var_os("RETRYSCOPE_EXHAUSTIVE").is_some() { 3 } else { 2 };

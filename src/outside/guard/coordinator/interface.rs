@@ -14,7 +14,7 @@
 //! If a request may be the retry of an earlier call, the guard can answer it with a *warning* instead of sending it. A
 //! warning is an error reply that describes the earlier call. Normally the client gets through if it tries again.
 
-use crate::guard::decision::{EarlierCall, Policy, Relation, WithheldUntil, WithholdReason};
+use crate::guard::decision::{EarlierCall, Relation, SafetyOptions, WithheldUntil, WithholdReason};
 use crate::guard::record::{CallId, Change, Client, NEVER, Outcome, SECOND, State, Timestamp};
 use crate::guard::store::{Payload, Target, Update};
 
@@ -28,7 +28,7 @@ const WAIT_MAX: i64 = 4 * SECOND;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) struct Settings {
     pub(in crate::guard) client: Client,
-    pub(in crate::guard) policy: Policy,
+    pub(in crate::guard) safety: SafetyOptions,
     /// In microseconds.
     pub(in crate::guard) client_timeout: i64,
     /// Whether to assume that the client still reads a reply that comes after `client_timeout`, as long as it has not
@@ -146,7 +146,7 @@ pub(in crate::guard) enum Answer {
     /// comes first.
     Withheld(Vec<Obstacle>),
     /// The call that this request waited for was deleted from the journal before this process saw its result.
-    Expired,
+    EndedElsewhereAndDeleted,
     /// The journal failed, for this reason.
     Unavailable(String),
 }

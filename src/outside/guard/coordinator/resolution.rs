@@ -54,7 +54,7 @@ impl<M: Clone> Coordinator<M> {
         });
         match status_before {
             Ok(QuestionStatus::Open | QuestionStatus::Settled) => Ok(()),
-            Ok(QuestionStatus::CallDeleted) => Err(Answer::Expired),
+            Ok(QuestionStatus::CallDeleted) => Err(Answer::EndedElsewhereAndDeleted),
             Err(error) => Err(Answer::Unavailable(error.to_string())),
         }
     }
@@ -66,7 +66,9 @@ fn subject_status(table: &dyn Table, subject: SendId, now: Timestamp) -> store::
     if was_sent_again {
         return Ok(QuestionStatus::Settled);
     }
+    // The stored state can be out of date. For example, a background job whose guard has died is now `Unknown`.
     match table.with_current_state(record, now).state {
+        // A running call has no outcome either. The guard asks about one if its response is overdue.
         State::Unknown | State::Running => Ok(QuestionStatus::Open),
         _ => Ok(QuestionStatus::Settled),
     }

@@ -11,9 +11,9 @@ use super::{ClientLearns, Coordinator, Receipt, TaskEnd};
 use crate::guard::record::{Change, Timestamp};
 use crate::guard::store::{Durability, Store, Target, Update};
 
-/// A call numbers the client's requests for it. This value selects the latest request, whatever its number.
+/// The client's requests for one call are numbered. This value selects the latest request, whatever its number.
 const LATEST_ATTEMPT: Option<u32> = None;
-/// A call also numbers the guard's messages to the server. This value selects the latest message.
+/// The guard's messages to the server are numbered too. This value selects the latest message.
 const LATEST_SEND: Option<u32> = None;
 
 impl<M: Clone> Coordinator<M> {
@@ -28,7 +28,7 @@ impl<M: Clone> Coordinator<M> {
     ) {
         let process = self.settings.client.process;
         let client_deadline = now + self.settings.client_timeout;
-        let change = Change::TaskPolled { process, client_deadline, lifetime_micros };
+        let change = Change::BackgroundTaskPolled { process, client_deadline, lifetime_micros };
         // Polls are frequent, and would flood the backlog. Dropping this update only makes the guard more cautious.
         self.commit_unless_backlogged(store, Update::new(self.task_target(task_id), change));
     }
@@ -41,13 +41,19 @@ impl<M: Clone> Coordinator<M> {
     }
 
     /// Records that the client has cancelled a task. The call ends at once, because the client may never poll again.
-    pub(in crate::guard) fn note_task_stopped(&mut self, store: &mut impl Store, task_id: String) {
-        self.commit_or_queue_once(store, Update::new(self.task_target(task_id), Change::TaskCancelled));
+    pub(in crate::guard) fn note_task_cancelled(&mut self, store: &mut impl Store, task_id: String) {
+        self.commit_or_queue_once(store, Update::new(self.task_target(task_id), Change::BackgroundTaskCancelled));
     }
 
     /// Records the server's `response` that it does not know a task.
-    pub(in crate::guard) fn note_task_lost(&mut self, store: &mut impl Store, task_id: String, response: String) {
-        let update = Update { target: self.task_target(task_id), change: Change::TaskLost, response: Some(response) };
+    pub(in crate::guard) fn note_server_forgot_task(
+        &mut self,
+        store: &mut impl Store,
+        task_id: String,
+        response: String,
+    ) {
+        let update =
+            Update { target: self.task_target(task_id), change: Change::ServerForgotTask, response: Some(response) };
         self.commit_or_queue_once(store, update);
     }
 

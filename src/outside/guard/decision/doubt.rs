@@ -3,12 +3,19 @@
 //! For example, call 7 emails "Hello" to Ada, and its client times out. A new call that emails "Hi" may be a reworded
 //! retry. It gets a warning that describes call 7, and is sent if the model then tries again.
 //!
-//! A *repeat* has the same arguments as the earlier call. The *warning period* is the 10 minutes after a reply that
-//! invites a retry, such as an error.
+//! A *repeat* has the same arguments as the earlier call, so it is more suspect. By default:
 //!
-//! Guards in several working directories share their calls. [`Relation`] says whether the new call is a repeat from the
-//! earlier call's directory (`SameOperation`), a repeat from another one, or has other arguments. A [`Case`] is the new
-//! call with its client and options.
+//! | The earlier call's client | A repeat | Other arguments |
+//! |---|---|---|
+//! | was left without the outcome, which is then *in doubt* | Withheld | Withheld |
+//! | is still waiting, and has not timed out | Withheld | Sent |
+//! | has just seen an error, such as "disk full" | Withheld | Sent |
+//! | has seen a success in time | Sent | Sent |
+//!
+//! A repeat gets here only if the guard could not answer it with the earlier call's result.
+//!
+//! Guards in several working directories share their calls. A repeat from another directory follows the last column. A
+//! [`Case`] is the new call with its client and options.
 
 use super::{Case, EarlierCall, Relation};
 use crate::guard::record::{CallId, Record, State};
@@ -26,7 +33,8 @@ pub(in crate::guard) struct WithholdReason {
 pub(in crate::guard) enum WithheldUntil {
     /// The client has had one warning.
     Warned,
-    /// The client has presumably timed out, and may never read this warning. So it must get a second warning first.
+    /// The client has had two warnings. This file never chooses this variant. The code that builds the reply uses it in
+    /// place of `Warned` if the client has presumably timed out, and so may never read the first warning.
     WarnedAgain,
     /// The earlier call has ended.
     CallEnds,
@@ -50,17 +58,17 @@ impl Case<'_> {
     /// What must happen before the new call is sent, if anything. The strictest rule comes first.
     fn withheld_until(&self, earlier: &EarlierCall, relation: Relation) -> Option<WithheldUntil> {
         let record = &earlier.record;
-        let is_confirmed_by_person = earlier.state == State::Applied;
+        let has_person_confirmed_effect = earlier.state == State::Applied;
 
         // With `--identity`, the user has said that each operation may run only once. A repeat is then sent only if a
         // person finds that the earlier call had no effect.
         if relation.is_repeat() && self.call.may_run_only_once() {
-            return Some(if is_confirmed_by_person { WithheldUntil::Forever } else { WithheldUntil::Resolved });
+            return Some(if has_person_confirmed_effect { WithheldUntil::Forever } else { WithheldUntil::Resolved });
         }
 
         // With `--strict`, a warning is not enough: a person must check a call whose outcome is in doubt.
         let is_in_doubt = self.is_outcome_in_doubt(earlier, relation);
-        if self.policy.is_strict && is_in_doubt && !is_confirmed_by_person {
+        if self.safety.is_strict && is_in_doubt && !has_person_confirmed_effect {
             return Some(WithheldUntil::Resolved);
         }
 
@@ -90,8 +98,8 @@ impl Case<'_> {
             if relation.is_repeat() {
                 return true;
             }
-            // Other arguments count as a possible rewording only until the warning period ends. The period does not
-            // start until the reply has reached the client.
+            // Other arguments count as a possible rewording only until the end of the *warning period*: the 10 minutes
+            // after the reply has reached the client.
             let has_period_started = record.warn_until.is_some();
             return !has_period_started || self.is_in_warning_period(record);
         }
@@ -103,19 +111,20 @@ impl Case<'_> {
         if record.client_may_have_given_up {
             return true;
         }
-        // The client has no result yet. That is normal while an earlier request is still waiting for it. If none is,
-        // as after a guard's crash, nobody is left to receive the result.
-        !self.is_awaited_by_other_request(earlier)
+        // There is no sign of a timeout. The outcome is in doubt only if nobody is left to receive the result, as after
+        // a guard's crash. The new call itself does not count as a receiver.
+        !self.has_other_waiter(earlier)
     }
 
     /// Whether a repeat needs a warning, even if the earlier call's outcome is not in doubt.
     fn repeat_needs_warning(&self, earlier: &Record) -> bool {
         if self.saw_result_before_new_call(earlier) {
+            // Only a reply that invites a retry, such as an error, starts a warning period.
             return self.is_in_warning_period(earlier);
         }
-        // The repeat came while the first request was still waiting for its result, so it may be an early retry.
-        // The exception is a *foreign* call, which was made with other environment variables. The guard then assumes
-        // two different clients, each of which wants its own write.
-        !self.is_foreign(earlier)
+        // The repeat came before the client had the first result, so it may be an early retry. But if the two calls
+        // were made with different environment variables, the guard assumes two clients, each of which wants its own
+        // write.
+        !self.is_from_other_environment(earlier)
     }
 }

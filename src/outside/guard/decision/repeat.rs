@@ -6,6 +6,7 @@
 //! | has an unknown outcome, or runs with nobody waiting | is *resent* under the first key, with `--trust-keys` only |
 //! | has an unknown outcome, or its response is overdue | is *refused* until a person has checked |
 //! | is still running | *joins* it, and waits for its end |
+//! | has started a background job | gets that job's handle |
 //! | has a result that is being delivered right now | *waits* until the delivery is recorded |
 //! | has a result that the client has not seen | gets a *replay* of that result |
 //!
@@ -13,8 +14,8 @@
 //! `delete(a)`, the first "created" must not answer another `create(a)`. If sharing is denied, there is no replay. The
 //! repeat still joins or resends the call, but then gets a *warning*: an error that says how the earlier call ended.
 //!
-//! A *foreign* call was made with other environment variables, and so perhaps for another account. Only the row about
-//! refusal applies to a foreign call.
+//! An earlier call with other environment variables may be for another account. Its result is never shared, and only
+//! the row about refusal applies to it.
 
 use super::sharing::may_share;
 use super::{Case, Decision, EarlierCall, Sharing};
@@ -26,12 +27,13 @@ impl Case<'_> {
     pub(super) fn decide_repeat(&self, earlier: &EarlierCall) -> Option<Decision> {
         let record = &earlier.record;
         let may_share = may_share(self.call, &self.client, earlier);
-        let is_foreign = self.is_foreign(record);
+        let is_from_other_environment = self.is_from_other_environment(record);
 
         // With `--trust-keys`, the server is trusted to recognise a repeat, so a call without a result is sent again.
         let is_unknown = earlier.state == State::Unknown;
         let is_running_unawaited = earlier.state == State::Running && !earlier.is_awaited;
-        let can_resend = self.policy.trust_keys && !is_foreign && record.key.is_some() && self.call.key.is_some();
+        let can_resend =
+            self.safety.trust_keys && !is_from_other_environment && record.key.is_some() && self.call.key.is_some();
         if can_resend && (is_unknown || is_running_unawaited) {
             // The two calls often have different keys, because the model or the guard makes up a new key each time. If
             // the client has reused the first key, it is asking for the first result, so sharing is always allowed.
@@ -46,7 +48,7 @@ impl Case<'_> {
             return Some(Decision::Refuse(record.id));
         }
 
-        if earlier.state == State::Running && !is_foreign {
+        if earlier.state == State::Running && !is_from_other_environment {
             return Some(Decision::Join(record.id, Sharing::allowed_if(may_share)));
         }
         if may_share { self.decide_replay(earlier) } else { None }
@@ -66,7 +68,7 @@ impl Case<'_> {
         if !earlier.state.has_result() || means_new_write {
             return None;
         }
-        if self.is_awaited_by_other_request(earlier) {
+        if self.has_other_waiter(earlier) {
             // The result is being delivered, so the journal does not yet show whether the client had seen it. Decide
             // again once the delivery is recorded.
             return Some(Decision::Wait);

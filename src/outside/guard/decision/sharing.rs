@@ -11,11 +11,12 @@ use super::{EarlierCall, NewCall};
 use crate::guard::record::{Client, Record};
 
 /// Whether `call` may get the result of `earlier`. It must be the same request, from the same working directory and
-/// environment variables (`is_local_to`).
+/// environment variables.
 pub(super) fn may_share(call: &NewCall, client: &Client, earlier: &EarlierCall) -> bool {
     let record = &earlier.record;
-    let is_same_request =
-        call.is_same_operation(record) && has_no_conflicting_answers(call, record) && record.is_local_to(client);
+    let is_same_request = call.is_same_operation(record)
+        && has_no_conflicting_answers(call, record)
+        && record.matches_directory_and_environment(client);
     if !is_same_request {
         return false;
     }
@@ -23,7 +24,8 @@ pub(super) fn may_share(call: &NewCall, client: &Client, earlier: &EarlierCall) 
     if record.has_dead_background_task(call.arrived_at) {
         return false;
     }
-    // With `--identity`, the user has said that a repeat never means a new write.
+    // With `--identity charge=invoice`, the user has said that each invoice may be charged only once. A repeat then
+    // never means a new write.
     if call.may_run_only_once() {
         return true;
     }
@@ -64,11 +66,11 @@ impl<'a> AnswerDigests<'a> {
 
 /// Whether the user's answers in the two calls allow sharing.
 fn has_no_conflicting_answers(call: &NewCall, record: &Record) -> bool {
-    let Some(new) = call.inputs.as_deref().map(AnswerDigests::parse) else {
+    let Some(new) = call.answer_digests.as_deref().map(AnswerDigests::parse) else {
         // SDKs start a retry without the answers, and expect to be asked again.
         return true;
     };
-    let Some(earlier) = record.inputs.as_deref().map(AnswerDigests::parse) else { return false };
+    let Some(earlier) = record.answer_digests.as_deref().map(AnswerDigests::parse) else { return false };
 
     if new.with_state == earlier.with_state {
         return true;

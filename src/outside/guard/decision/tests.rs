@@ -12,9 +12,24 @@
 //! | `Resend(7, Allowed)` | Is sent under call 7's key, and gets the response |
 //! | `Join` or `Resend` with `Denied` | Does the same, but gets a warning in place of a success that may be out of date |
 //! | `Wait` | Gets no reply yet, and is decided again shortly |
-//! | `warn_…()` | Gets a *warning*: an error that describes call 7. It is sent if the client tries again. |
+//! | `warn_…()` | Gets a *warning*: an error that describes call 7. The call is sent at the next try. |
 //! | `withhold_until_end()` | Gets an error at each try, for as long as call 7 runs |
 //! | `Refuse(7)` | Gets an error at each try, until a person has checked call 7 |
+//!
+//! Call 7 is `Running` until it gets one of these states:
+//!
+//! | State | Cause | Did call 7 take effect? |
+//! |---|---|---|
+//! | `Succeeded` | The result "sent" | Yes |
+//! | `Applied` | A person has checked | Yes |
+//! | `Rejected` | The error "invalid arguments" | No |
+//! | `Failed` | The error "disk full" | Perhaps, before the error |
+//! | `Stopped` | A person has pressed Stop | Perhaps, before the stop |
+//! | `RepliedStillRunning` | The result "Still running" | It may yet |
+//! | `BackgroundTask` | The id of a background job | It may yet |
+//! | `ErrorWithoutCause` | The error "Error executing tool" | Unclear: the cause may be a timeout |
+//! | `ReadsLikeTimeout` | The text "timed out", not marked as an error | Unclear: the text may be mere data |
+//! | `Unknown` | The error "timed out" | A person must check |
 
 use super::Decision::{Join, Refuse, Replay, Resend, Wait};
 use super::Sharing::{Allowed, Denied};
@@ -24,11 +39,11 @@ use crate::guard::record::{NEVER, ProcessId, Warning};
 
 /// The new write inherits nothing from call 7.
 const FORWARD: Decision = Decision::Forward { call_without_effect: None, previous_poll: None };
-const DEFAULT: Policy = Policy { trust_keys: false, is_strict: false };
+const DEFAULT: SafetyOptions = SafetyOptions { trust_keys: false, is_strict: false };
 /// `--trust-keys`: the server honours keys, so a call without a result can be resent.
-const TRUSTING: Policy = Policy { trust_keys: true, ..DEFAULT };
+const TRUSTING: SafetyOptions = SafetyOptions { trust_keys: true, ..DEFAULT };
 /// `--strict`: a possible retry needs a person's check, and not just a warning.
-const STRICT: Policy = Policy { is_strict: true, ..DEFAULT };
+const STRICT: SafetyOptions = SafetyOptions { is_strict: true, ..DEFAULT };
 const NOW: Timestamp = 100;
 
 // Each client runs its own guard process. The first one sent call 7.
@@ -72,14 +87,20 @@ fn seen(state: State) -> EarlierCall {
     with(unseen(state), |record| record.seen_at = Some(50))
 }
 
-/// A call whose client has just seen a reply that invites a retry, such as an error. Such a reply starts a *warning
-/// period*, in which a repeat gets a warning.
+/// A call whose client has just seen a reply that invites a retry, such as an error, or a success so late that the
+/// client may have timed out. Such a reply starts a *warning period*, in which a repeat gets a warning.
 fn in_warning_period(state: State) -> EarlierCall {
     with(seen(state), |record| record.warn_until = Some(NOW + 1))
 }
 
 fn after_warning_period(state: State) -> EarlierCall {
     with(seen(state), |record| record.warn_until = Some(NOW))
+}
+
+/// A call whose client has got "Error executing tool". That reply starts a warning period like any error. But it does
+/// not tell the client what happened, so the result still counts as unseen.
+fn delivered_vague_error(warning_period_end: Timestamp) -> EarlierCall {
+    with(unseen(State::ErrorWithoutCause), |record| record.warn_until = Some(warning_period_end))
 }
 
 /// An unseen call whose result is too old to replay.
@@ -121,9 +142,9 @@ fn warn_elsewhere() -> Decision {
     withhold(Relation::SameOperationInOtherDirectory, WithheldUntil::Warned)
 }
 
-fn decide(operation: &str, client: Client, policy: Policy, earlier: &EarlierCall) -> Decision {
+fn decide(operation: &str, client: Client, safety: SafetyOptions, earlier: &EarlierCall) -> Decision {
     let call = NewCall { operation: operation.into(), key: Some("2".into()), arrived_at: NOW, ..NewCall::default() };
-    Case { call: &call, client, policy, can_wait: true, awaited_call: None }.decide(std::slice::from_ref(earlier))
+    Case { call: &call, client, safety, can_wait: true, awaited_call: None }.decide(std::slice::from_ref(earlier))
 }
 
 /// The decision on each kind of new call, as in a row of the table in `docs/reference/guard.md`.
@@ -152,9 +173,9 @@ fn a_seen_result_or_a_rejection_withholds_nothing() {
     expected.assert_after(&seen(State::Succeeded));
     expected.assert_after(&unseen(State::Rejected));
     expected.assert_after(&after_warning_period(State::Failed));
-    // A later successful write removes an error's warning period, because it may have fixed the cause.
-    let error_without_warning_period = seen(State::Failed);
-    expected.assert_after(&error_without_warning_period);
+    // A later successful write ends an error's warning period early, because it may have fixed the cause.
+    let error_with_fixed_cause = seen(State::Failed);
+    expected.assert_after(&error_with_fixed_cause);
 }
 
 #[test]
@@ -166,7 +187,8 @@ fn only_a_repeat_is_warned_in_the_warning_period() {
         repeat_elsewhere: FORWARD,
     };
     expected.assert_after(&in_warning_period(State::Failed));
-    expected.assert_after(&in_warning_period(State::Succeeded));
+    let late_success = in_warning_period(State::Succeeded);
+    expected.assert_after(&late_success);
     expected.assert_after(&in_warning_period(State::RepliedStillRunning));
 }
 
@@ -217,10 +239,9 @@ fn an_unseen_result_is_replayed() {
     // The server has started a background job, which MCP calls a task. The result to replay is the job's id.
     expected.assert_after(&unseen(State::BackgroundTask));
     // In call 7, the user answered "yes" to a question from the server. A retry need not repeat that answer.
-    expected.assert_after(&with(unseen(State::Succeeded), |it| it.inputs = Some("yes".into())));
+    expected.assert_after(&with(unseen(State::Succeeded), |it| it.answer_digests = Some("yes".into())));
 }
 
-/// `Applied` means that a person has confirmed the effect.
 #[test]
 fn a_result_that_cannot_be_replayed_causes_a_warning() {
     let expected = Expected {
@@ -263,9 +284,11 @@ fn a_possible_timeout_or_a_stop_by_a_person_causes_a_warning() {
         other_call: warn_other(),
         repeat_elsewhere: warn_elsewhere(),
     };
-    expected.assert_after(&with(unseen(State::ErrorWithoutCause), |it| it.warn_until = Some(NOW + 1)));
+    expected.assert_after(&delivered_vague_error(NOW + 1));
+    // These two replies have not reached the client, so their warning periods are still to come.
     expected.assert_after(&unseen(State::ErrorWithoutCause));
     expected.assert_after(&unseen(State::ReadsLikeTimeout));
+
     expected.assert_after(&unseen(State::Stopped));
 }
 
@@ -277,7 +300,7 @@ fn after_its_warning_period_an_error_without_a_cause_affects_only_repeats() {
         other_call: FORWARD,
         repeat_elsewhere: warn_elsewhere(),
     };
-    expected.assert_after(&with(unseen(State::ErrorWithoutCause), |it| it.warn_until = Some(NOW)));
+    expected.assert_after(&delivered_vague_error(NOW));
 }
 
 #[test]
@@ -324,9 +347,9 @@ fn another_environment_gets_every_refusal_and_warning_but_no_result() {
         (unseen(State::Stopped), warn_repeat(), warn_other()),
         (unseen(State::Unknown), Refuse(7), warn_other()),
     ] {
-        for policy in [DEFAULT, TRUSTING] {
-            assert_eq!(decide("same", client_of("production"), policy, &earlier), for_repeat, "{earlier:?}");
-            assert_eq!(decide("other", client_of("production"), policy, &earlier), for_other_call, "{earlier:?}");
+        for safety in [DEFAULT, TRUSTING] {
+            assert_eq!(decide("same", client_of("production"), safety, &earlier), for_repeat, "{earlier:?}");
+            assert_eq!(decide("other", client_of("production"), safety, &earlier), for_other_call, "{earlier:?}");
         }
     }
 }
@@ -343,9 +366,9 @@ fn warning_to(recipient: Client, operation: &str) -> Warning {
 }
 
 /// Whether the new call is sent, after a person has stopped call 7 and the guard has given this warning.
-fn is_sent_after(warning: Warning, operation: &str, client: Client, policy: Policy) -> bool {
+fn is_sent_after(warning: Warning, operation: &str, client: Client, safety: SafetyOptions) -> bool {
     let stopped = with(unseen(State::Stopped), |it| it.warnings.push(warning));
-    decide(operation, client, policy, &stopped) == FORWARD
+    decide(operation, client, safety, &stopped) == FORWARD
 }
 
 #[test]

@@ -83,6 +83,7 @@ fn ensure_database_file(path: &Path) -> Result<()> {
 
 /// Fails if the database is corrupt, belongs to another program or has a newer format.
 fn inspect(connection: &Connection) -> Result<Contents> {
+    // This check also fails for another program's database.
     if needs_initial_schema(connection)? {
         return Ok(Contents::Empty);
     }

@@ -25,8 +25,8 @@ pub(super) fn values(record: &Record, now: Timestamp) -> [Value; COLUMN_COUNT] {
         record.is_strict.into(),
         record.started_at.into(),
         record.task_id.clone().into(), // task
-        record.sender.into(),
-        record.latest_send.into(), // send
+        record.sending_process.into(), // sender
+        record.latest_send.into(),     // send
         record.is_resent.into(),
         record.overdue_at.into(),
         record.latest_attempt_process.into(),   // waiter
@@ -39,8 +39,8 @@ pub(super) fn values(record: &Record, now: Timestamp) -> [Value; COLUMN_COUNT] {
         serde_json::json!(record.warnings).to_string().into(),
         record.environment.map(|it| it.salt).into(),
         record.environment.map(|it| it.hash).into(),
-        record.inputs.clone().into(),
-        record.has_key_failed_before.into(), // has_failed_key
+        record.answer_digests.clone().into(), // inputs
+        record.has_key_failed_before.into(),  // has_failed_key
         record.task_expires_at.into(),
         record.was_shown_in_warning.into(), // was_shown
         record.ignored_from().into(),       // relevant_until
@@ -49,11 +49,8 @@ pub(super) fn values(record: &Record, now: Timestamp) -> [Value; COLUMN_COUNT] {
 }
 
 pub(super) fn read(row: &Row<'_>) -> rusqlite::Result<Record> {
-    const SALT_COLUMN: usize = 21;
-    const HASH_COLUMN: usize = 22;
-
-    let salt: Option<i64> = row.get(SALT_COLUMN)?;
-    let hash: Option<i64> = row.get(HASH_COLUMN)?;
+    let environment_salt: Option<i64> = row.get(21)?;
+    let environment_hash: Option<i64> = row.get(22)?;
     Ok(Record {
         tool: row.get(0)?,
         operation: row.get(1)?,
@@ -64,7 +61,7 @@ pub(super) fn read(row: &Row<'_>) -> rusqlite::Result<Record> {
         is_strict: row.get(6)?,
         started_at: row.get(7)?,
         task_id: row.get(8)?,
-        sender: row.get(9)?,
+        sending_process: row.get(9)?,
         latest_send: row.get(10)?,
         is_resent: row.get(11)?,
         overdue_at: row.get(12)?,
@@ -76,8 +73,8 @@ pub(super) fn read(row: &Row<'_>) -> rusqlite::Result<Record> {
         warn_until: row.get(18)?,
         replay_until: row.get(19)?,
         warnings: serde_json::from_str(&row.get::<_, String>(20)?).map_err(|_| FromSqlError::InvalidType)?,
-        environment: salt.zip(hash).map(|(salt, hash)| Fingerprint { salt, hash }),
-        inputs: row.get(23)?,
+        environment: environment_salt.zip(environment_hash).map(|(salt, hash)| Fingerprint { salt, hash }),
+        answer_digests: row.get(23)?,
         has_key_failed_before: row.get(24)?,
         task_expires_at: row.get(25)?,
         was_shown_in_warning: row.get(26)?,

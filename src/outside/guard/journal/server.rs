@@ -1,4 +1,4 @@
-//! Identifies a server by its command line, so that it stays the same after a restart and differs from any other.
+//! Identifies a server by its command line, so that the guard finds that server's calls again after a restart.
 //!
 //! One command line can start different servers in different directories, so paths are made absolute before the line is
 //! hashed. For example, in the directory `/app`:
@@ -16,7 +16,7 @@ use crate::evidence::{secrets, words};
 use crate::guard::record::DirectoryId;
 use crate::guard::request::digest;
 
-/// Programs whose first operand is a package, even if it is spelled like a file.
+/// Programs that take the name of a package, even if that name is spelled like a file.
 const PACKAGE_RUNNERS: &str = "npx bunx pnpx uvx pipx";
 /// Programs whose `run` or `start` finds the server in the current directory.
 const PROJECT_RUNNERS: &str = "npm pnpm yarn bun uv poetry cargo go dotnet";
@@ -117,7 +117,7 @@ fn display_name(command: &[String]) -> String {
     // In `npx -y server`, the package follows `-y`.
     let mut parts = command.iter().map(String::as_str).filter(|word| *word != "-y");
     let program = parts.next();
-    let script = parts.next().filter(|word| is_spelled_like_path_or_package(word) && !may_be_credential(word, command));
+    let script = parts.next().filter(|word| is_spelled_like_path_or_package(word) && is_safe_to_display(word, command));
     let names = program.into_iter().chain(script).filter_map(|word| word.rsplit(['/', '\\']).next());
     names.collect::<Vec<_>>().join(" ")
 }
@@ -127,17 +127,28 @@ fn is_spelled_like_path_or_package(word: &str) -> bool {
     !word.starts_with('-') && word.chars().all(|c| c.is_alphanumeric() || "@/\\._- ".contains(c))
 }
 
-/// A short token looks like any word, so a command's first operand may be one unless it is known to be something else.
-fn may_be_credential(operand: &str, command: &[String]) -> bool {
+/// Whether a command's first operand can be shown without revealing a credential. A short password looks like any other
+/// word, so the operand is shown only if it is recognised as something else.
+fn is_safe_to_display(operand: &str, command: &[String]) -> bool {
     const SUBCOMMANDS: &str = "run start serve server stdio mcp exec";
     const SCRIPT_EXTENSIONS: &str = "js mjs cjs ts py rb php sh ps1 jar dll";
 
-    let is_script = operand.rsplit_once('.').is_some_and(|(_, end)| words::list_contains(SCRIPT_EXTENSIONS, end));
-    // The package `mcp-neo4j-cypher` and the file `text2sql_server.py` only seem generated.
-    let is_package_or_file = words::list_contains(PACKAGE_RUNNERS, program(command)) || Path::new(operand).exists();
-    let is_known =
-        is_package_or_file || words::list_contains(SUBCOMMANDS, operand) || (is_script && !secrets::is_token(operand));
-    !is_known || secrets::mask_text(operand) != operand
+    // Masking changes a text that has a well-known form of secret, such as `sk_live_…`.
+    let has_known_secret_format = secrets::mask_text(operand) != operand;
+    if has_known_secret_format {
+        return false;
+    }
+
+    let is_package = words::list_contains(PACKAGE_RUNNERS, program(command));
+    if is_package || Path::new(operand).exists() || words::list_contains(SUBCOMMANDS, operand) {
+        return true;
+    }
+
+    // The operand may be a script that is not in this directory. Its extension is weak evidence, so its name must not
+    // look random either.
+    let has_script_extension =
+        operand.rsplit_once('.').is_some_and(|(_, end)| words::list_contains(SCRIPT_EXTENSIONS, end));
+    has_script_extension && !secrets::is_token(operand)
 }
 
 #[cfg(test)]

@@ -39,8 +39,8 @@ impl CallsTable<'_> {
         Ok(self.connection.execute("DELETE FROM calls WHERE expires_at <= ?", [now])?)
     }
 
-    /// Cleans up when the guard `process` exits. Deletes its calls that were never retried, and so are of no use to
-    /// other guards, if they are about to expire anyway. `expiring_by` is a few seconds from now.
+    /// Cleans up when the guard `process` exits. Deletes its calls that were never retried and that expire by
+    /// `expiring_by`. No other guard needs them.
     pub(super) fn delete_unretried_calls(&self, process: ProcessId, expiring_by: Timestamp) -> Result<()> {
         // `attempt` counts the client's requests for a call, and `waiter` is the guard that got the latest request.
         self.execute("DELETE FROM calls WHERE expires_at <= ? AND waiter = ? AND attempt = 1", [expiring_by, process])
@@ -136,7 +136,7 @@ impl Table for CallsTable<'_> {
     }
 
     fn mark_results_outdated_except(&mut self, spared: Option<CallId>) -> Result<()> {
-        // Unlike `!=`, `IS NOT` is true for every row if `spared` is NULL.
+        // A NULL `replay_until` stops replays. Unlike `!=`, `IS NOT` is true for every row if `spared` is NULL.
         let statement =
             "UPDATE calls SET replay_until = NULL WHERE server = ? AND replay_until IS NOT NULL AND id IS NOT ?";
         self.execute(statement, params![self.server.digest, spared])

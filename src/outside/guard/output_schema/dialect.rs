@@ -96,7 +96,7 @@ impl Draft {
     }
 }
 
-/// Says whether a keyword holds further schemas, and which part of the content they apply to.
+/// Says whether a keyword holds further schemas, and which part of the validated value they apply to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum KeywordKind {
     /// Data without a schema in it, as for `minimum`.

@@ -10,6 +10,7 @@ use super::validator::PORTABLE_PATTERN_FORMAT;
 
 /// Every day of the year but 29 February.
 const MONTH_AND_DAY: &str = "(0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31";
+/// A year that is divisible by 4 and does not end in 00, or one that is divisible by 400.
 const LEAP_YEAR: &str = "[0-9]{2}(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00";
 /// With more decimals, JavaScript may round the seconds up to 60.
 const TIME: &str = r"([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,12})?";
@@ -61,6 +62,7 @@ pub(super) fn accepted_values(format: &str) -> Option<Value> {
         "uuid" => matching(&format!("(urn:uuid:)?{HEX}{{8}}(-{HEX}{{4}}){{3}}-{HEX}{{12}}")),
         // `ajv-formats` needs only one line of valid Base64, so anything may follow a line break.
         "byte" => matching(&format!(r"({BASE64}{{4}})*({BASE64}{{2}}==|{BASE64}{{3}}=)?([\r\n](?s:.*))?")),
+        // Our own format accepts only the syntax that JavaScript, Python and Rust share.
         "regex" => json!({ "format": PORTABLE_PATTERN_FORMAT }),
         "int32" => json!({ "multipleOf": 1, "minimum": i32::MIN, "maximum": i32::MAX }),
         "int64" => json!({ "multipleOf": 1 }),

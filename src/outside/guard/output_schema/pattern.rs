@@ -53,7 +53,7 @@ impl Pattern {
         while let Some(tail) = remainder.strip_prefix("^(?=").or_else(|| remainder.strip_prefix("^(?!")) {
             let (inside_lookahead, after_lookahead) = split_at_group_end(tail)?;
             let lookahead = format!("^(?:{inside_lookahead})");
-            pattern.parse_part(&lookahead)?;
+            pattern.parse_and_note_disputes(&lookahead)?;
             if remainder.starts_with("^(?=") {
                 pattern.required.push(lookahead);
             } else {
@@ -64,7 +64,7 @@ impl Pattern {
 
         // In `^(?!a)b|c`, the lookahead applies only to the first alternative, so it cannot be checked separately.
         let has_lookahead = remainder != source;
-        let has_alternatives = matches!(pattern.parse_part(&remainder)?, Ast::Alternation(_));
+        let has_alternatives = matches!(pattern.parse_and_note_disputes(&remainder)?, Ast::Alternation(_));
         if has_lookahead && has_alternatives {
             return None;
         }
@@ -77,17 +77,17 @@ impl Pattern {
         self.required.iter().chain(&self.forbidden).map(|part| compiled_bytes(part)).sum()
     }
 
-    /// A schema that does the work of the keyword `pattern`. Disputed text fails through [`undecidable`], which tells
-    /// our validator that this failure is only a guess.
+    /// A schema that does the work of the keyword `pattern`. For a disputed string, the schema answers "cannot tell",
+    /// through [`undecidable`].
     pub(super) fn to_schema(&self) -> Value {
         let required = self.required.iter().map(|part| json!({ "pattern": part }));
         let forbidden = self.forbidden.iter().map(|part| json!({ "not": { "type": "string", "pattern": part } }));
         let parts: Value = required.chain(forbidden).collect();
-        json!({ "if": self.disputed_text_schema(), "then": undecidable(), "else": { "allOf": parts } })
+        json!({ "if": self.undecidable_text_schema(), "then": undecidable(), "else": { "allOf": parts } })
     }
 
     /// A schema that only disputed text fits.
-    pub(super) fn disputed_text_schema(&self) -> Value {
+    pub(super) fn undecidable_text_schema(&self) -> Value {
         if self.disputed.is_empty() {
             return Value::Bool(false);
         }
@@ -96,7 +96,7 @@ impl Pattern {
     }
 
     /// Parses a part without lookaheads, and notes the text that it disputes. `None` if it is not portable.
-    fn parse_part(&mut self, source: &str) -> Option<Ast> {
+    fn parse_and_note_disputes(&mut self, source: &str) -> Option<Ast> {
         let tree = Parser::new().parse(source).ok()?;
         self.check_node(&tree, source).ok()?;
         Some(tree)

@@ -3,7 +3,8 @@
 //!
 //! The client's MCP SDK checks the result against the tool's JSON Schema. The guard predicts that check with its own
 //! validator, but the two can disagree. For example, 2⁵³ + 1 exceeds a `maximum` of 2⁵³, yet JavaScript rounds it down
-//! and accepts it. For such a keyword, this module returns a second schema, which allows only the predictable values.
+//! and accepts it. For such a keyword, this module returns a second schema, which allows only the *decidable* values:
+//! those whose verdict the guard can predict.
 
 use serde_json::{Value, json};
 
@@ -21,7 +22,7 @@ const QUOTIENT_MAX: f64 = 1e20;
 /// always agree. `dialect` says which SDK validates.
 ///
 /// For `"multipleOf": 5`, the `keyword_value` is 5, and the returned schema allows the numbers between -2⁵³ and 2⁵³.
-pub(super) fn predictable_values(dialect: Dialect, keyword: &str, keyword_value: &Value) -> Option<Value> {
+pub(super) fn decidable_values(dialect: Dialect, keyword: &str, keyword_value: &Value) -> Option<Value> {
     match (dialect, keyword) {
         // These keywords compare numbers, and two large numbers may become equal when JavaScript rounds them.
         // Our validator's custom format `SMALL_NUMBERS` excludes such numbers.
@@ -32,10 +33,11 @@ pub(super) fn predictable_values(dialect: Dialect, keyword: &str, keyword_value:
             Some(json!({ "format": SMALL_NUMBERS }))
         }
         (_, "multipleOf") => {
+            // Only a tiny divisor, such as 0.00001, brings the limit below 2⁵³.
             let limit = TWO_TO_THE_53.min(keyword_value.as_f64()? * QUOTIENT_MAX);
             Some(json!({ "exclusiveMinimum": -limit, "exclusiveMaximum": limit }))
         }
-        // If the schema names `constructor`, the check is predictable only if the value has its own such member.
+        // If the schema names `constructor`, a value is decidable only if it has its own such member.
         // Otherwise Ajv validates the inherited one.
         (Dialect::TypeScript, "properties" | "required" | "dependencies") => {
             let inherited: Vec<&str> =
@@ -47,7 +49,7 @@ pub(super) fn predictable_values(dialect: Dialect, keyword: &str, keyword_value:
             Some(json!({ "format": NO_WHOLE_FLOAT }))
         }
         // In this draft, the Python SDK's validator has rules of its own for which members and items have been
-        // evaluated. No value is predictable, which the schema `false` expresses.
+        // evaluated. No value is decidable, which the schema `false` expresses.
         (Dialect::Python(Draft::V2019), "unevaluatedItems" | "unevaluatedProperties") => Some(Value::Bool(false)),
         _ => None,
     }

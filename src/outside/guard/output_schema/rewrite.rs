@@ -2,7 +2,7 @@
 //!
 //! The guard predicts whether a client's SDK will reject a result, and the SDKs read a schema differently. So each copy
 //! says, in draft 2020-12, what the source means in one [`Dialect`]. Besides the SDKs' dialects there is the lenient
-//! *shape*, which keeps only the required fields and the types.
+//! *shape*, which finds plainly wrong results by checking only the required fields and the types.
 //!
 //! The source's own `$ref`s could make a validator loop for ever, so none of them survives. There are two rules:
 //!
@@ -55,7 +55,7 @@ pub(super) fn rewrite(root: &Value, dialect: Dialect) -> Option<BoundedSchema> {
         let number = definitions.len();
         definitions.insert(number.to_string(), rewriter.copy_schema(source, 0)?);
     }
-    definitions.extend(rewriter.named_definitions);
+    definitions.extend(rewriter.shared_definitions);
 
     // The two `not`s cancel out. They keep the validator from collecting a description of every error.
     let schema = json!({ "$defs": definitions, "not": { "not": root_reference } });
@@ -65,8 +65,9 @@ pub(super) fn rewrite(root: &Value, dialect: Dialect) -> Option<BoundedSchema> {
 struct Rewriter<'a> {
     root: &'a Value,
     dialect: Dialect,
-    /// Whether the schema has a keyword such as `not`. If the validator cannot predict an SDK's verdict on a part, it
-    /// treats that part as invalid. Under `not`, this guess would make the whole valid, so a pass cannot be trusted.
+    /// Whether the schema has a keyword such as `not`. Some checks cannot be predicted, such as `multipleOf` on a
+    /// number that JavaScript rounds. Such a check counts as failed. Under `not`, that guess would make the whole
+    /// schema pass, so a pass cannot be trusted.
     has_negation: bool,
 
     /// The root and the children found so far. The copy of the schema at index 1 is `#/$defs/1`.
@@ -74,7 +75,7 @@ struct Rewriter<'a> {
     /// The index of each of those schemas, by its address.
     definition_numbers: HashMap<*const Value, usize>,
     /// The definitions of formats and patterns, such as `email` and `pattern-0`. Each is compiled only once.
-    named_definitions: Map<String, Value>,
+    shared_definitions: Map<String, Value>,
     pattern_numbers: HashMap<&'a str, usize>,
 
     // The rewrite fails if one of these budgets runs out.
@@ -93,7 +94,7 @@ impl<'a> Rewriter<'a> {
             subschemas_left: SUBSCHEMAS_MAX,
             text_bytes_left: TEXT_BYTES_MAX,
             pattern_bytes_left: PATTERN_BYTES_MAX,
-            named_definitions: Map::new(),
+            shared_definitions: Map::new(),
             pattern_numbers: HashMap::new(),
             has_negation: false,
         }
@@ -166,6 +167,7 @@ impl<'a> Rewriter<'a> {
             KeywordKind::ChildSchemas | KeywordKind::NamedChildSchemas => self.child_reference(schema),
             // A list of required names, as in `"dependencies": {"a": ["b"]}`.
             KeywordKind::Dependencies if schema.is_array() => self.copy_literal(schema),
+            // `Literal` never arrives here, because a literal has no subschemas.
             KeywordKind::Literal | KeywordKind::SameValueSchemas | KeywordKind::Dependencies => {
                 self.copy_schema(schema, depth + 1)
             }

@@ -28,8 +28,8 @@ const UNSUPPORTED_KEYWORDS: [&str; 7] = [
 
 pub(super) fn is_supported(schema: &Value, draft: Draft) -> bool {
     let mut survey = Survey { draft, subschema_count: 0, has_reference: false, has_inner_id: false };
-    // The validator `boon` checks the schema against its metaschema below, and would reject a `pattern` with a
-    // lookahead. So the survey checks each pattern itself, and removes it.
+    // `fits_metaschema` would reject a `pattern` with a lookahead, which the SDKs accept. So the survey checks each
+    // `pattern` keyword itself, and removes it.
     let mut without_patterns = schema.clone();
     if survey.check_and_strip_patterns(&mut without_patterns, 0).is_err() {
         return false;

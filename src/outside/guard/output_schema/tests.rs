@@ -85,6 +85,7 @@ fn an_sdk_may_throw_if_any_other_keyword_is_violated() {
         [{ "prefixItems": [{}], "items": false }, [], [1]],
         [{ "$schema": DRAFT_7, "items": [{ "type": "string" }], "additionalItems": false }, [""], [1]],
         [{ "$schema": DRAFT_7, "items": [{ "type": "string" }], "additionalItems": false }, [""], ["", ""]],
+        // Draft 7 ignores the keywords beside a `$ref`, but the TypeScript SDK applies them.
         [{ "$schema": DRAFT_7, "$ref": "#/definitions/a", "minimum": 1, "definitions": { "a": {} } }, 1, 0],
     ]);
     for row in rows.as_array().unwrap() {
@@ -103,14 +104,16 @@ fn a_value_is_accepted_only_if_both_sdks_accept_it() {
         [{ "format": "url" }, "https://shop.test/1", "/1"],
         [{ "format": "int32" }, 7, 3_000_000_000_u64],
         [{ "format": "byte" }, "YWI=", "a-b_"],
+        // An unknown format is ignored, and the other keywords still apply.
         [{ "format": "currency", "maxLength": 3 }, "EUR", "EURO"],
         [{ "anyOf": [{ "format": "date" }, { "format": "time" }] }, "10:00:00Z", "noon"],
         // `oneOf` needs exactly one branch to fit. The number 1 fits only the second branch, since formats do not apply
-        // to numbers. The string fits both branches in Python, which ignores formats.
+        // to numbers. "10:00:00Z" fits both branches in Python, which ignores formats.
         [{ "oneOf": [{ "type": "string", "format": "date" }, { "format": "time" }] }, 1, "10:00:00Z"],
         [{ "$schema": DRAFT_7, "pattern": r"^(?!\.)(?=.*a)[a-z.]+$" }, "b.a", ".a"],
         // `\w` matches `é` only in Python.
         [{ "not": { "pattern": r"^\w$" } }, "-", "é"],
+        // This pattern is large when compiled, but must still be usable.
         [{ "pattern": "^.{1,255}$" }, "a", ""],
         // JavaScript rounds the larger number down, and Python does not.
         [{ "maximum": 1_u64 << 53 }, 7, (1_u64 << 53) + 1],
@@ -144,6 +147,7 @@ fn a_schema_with_an_unusable_part_accepts_nothing_but_still_finds_a_wrong_shape(
         json!({ "$ref": remote }),
         json!({ "$ref": "#/$defs/missing" }),
         json!({ "not": { "$ref": remote } }),
+        // `text` is not a type. That makes the schema invalid, even in an unused definition.
         json!({ "$defs": { "unused": { "type": "text" } } }),
     ] {
         let schema = json!({
@@ -160,12 +164,12 @@ fn an_sdk_may_throw_on_an_invalid_circular_or_explosive_schema() {
     // Each level refers to the next one 30 times, so the schema explodes when its references are replaced.
     let next = |level: usize| json!({ "$ref": format!("#/levels/{}", level + 1) });
     let levels: Value = (0..8).map(|level| json!({ "allOf": vec![next(level); 30] })).collect();
-    let members: Map<_, _> = (0..10_000).map(|number| (number.to_string(), json!({}))).collect();
+    let too_many_members: Map<_, _> = (0..10_000).map(|number| (number.to_string(), json!({}))).collect();
     for mut schema in [
         json!({ "type": "record" }),
         json!({ "anyOf": [{ "$ref": "#" }, { "$ref": "#" }] }),
         json!({ "$ref": "#/levels/1", "levels": levels }),
-        json!({ "properties": members }),
+        json!({ "properties": too_many_members }),
     ] {
         // These flaws also break the guard's fallback check of types and required fields, so the missing `id` is not
         // found.

@@ -1,8 +1,8 @@
 //! Runs the JSON Schema validator `boon`, to predict whether an MCP SDK will accept a tool's result.
 //!
-//! `boon` never gets the tool's own schema. The module `rewrite` first makes a copy, and inserts the custom formats
-//! that this file defines. A format is the only place in which `boon` calls our code, so formats supply two features
-//! that `boon` lacks:
+//! `boon` never gets the tool's own schema. The module `rewrite` first makes a copy, and inserts the *formats* that
+//! this file defines: custom values of the JSON Schema keyword `format`. A format is the only place in which `boon`
+//! calls our code, so formats supply two features that `boon` lacks:
 //!
 //! - A deadline. The copy wraps its subschemas in `{"if": {"format": "time-check"}, "then": ...}`, so they are skipped
 //!   once the time is up.

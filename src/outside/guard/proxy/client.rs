@@ -71,9 +71,10 @@ impl Proxy<'_> {
     }
 
     fn relay(&mut self, message: Message, kind: Relayed) {
-        // A relayed write may undo guarded calls, so their stored results must no longer be replayed. After a relayed
-        // `delete(a)`, an old "created" must not answer another `create(a)`.
-        self.outdate_results_before_relayed_write(&message);
+        // A relayed write may undo guarded calls, so their stored results must no longer be replayed. For example,
+        // `delete(a)` is relayed because it is idempotent. After it, an old "created" must not answer another
+        // `create(a)`.
+        self.outdate_results_if_relaying_write(&message);
         if message.is_request() && self.relayed.len() < RELAYED_MAX {
             self.relayed.insert(message.id().clone(), kind);
         }
@@ -114,6 +115,7 @@ impl Proxy<'_> {
         let id = &params["requestId"];
         self.relayed.remove(id);
         self.cancel_task_request(id);
+        // A call may be held back for the list of tools (`discovery`), or for the user's answer to a question.
         if self.discovery.drop_held_call(id) || self.questions.drop_held_call(id) {
             return true;
         }

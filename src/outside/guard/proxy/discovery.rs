@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::{OPEN_CALLS_MAX, Proxy};
 use crate::guard::record::Timestamp;
-use crate::guard::tools::matches_read_tool_option;
+use crate::guard::tools::is_declared_read_only_by_user;
 use crate::mcp::client::{Session, next_cursor};
 use crate::mcp::message::Message;
 
@@ -51,7 +51,8 @@ impl Proxy<'_> {
         let name = call.tool().unwrap_or_default();
         match &mut self.discovery {
             Discovery::NotStarted => {
-                let is_tool_known = self.catalog.get(name).is_some() || matches_read_tool_option(name, self.options);
+                let is_tool_known =
+                    self.catalog.get(name).is_some() || is_declared_read_only_by_user(name, self.options);
                 if is_tool_known {
                     return Some(call);
                 }

@@ -5,8 +5,8 @@
 //! pieces. If a message is meant only for the guard but is too long to collect, the guard *discards* it.
 //!
 //! The choice depends on the message's `id`, which [`IdScanner`] looks for while the pieces arrive. When the guard
-//! checks a client's write for repeats, it passes that write to the server under an id of its own. This is called a
-//! *send*. The client's other requests are *relayed* unchanged, and keep their ids.
+//! checks a client's write for repeats, it passes that write to the server under an id of its own. That request to the
+//! server is a *send*. The client's other requests are *relayed* unchanged, and keep their ids.
 //!
 //! | The message responds to | Up to [`MESSAGE_BYTES_MAX`] (16 MiB) | Longer |
 //! |---|---|---|
@@ -74,7 +74,7 @@ impl Proxy<'_> {
     fn end_request_unread(&mut self, id: &Value) {
         // The request may be a relayed write, such as an idempotent "delete file". After that write, the stored result
         // of an earlier "create file" is out of date, and must not be replayed to a second "create file".
-        self.outdate_results_after_relayed_write(id);
+        self.outdate_results_if_relayed_write_ended(id);
         self.relayed.remove(id);
         self.background_task_requests.remove(id);
         if let Some(send) = self.sends.remove(id) {

@@ -114,8 +114,8 @@ impl Proxy<'_> {
     /// Holds the call until the user has decided about `subject`.
     ///
     /// Parallel calls should cause only one question. So the call is added to an open question if that question is
-    /// recent (at most 4 s old) and another call still waits for it. Otherwise the guard asks again, because the client
-    /// may have dropped the old question without saying so.
+    /// recent (within `wait_max`, which is at most 4 s) and another call still waits for it. Otherwise the guard asks
+    /// again, because the client may have dropped the old question without saying so.
     fn hold_for_question(&mut self, subject: SendId, params: &Value, call: HeldCall) {
         let open_id = self.questions.open_question_id(subject);
         if let Some(question) = open_id.as_ref().and_then(|id| self.questions.open.get_mut(id)) {
@@ -152,7 +152,7 @@ impl Proxy<'_> {
             }
             for HeldCall { request, receipt, .. } in self.withdraw_question(&id) {
                 if status == QuestionStatus::CallDeleted {
-                    self.reply(&request, Answer::Expired, receipt);
+                    self.reply(&request, Answer::EndedElsewhereAndDeleted, receipt);
                 } else {
                     self.submit(request);
                 }
@@ -173,7 +173,7 @@ impl Proxy<'_> {
         let recorded = self.record_choice(question.subject, choice);
         for call in question.calls {
             match &recorded {
-                // Submit it with its original arrival time, because the client's timeout has been running since.
+                // The request keeps its original arrival time, because the client's timeout has been running since.
                 Ok(()) => self.submit(call.request),
                 Err(failure) => self.reply(&call.request, failure.clone(), call.receipt),
             }

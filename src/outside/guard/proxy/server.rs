@@ -22,8 +22,9 @@ impl Proxy<'_> {
         for response in responses {
             // After a relayed "delete file", the stored result of an earlier "create file" is out of date, and must
             // not be replayed to a second "create file". Even a write that reports an error may have had that effect.
-            self.outdate_results_after_relayed_write(&response["id"]);
+            self.outdate_results_if_relayed_write_ended(&response["id"]);
         }
+        // A batch goes to `on_other_message`, which forwards it whole.
         if message.is_response() { self.on_response(message) } else { self.on_other_message(message) }
     }
 
@@ -50,7 +51,9 @@ impl Proxy<'_> {
         }
     }
 
-    /// Takes the response to a relayed write. If a client repeats a guarded call that failed, such as "write file", it
+    /// Lifts the warnings on failed calls once a relayed write succeeds.
+    ///
+    /// If a client repeats a guarded call that failed, such as "write file", it
     /// normally gets a warning first. But a successful write, such as "create folder", may have removed the cause of
     /// the failure. The repeat then needs no warning.
     fn lift_warnings_if_successful(&mut self, response: &Message, sent_at: Timestamp) {
@@ -62,6 +65,7 @@ impl Proxy<'_> {
         }
     }
 
+    /// Forwards the message to the client. The two arms that return early leave the forwarding to their handlers.
     fn on_other_message(&mut self, message: Message) {
         match message.json["method"].as_str() {
             Some("notifications/tools/list_changed") => self.forget_tools(),

@@ -9,6 +9,13 @@
 //!
 //! A response does not say which method it answers. So [`Proxy::note_task_request`] keeps a [`TaskRequest`], until the
 //! server responds ([`Proxy::on_task_response`]) or the client cancels ([`Proxy::cancel_task_request`]).
+//!
+//! If the server has forgotten a task, the call's outcome is unknown. These errors show that:
+//!
+//! | In response to | Error |
+//! |---|---|
+//! | `tasks/get` or `tasks/cancel` | The standard code `INVALID_PARAMS`, or any "not found" |
+//! | `tasks/result` | The same code, or a "not found" that mentions the task |
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -69,7 +76,7 @@ impl Proxy<'_> {
         };
         let Some(task) = request.json["params"].get("taskId").map(unquoted_text) else { return };
         if method == Method::Cancel {
-            self.coordinator.note_task_stopped(&mut self.journal, task.clone());
+            self.coordinator.note_task_cancelled(&mut self.journal, task.clone());
         }
         // Beyond the limit, the request is still relayed, but the guard does not learn from its response.
         if self.background_task_requests.len() < OPEN_CALLS_MAX {
@@ -87,8 +94,7 @@ impl Proxy<'_> {
     pub(super) fn on_task_response(&mut self, request: TaskRequest, response: Message) {
         if request.method == Method::Result {
             let mut end = self.read_tool_response(&request.task, &response);
-            // If the server has forgotten the task, the result is lost. `read_tool_response` recognises that by the
-            // standard error code, but some servers use a generic code and only say "Task t1 not found". The message
+            // For a forgotten task, some servers use a generic code and only say "Task t1 not found". The message
             // must mention the task, because "file not found" would be the tool's own error.
             if error_mentions_task(&response, &request.task) && may_mean_not_found(&response) {
                 end.outcome = Outcome::Unknown;
@@ -100,7 +106,7 @@ impl Proxy<'_> {
             // `tasks/get` or `tasks/cancel` has failed. Such an error never comes from the tool, so here any "not
             // found" means that the server has forgotten the task. Other errors say nothing about the task.
             if may_mean_not_found(&response) {
-                self.coordinator.note_task_lost(&mut self.journal, request.task, response.text.clone());
+                self.coordinator.note_server_forgot_task(&mut self.journal, request.task, response.text.clone());
             }
             self.send_to_client(response.text);
             return;
@@ -148,7 +154,6 @@ impl Proxy<'_> {
             }
         }
 
-        // The report is only part of a message, but is parsed by the same rules.
         let fields = Message::parse(report.to_owned()).json;
         let status = fields["status"].as_str()?;
         if !matches!(status, "failed" | "cancelled") {
@@ -182,6 +187,7 @@ impl Proxy<'_> {
         let outcome = if may_be_about_poll {
             Outcome::Unknown
         } else {
+            // A result that breaks the tool's output schema makes the client's SDK throw.
             revise_if_sdk_may_throw(outcome, response, self.task_schemas.get(task))
         };
         TaskEnd { outcome, response: response.text.clone() }

@@ -1,7 +1,7 @@
 //! The pipes to the client and the server.
 //!
-//! Unlike [`Pipes`](crate::mcp::pipes::Pipes), these note when a request arrived, and [`send_to_client`] returns
-//! whether a reply was written. The guard needs both to tell what the client knew when it made a call.
+//! The guard must tell what the client knew when it made a call. So these pipes note when each request arrived, and
+//! [`send_to_client`] returns whether a reply was written.
 //!
 //! Three threads do the blocking work. Only replies to the client are written by the event loop itself.
 //!
@@ -54,7 +54,7 @@ pub(super) enum Event {
 
 /// What becomes of the processes that the server has started, when the guard stops.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Descendants {
+pub(super) enum DescendantPolicy {
     /// They outlive a server that exits by itself, as they would without the guard.
     KeepIfServerExits,
     Kill,
@@ -95,7 +95,7 @@ impl Transport {
         self.events.recv_timeout(timeout).ok()
     }
 
-    /// Never blocks, because the server may not read until the guard has read its output.
+    /// Never blocks, because the server might not read until the guard has read its output.
     pub(super) fn send_to_server(&self, line: String) {
         if let Some(server_input) = &self.server_input {
             self.unread_bytes.fetch_add(line.len(), Ordering::Relaxed);
@@ -117,7 +117,7 @@ impl Transport {
     }
 
     /// Returns the exit status if the server exits within `grace`. Otherwise kills the server, and returns `None`.
-    pub(super) fn stop(mut self, grace: Duration, descendants: Descendants) -> Option<u8> {
+    pub(super) fn stop(mut self, grace: Duration, descendant_policy: DescendantPolicy) -> Option<u8> {
         self.close_server_input();
         let started = Instant::now();
         while !self.has_server_exited() && started.elapsed() < grace {
@@ -126,12 +126,13 @@ impl Transport {
 
         // Dropping the process kills it and its descendants, unless `leave_running` is called.
         let status = self.process.exit_status();
-        if descendants == Descendants::KeepIfServerExits && status.is_some() {
+        if descendant_policy == DescendantPolicy::KeepIfServerExits && status.is_some() {
             self.process.leave_running();
         } else {
             // This waits for the whole process tree, so the descendants get what is left of the grace period.
             let never_hurry = AtomicBool::new(false);
             self.process.wait_for_exit(grace.saturating_sub(started.elapsed()), &never_hurry);
+            drop(self.process);
         }
         // A signal, or a Windows status beyond one byte, is a plain failure.
         status.map(|status| status.code().and_then(|code| code.try_into().ok()).unwrap_or(1))

@@ -18,6 +18,8 @@
 
 use super::{Client, DirectoryId, NEVER, Outcome, ProcessId, Record, Resolution, State, Timestamp};
 
+/// An event in the life of a call.
+///
 /// In the fields `send` and `attempt`, `None` means the latest. Several guards share the journal, and `process` is the
 /// one that reports the event.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -47,7 +49,7 @@ pub(in crate::guard) enum Change {
     LaterWriteSucceeded { directory: Option<DirectoryId>, sent_at: Timestamp },
 
     /// The client has asked about the call's *task*, MCP's background job, and the task is still running.
-    TaskPolled {
+    BackgroundTaskPolled {
         process: ProcessId,
         /// When the client is presumed to have given up, unless it polls again.
         client_deadline: Timestamp,
@@ -55,9 +57,9 @@ pub(in crate::guard) enum Change {
         lifetime_micros: Option<i64>,
     },
     /// The client has cancelled the task.
-    TaskCancelled,
-    /// The server no longer knows the task.
-    TaskLost,
+    BackgroundTaskCancelled,
+    /// The server no longer knows the task, so its result is lost.
+    ServerForgotTask,
 }
 
 impl Record {
@@ -94,14 +96,14 @@ impl Record {
             Change::LaterWriteSucceeded { .. } => self.warn_until = None,
 
             // The guard that polls takes over the task, and its client is waiting again.
-            Change::TaskPolled { process, client_deadline, lifetime_micros } => {
-                self.sender = process;
+            Change::BackgroundTaskPolled { process, client_deadline, lifetime_micros } => {
+                self.sending_process = process;
                 self.overdue_at = NEVER;
                 self.set_task_lifetime(lifetime_micros);
                 self.begin_attempt(process, client_deadline);
             }
-            Change::TaskCancelled => self.end_task(State::Stopped),
-            Change::TaskLost => self.end_task(State::Unknown),
+            Change::BackgroundTaskCancelled => self.end_task(State::Stopped),
+            Change::ServerForgotTask => self.end_task(State::Unknown),
         }
         true
     }
@@ -109,7 +111,9 @@ impl Record {
     fn accepts(&self, change: &Change) -> bool {
         match *change {
             Change::SendEnded { send, ref outcome } => self.accepts_outcome(send.unwrap_or(self.latest_send), outcome),
-            Change::TaskPolled { .. } | Change::TaskCancelled | Change::TaskLost => self.state == State::BackgroundTask,
+            Change::BackgroundTaskPolled { .. } | Change::BackgroundTaskCancelled | Change::ServerForgotTask => {
+                self.state == State::BackgroundTask
+            }
             Change::StopPressed { process, send } => send == self.latest_send && self.can_stop(process),
             // A reply that only says "task started" delivers no result.
             Change::ReplyDelivered { attempt, .. } => {

@@ -35,7 +35,8 @@ impl Record {
             return;
         }
 
-        if self.state.has_result() {
+        let counts_as_seen = self.state.has_result();
+        if counts_as_seen {
             self.seen_at = Some(at);
             let may_cause_retry = is_late
                 || matches!(self.state, State::Failed | State::SucceededButSdkMayThrow | State::RepliedStillRunning);
@@ -44,6 +45,11 @@ impl Record {
             // A vague error invites a retry, but does not tell the client what happened. So the result stays unseen.
             self.warn_until = Some(at + WARNING_PERIOD);
         }
+    }
+
+    /// Whether a success reached the client only after its presumed timeout, and still has its warning period.
+    pub(in crate::guard) fn was_success_seen_late(&self) -> bool {
+        self.state == State::Succeeded && self.seen_at.is_some() && self.warn_until.is_some()
     }
 
     /// Makes an identical request count as a retry again.
@@ -55,7 +61,7 @@ impl Record {
     /// Whether a successful write, sent after the client saw this call's result, ends the warning period. For example,
     /// "write file" fails and "create folder" succeeds, so repeating the first call needs no warning.
     pub(super) fn is_warning_period_ended_by_write(&self, directory: Option<DirectoryId>, sent_at: Timestamp) -> bool {
-        // These calls did not fail, so there was no cause for the write to fix.
+        // Another write cannot fix what invites these retries: unfinished work, or a malformed result.
         if matches!(self.state, State::RepliedStillRunning | State::SucceededButSdkMayThrow) {
             return false;
         }

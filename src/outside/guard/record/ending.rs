@@ -29,6 +29,7 @@ impl Record {
         if self.state != State::RepliedStillRunning {
             self.forget_repeat_warnings();
         }
+        // Until the client has seen this result, an identical request counts as a retry, and not as a new write.
         self.mark_result_unseen();
     }
 
@@ -40,10 +41,10 @@ impl Record {
             | Outcome::SuccessButSdkMayThrow
             | Outcome::RepliedStillRunning
             | Outcome::BackgroundTask { .. } => false,
-            // One warning is normally enough after a failure. A person is needed only if the call was resent, or the
-            // user has asked for more caution with `--strict` or `--identity`.
+            // One warning is normally enough after a failure. A person is needed if the call was resent, if the user
+            // wants every failure checked (`--strict`), or if the operation must never run twice (`--identity`).
             Outcome::Failed | Outcome::ReadsLikeTimeout | Outcome::ErrorWithoutCause => {
-                self.treats_failure_as_unknown()
+                self.needs_person_after_failure_or_stop()
             }
             // If send 2 is rejected, asks for input or is stopped, send 1 may still have taken effect.
             Outcome::Rejected | Outcome::NeedsInput | Outcome::Stopped => self.is_resent,
@@ -77,20 +78,18 @@ impl Record {
 
     /// Whether the call ends if a person presses Stop in the client of `stopping_guard`.
     ///
-    /// Several guards share the journal, so two clients can wait for one call. One uses the guard that sent the call
-    /// (`sender`). The other has made an identical request through its own guard (`latest_attempt_process`). A Stop in
-    /// either client must not take the result away from the other.
+    /// Two clients can wait for one call. Suppose that guard A has sent the call. A second client then makes an
+    /// identical request through guard B, and waits for the same result. A Stop in either client must not take that
+    /// result away from the other.
     pub(super) fn can_stop(&self, stopping_guard: ProcessId) -> bool {
-        if self.latest_attempt_process != stopping_guard && self.has_open_request() {
-            return false;
-        }
-        // The record tracks only the latest request. So the sender's client is assumed to wait until there is a sign
-        // that some client has given up.
-        let is_senders_client_waiting = !self.client_may_have_given_up;
-        if self.sender != stopping_guard && is_senders_client_waiting {
-            return false;
-        }
-        self.state == State::Running
+        // Stop is pressed at A, while the request at B is still open.
+        let later_client_waits = self.latest_attempt_process != stopping_guard && self.has_open_request();
+        // Stop is pressed at B. The record does not track the older request at A, so A's client is assumed to wait
+        // unless there is a sign that a client has given up.
+        let first_client_waits = self.sending_process != stopping_guard && !self.client_may_have_given_up;
+
+        let other_client_waits = first_client_waits || later_client_waits;
+        self.state == State::Running && !other_client_waits
     }
 
     /// Records a person's finding on whether the call took effect.

@@ -7,7 +7,7 @@
 //! |---|---|---|---|
 //! | An explicit error, "timed out" | `Unknown` | As long as it is kept | At least until a person checks for the email |
 //! | "Invalid arguments" | `Rejected` | No | For 10 seconds |
-//! | An error that only *may* be a timeout | `ErrorWithoutCause` | As long as it is kept | For 7 days |
+//! | "Error executing tool", which may hide a timeout | `ErrorWithoutCause` | As long as it is kept | For 7 days |
 //! | "Sent", which the client missed | `Succeeded` | As long as it is kept | For 7 days |
 //! | "Disk full", which the client saw | `Failed` | For 10 minutes | For 10 minutes |
 //! | "Sent", which the client saw | `Succeeded` | No: a repeat is a second email | For 10 seconds |
@@ -49,15 +49,17 @@ impl Record {
         match self.state {
             // There is no outcome yet.
             State::Running | State::BackgroundTask | State::Unknown => true,
-            // The user has pressed the client's Stop button. That is treated like a failure: a warning is normally
-            // enough, but with an option such as `--strict`, a person must check the call.
-            State::Stopped => self.treats_failure_as_unknown(),
-            // `--strict` blocks other calls to the tool until the client has seen the response.
+            // A repeat needs only a warning. If a failure needs a person, as under `--strict`, it is stored as
+            // `Unknown`, and never reaches this arm.
+            State::Failed | State::ReadsLikeTimeout | State::ErrorWithoutCause => false,
+            // The user has pressed the client's Stop button. Unlike a failure, a stopped call keeps its state even if
+            // it needs a person, so that has to be checked here.
+            State::Stopped => self.needs_person_after_failure_or_stop(),
+            // The server has responded without an error. `--strict` still blocks other calls to the tool until the
+            // client has seen the response.
             State::Succeeded | State::SucceededButSdkMayThrow | State::RepliedStillRunning => {
                 self.is_strict && self.seen_at.is_none()
             }
-            // A repeat needs only a warning. A failure that needs a person is stored as `Unknown` instead.
-            State::Failed | State::ReadsLikeTimeout | State::ErrorWithoutCause => false,
             // The call had no effect, or a person has already checked it.
             State::NeedsInput | State::Rejected | State::Applied | State::NotApplied => false,
         }
@@ -69,7 +71,8 @@ impl Record {
         if self.state == State::Rejected {
             return LONG_AGO;
         }
-        // The response does not show whether the call took effect, so a repeat needs a warning however late it comes.
+        // `ErrorWithoutCause` and `ReadsLikeTimeout` may stand for a timeout. So a repeat needs a warning even after
+        // the warning period.
         if self.state.may_hide_timeout() {
             return NEVER;
         }

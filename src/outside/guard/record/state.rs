@@ -17,7 +17,7 @@ pub(in crate::guard) enum State {
     /// The server asked for input, which the client supplies by calling again.
     NeedsInput,
     Succeeded,
-    /// It succeeded, but an SDK may throw on the result, for example because of the tool's `outputSchema`.
+    /// It succeeded, but the client's SDK may reject the result, for example because of the tool's `outputSchema`.
     #[strum(serialize = "disputed")]
     SucceededButSdkMayThrow,
     /// The result says that the work is still going on, and gives no way to follow it.
@@ -45,7 +45,8 @@ pub(in crate::guard) enum State {
 
 impl State {
     /// Whether the call has a result that could be replayed to a retry. A rejection does not count, because its retry
-    /// is simply sent.
+    /// is simply sent. If an `Applied` call has no result from the server, the guard writes one that reports the
+    /// person's finding.
     pub(in crate::guard) const fn has_result(self) -> bool {
         matches!(
             self,

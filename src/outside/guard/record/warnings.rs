@@ -4,8 +4,9 @@
 //! differ. So the guard does not send that request, but answers with a *warning*: "Call 7 may have taken effect". Call
 //! 7's record keeps a [`Warning`], so that the client gets through if it tries again.
 //!
-//! A *repeat* is a request with the same arguments as the call. Other requests get warnings too, because they may be
-//! reworded retries.
+//! In this file, the *call* is always the earlier one, whose record holds the warnings. A *request* is a later message
+//! from a client. A *repeat* is a request with the same arguments as the call. Other requests get warnings too, because
+//! they may be reworded retries.
 
 use serde::{Deserialize, Serialize};
 
@@ -55,7 +56,7 @@ impl Record {
     /// 4. Call 8 also gets "Still running". Its record already has a warning, so the next poll is sent at once.
     pub(in crate::guard) fn inherit_repeat_warnings(&mut self, previous_poll: &Self, client: Client) {
         let repeat_warnings = previous_poll.warnings_to(client).filter(|warning| warning.is_repeat);
-        // The warned client has made this call itself, so it has this call's environment.
+        // Call 8 comes from the warned client itself, so the two cannot differ in their environment.
         self.warnings = repeat_warnings.map(|warning| Warning { has_other_environment: false, ..warning }).collect();
     }
 
@@ -67,7 +68,8 @@ impl Record {
             // warning counted, a second email to Ada would go out unquestioned. So a repeat needs its own warning.
             warnings.any(|warning| warning.is_repeat)
         } else {
-            // An inherited warning is meant only to let further polls through, and a poll is always a repeat.
+            // A warning that is older than its record was inherited from a previous poll. Such a warning is meant only
+            // to let further polls through, and a poll is always a repeat.
             let is_inherited = |warning: Warning| warning.at < self.started_at;
             warnings.any(|warning| !is_inherited(warning))
         }
@@ -80,25 +82,33 @@ impl Record {
     }
 
     fn warnings_to(&self, client: Client) -> impl Iterator<Item = Warning> {
-        self.warnings.iter().copied().filter(move |warning| self.counts_for(warning, client))
+        self.warnings.iter().copied().filter(move |warning| self.was_given_to(warning, client))
     }
 
-    /// Whether `warning` is taken to have gone to `client`. This is a heuristic, because clients have no ID.
-    fn counts_for(&self, warning: &Warning, client: Client) -> bool {
-        // The call's latest attempt came through this client's guard process, so the process ID identifies the client.
-        if client.process == self.latest_attempt_process {
+    /// Guesses whether `warning` went to `client`, which is now making a request.
+    ///
+    /// Clients have no ID. So the guard first sees what `client` still has in common with the call. Whatever has stayed
+    /// the same since the call should have been the same at the warning too:
+    ///
+    /// | Since the call, the client has | The warning must match its |
+    /// |---|---|
+    /// | kept its guard process | Process |
+    /// | started a new guard, with the same environment variables | Directory and environment |
+    /// | started a new guard, with other variables | Directory |
+    fn was_given_to(&self, warning: &Warning, client: Client) -> bool {
+        let client_kept_process = client.process == self.latest_attempt_process;
+        if client_kept_process {
             return warning.process == client.process;
         }
 
-        // Some clients start a new guard for each request, so they must be recognised without the process.
-        let is_same_directory = warning.directory.is_none_or(|directory| directory == client.directory);
-        if self.has_environment(&client.environment) {
-            // The call and this client both have `SESSION=x`, say. A warning to `SESSION=y` went to someone else.
-            is_same_directory && !warning.has_other_environment
-        } else {
-            // This client may change a variable at each start: it calls with `SESSION=x`, is warned with `y`, and
-            // tries again with `z`. If its variables had to match, it would never get through.
-            is_same_directory
+        let was_given_in_same_directory = warning.directory.is_none_or(|directory| directory == client.directory);
+        let client_kept_environment = self.has_environment(&client.environment);
+        if client_kept_environment {
+            return was_given_in_same_directory && !warning.has_other_environment;
         }
+
+        // This client may change a variable at each start: it calls with `SESSION=x`, is warned with `y`, and tries
+        // again with `z`. If its variables had to match, it would never get through.
+        was_given_in_same_directory
     }
 }

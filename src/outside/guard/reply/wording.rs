@@ -146,9 +146,10 @@ fn describe_obstacle(obstacle: &Obstacle) -> String {
         _ = write!(text, "\n  Its arguments, quoted as data: {}", excerpt(&payload.arguments, REMINDER_COLUMNS_MAX));
     }
     if let Some(response) = &payload.response {
-        let client_saw_result = record.seen_at.is_some();
-        let needs_full_response = earlier.state.is_success() || !client_saw_result;
-        let columns = if needs_full_response { RESULT_COLUMNS_MAX } else { REMINDER_COLUMNS_MAX };
+        // Even a delivered success may not have reached the model: the client may have just timed out, or its SDK may
+        // have rejected the result.
+        let model_may_lack_result = record.seen_at.is_none() || earlier.state.is_success();
+        let columns = if model_may_lack_result { RESULT_COLUMNS_MAX } else { REMINDER_COLUMNS_MAX };
         let response = quote_response(response, columns);
         _ = write!(text, "\n  Its response, quoted as data: {response}");
     }
@@ -174,18 +175,16 @@ fn why_not_replayed(Obstacle { reason, earlier, is_from_other_environment, .. }:
 }
 
 /// Completes the sentence "Call 7 ...".
-fn outcome_phrase(Obstacle { reason, earlier, is_from_other_environment, payload }: &Obstacle) -> &'static str {
+fn outcome_phrase(obstacle: &Obstacle) -> &'static str {
+    let Obstacle { reason, earlier, .. } = obstacle;
     if reason.relation == Relation::SameOperationInOtherDirectory {
         return "came from another directory, and may have taken effect.";
     }
 
     let record = &earlier.record;
     let client_saw_result = record.seen_at.is_some();
-    // `warn_until` is set after a reply that invites a retry. A success invites one only if it came after the client's
-    // presumed timeout.
-    let was_reply_late = record.warn_until.is_some();
     match earlier.state {
-        State::Succeeded if client_saw_result && was_reply_late => "succeeded, after a long wait.",
+        State::Succeeded if record.was_success_seen_late() => "succeeded, after a long wait.",
         State::Succeeded if client_saw_result => "succeeded.",
         State::Succeeded => "succeeded, but you may not have seen its result.",
         State::SucceededButSdkMayThrow => {
@@ -209,19 +208,24 @@ fn outcome_phrase(Obstacle { reason, earlier, is_from_other_environment, payload
         }
         State::Stopped => "was stopped, but may have taken effect.",
         // Only `Unknown` occurs, because a call without an effect is not an obstacle.
-        State::Unknown | State::NeedsInput | State::Rejected | State::NotApplied => {
-            // An outcome can be unknown because of a response such as "timed out". The record itself then says
-            // `Unknown`. If the call's guard has died instead, the record still says `Running`.
-            let has_ambiguous_response = record.state == State::Unknown && payload.response.is_some();
-            if *is_from_other_environment {
-                // A response from another environment is not shown, so do not mention it.
-                "may have taken effect: its outcome is unknown."
-            } else if has_ambiguous_response {
-                "may have taken effect: its response leaves the outcome unknown."
-            } else {
-                "may have taken effect: it has no result, so its outcome is unknown."
-            }
-        }
+        State::Unknown | State::NeedsInput | State::Rejected | State::NotApplied => unknown_outcome_phrase(obstacle),
+    }
+}
+
+/// Says why a call's outcome is unknown.
+fn unknown_outcome_phrase(obstacle: &Obstacle) -> &'static str {
+    if obstacle.is_from_other_environment {
+        // A response from another environment is not shown, so do not mention it.
+        return "may have taken effect: its outcome is unknown.";
+    }
+
+    // After a response such as "timed out", the guard stores the state `Unknown`. An outcome is also unknown if the
+    // call's guard has died, but the stored state then remains `Running`.
+    let stored_state = obstacle.earlier.record.state;
+    if stored_state == State::Unknown && obstacle.payload.response.is_some() {
+        "may have taken effect: its response leaves the outcome unknown."
+    } else {
+        "may have taken effect: it has no result, so its outcome is unknown."
     }
 }
 
@@ -263,7 +267,7 @@ pub(in crate::guard) fn log_line(answer: &Answer, tool: &str, journal: &Path) ->
                 format!("withheld {tool} once: call {} may have taken effect", obstacles.first()?.reason.call)
             }
         }
-        Answer::Expired => format!("refused {tool}: the same call has ended in another session"),
+        Answer::EndedElsewhereAndDeleted => format!("refused {tool}: the same call has ended in another session"),
         Answer::Unavailable(reason) => format!("refused {tool}: {}: {reason}", printable_path(journal)),
     })
 }

@@ -10,16 +10,20 @@
 //!    with a warning, and now sends it at once.
 //!
 //! A call can also start a *background task*, an MCP job whose result the client fetches later. An update about such a
-//! task has only the task's id, so the call must be found first.
+//! task has only the task's id, so the call must be found first. That takes a guess: several guards share the journal,
+//! and each one's server may number its tasks from 1.
 
 use super::{Result, Table, Target, Update};
 use crate::guard::record::{Change, Client, Record, Resolution};
 
 pub(super) fn apply(journal: &mut (impl Table + ?Sized), update: &Update) -> Result<()> {
-    let records = select_records(journal, &update.target)?;
+    let mut records = journal.select(&update.target)?;
+    if let Target::BackgroundTask { client, .. } = &update.target {
+        records = choose_task_call(journal, records, client).into_iter().collect();
+    }
 
     // Step 1, when a call ends. The call may have undone others even if its own record has expired.
-    let ends_call = matches!(update.change, Change::SendEnded { .. } | Change::TaskLost);
+    let ends_call = matches!(update.change, Change::SendEnded { .. } | Change::ServerForgotTask);
     if ends_call {
         // Such an update is about a single call, so there is at most one record.
         let ended_call = records.first().map(|record| record.id);
@@ -30,6 +34,15 @@ pub(super) fn apply(journal: &mut (impl Table + ?Sized), update: &Update) -> Res
 }
 
 fn apply_to_record(journal: &mut (impl Table + ?Sized), mut record: Record, update: &Update) -> Result<()> {
+    // Suppose that task "1" was started in `/a`, and a client in `/b` fetches its result. That result may belong to
+    // another task "1", so it must not be replayed to a retry from `/a`. A replay needs matching environment variables,
+    // so the record is saved without its environment.
+    if let Target::BackgroundTask { client, .. } = &update.target
+        && !record.matches_directory_and_environment(client)
+    {
+        record.environment = None;
+    }
+
     // Step 2.
     let had_confirmed_effect = record.state.has_confirmed_effect();
     let is_change_accepted = record.apply(&update.change);
@@ -44,7 +57,9 @@ fn apply_to_record(journal: &mut (impl Table + ?Sized), mut record: Record, upda
             // Step 3.
             journal.update(&Update::after_successful_write(record.directory, record.started_at))
         }
-        Change::SendEnded { .. } | Change::TaskLost => journal.set_response(record.id, update.response.as_deref()),
+        Change::SendEnded { .. } | Change::ServerForgotTask => {
+            journal.set_response(record.id, update.response.as_deref())
+        }
         Change::Resolved(resolution) => {
             // A person has checked whether the call took effect. An old "timed out" must not be replayed after that, so
             // the stored response is kept only if it and the person agree on a success.
@@ -55,31 +70,18 @@ fn apply_to_record(journal: &mut (impl Table + ?Sized), mut record: Record, upda
     }
 }
 
-fn select_records(journal: &(impl Table + ?Sized), target: &Target) -> Result<Vec<Record>> {
-    let records = journal.select(target)?;
-    let Target::BackgroundTask { client, .. } = target else { return Ok(records) };
-
-    let Some(record) = choose_task_call(journal, records, client) else { return Ok(Vec::new()) };
-    Ok(vec![forbid_replay_unless_local(record, client)])
-}
-
-/// Guesses which call `client` means when it asks about a background task, such as task "1". Several guards share the
-/// journal, and each one's server may number its tasks from 1.
-///
-/// A call is *local* if it was made with the client's working directory and environment variables. A client that has
-/// restarted may have another directory or other variables. So any call whose guard (`sender`) has exited is a
-/// candidate too.
+/// Guesses which of the calls with one task id `client` is asking about.
 fn choose_task_call(journal: &(impl Table + ?Sized), with_task_id: Vec<Record>, client: &Client) -> Option<Record> {
+    let this_guard = client.process;
     let candidates = with_task_id.into_iter().filter(|record| {
-        record.sender == client.process || record.is_local_to(client) || !journal.is_alive(record.sender)
+        if record.sending_process == this_guard || record.matches_directory_and_environment(client) {
+            return true;
+        }
+        // If the call's guard has exited, its client may have restarted with another directory or environment.
+        !journal.is_alive(record.sending_process)
     });
-    // Prefer a call that this guard sent, then a local call, and then the latest.
-    candidates.max_by_key(|record| (record.sender == client.process, record.is_local_to(client), record.id))
-}
-
-/// Suppose that task "1" was started in `/a`, and a client in `/b` fetches its result. That result may belong to
-/// another task "1", so it must not be replayed to a retry from `/a`. A replay needs a matching environment, so erasing
-/// the record's environment prevents it.
-fn forbid_replay_unless_local(record: Record, client: &Client) -> Record {
-    if record.is_local_to(client) { record } else { Record { environment: None, ..record } }
+    // Prefer a call that this guard sent, then one from the same directory and environment, and then the latest.
+    candidates.max_by_key(|record| {
+        (record.sending_process == this_guard, record.matches_directory_and_environment(client), record.id)
+    })
 }

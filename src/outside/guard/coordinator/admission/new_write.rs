@@ -102,11 +102,11 @@ impl<M> Admission<'_, M> {
             tool: incoming.tool.clone(),
             operation: incoming.operation.clone(),
             identity: incoming.identity.clone(),
-            inputs: incoming.inputs.clone(),
+            answer_digests: incoming.answer_digests.clone(),
             key: incoming.key.clone(),
             directory: Some(self.settings.client.directory),
             environment: Some(self.settings.client.environment.fingerprint()),
-            is_strict: self.settings.policy.is_strict,
+            is_strict: self.settings.safety.is_strict,
             started_at: self.now,
             replay_until: Some(self.now + REPLAY_PERIOD),
             ..Record::default()

@@ -207,7 +207,7 @@ impl Observer {
     /// The earlier write for which the server has stored this idempotency key. The simulated server honours keys only
     /// in the tests of `--trust-keys`.
     fn write_recognised_by_key(&self, key: Option<&str>, environment: usize) -> Option<usize> {
-        if !self.setup.policy.trust_keys {
+        if !self.setup.safety.trust_keys {
             return None;
         }
         self.writes.iter().rposition(|write| {

@@ -84,8 +84,8 @@ impl Setup {
         let [staging, production] = *ENVIRONMENTS;
         let environment = if self.has_two_environments && guard == 1 { production } else { staging };
         let client = Client { process, directory, environment };
-        let Self { policy, trusts_late_replies, .. } = self;
-        Coordinator::new(Settings { client, policy, client_timeout: CLIENT_TIMEOUT, trusts_late_replies })
+        let Self { safety, trusts_late_replies, .. } = self;
+        Coordinator::new(Settings { client, safety, client_timeout: CLIENT_TIMEOUT, trusts_late_replies })
     }
 }
 

@@ -4,13 +4,15 @@
 //! file copies the keywords, one at a time.
 //!
 //! For some values, the guard cannot predict the SDK's verdict. Such a value is *undecidable*. An example is a number
-//! above 2⁵³ under `multipleOf`, because JavaScript rounds it.
+//! above 2⁵³ under `multipleOf`, because JavaScript rounds it. To be cautious, the guard makes an undecidable value
+//! fail the part of the schema that cannot judge it.
 //!
 //! The copy, a [`SchemaCopy`], has three parts:
 //!
 //! - `keywords` holds ordinary keywords. Most are copied unchanged.
-//! - `all_of` holds further schemas that a value must fit.
-//! - `decidable_if` holds conditions. A value that fails one of them is undecidable.
+//! - `all_of` holds further schemas that are applied to the value. Each can pass it, fail it or find it undecidable.
+//! - `decidable_if` holds conditions. If a value fails one of them, it is undecidable, and the other two parts are
+//!   skipped.
 //!
 //! For example, for the TypeScript SDK:
 //!
@@ -20,6 +22,10 @@
 //! | `"$ref": "#/$defs/id"` | `all_of` | A copy of the schema `id` |
 //! | `"multipleOf": 5` | `keywords` | `"multipleOf": 5` |
 //! | | `decidable_if` | `{"exclusiveMinimum": -2⁵³, "exclusiveMaximum": 2⁵³}` |
+//! | `"format": "email"` | `all_of` | A reference to the shared definition `email` |
+//!
+//! A *shared definition* is a named schema that checks one format or pattern. It is compiled only once, however often
+//! the source uses that format or pattern.
 //!
 //! [`Dialect::Shape`] belongs to no SDK. It finds plainly wrong results, by checking only required fields and types.
 
@@ -50,11 +56,11 @@ impl<'a> Rewriter<'a> {
         // OpenAPI's `nullable` is not part of JSON Schema, and the Python SDK ignores it.
         let is_nullable = schema["nullable"] == true && !matches!(self.dialect, Dialect::Python(_));
 
-        // The validator counts an undecidable value as failing, to be cautious. But under a keyword such as `not`, that
-        // failure can make the whole schema pass. `has_negation` tells the validator to distrust such a pass.
+        // Under `{"not": {"multipleOf": 5}}`, an undecidable number fails the inner schema, and so passes the whole.
+        // `has_negation` tells the validator to distrust that pass.
         self.has_negation |= can_pass_because_part_fails(keyword);
         // This adds limits such as the one for `multipleOf` in the table above.
-        copy.decidable_if.extend(quirks::predictable_values(self.dialect, keyword, value));
+        copy.decidable_if.extend(quirks::decidable_values(self.dialect, keyword, value));
 
         match keyword {
             "$ref" | "$dynamicRef" | "$recursiveRef" => match self.resolve_reference(value) {
@@ -71,11 +77,12 @@ impl<'a> Rewriter<'a> {
             "type" if is_nullable => copy.set_keyword(keyword, with_null(self.copy_literal(value)?)),
             "format" => self.copy_format(value.as_str()?, copy),
             "pattern" => copy.all_of.push(self.pattern_reference(value.as_str()?)?),
-            // An object is undecidable if the regex engines may disagree about the name of one of its members.
+            // An object is undecidable if the name of one of its members is. For example, `\w` matches the name `é` in
+            // Python, but not in JavaScript.
             "patternProperties" => {
                 for source in value.as_object()?.keys() {
-                    let disputed = self.parse_pattern(source)?.disputed_text_schema();
-                    copy.decidable_if.push(json!({ "propertyNames": { "not": disputed } }));
+                    let undecidable_names = self.parse_pattern(source)?.undecidable_text_schema();
+                    copy.decidable_if.push(json!({ "propertyNames": { "not": undecidable_names } }));
                 }
                 copy.set_keyword(keyword, self.copy_keyword_value(kind, value, depth)?);
             }
@@ -104,22 +111,21 @@ impl<'a> Rewriter<'a> {
 
     /// Copies a `format`, such as `email`. A format that the SDK does not check is left out.
     fn copy_format(&mut self, name: &str, copy: &mut SchemaCopy) {
-        if let Some(accepted) = formats::accepted_values(name) {
-            // The guard knows only the usual values of the format, and the SDK may accept more. So this definition
-            // passes the usual values, and reports any other as undecidable. It is stored under the format's name, so
-            // that it is compiled only once, however often the schema uses the format.
-            self.named_definitions.insert(name.to_owned(), undecidable_unless(&accepted));
+        if let Some(usual_values) = formats::accepted_values(name) {
+            // The guard knows only the usual values of the format, and the SDK may accept more. So an unusual value is
+            // undecidable, and not simply invalid.
+            self.shared_definitions.insert(name.to_owned(), undecidable_unless(&usual_values));
             copy.all_of.push(reference(name));
         }
     }
 
-    /// A reference to the definition of a pattern. `None` if the pattern cannot be used.
+    /// A reference to the shared definition of a pattern. `None` if the pattern cannot be used.
     fn pattern_reference(&mut self, source: &'a str) -> Option<Value> {
         let next_number = self.pattern_numbers.len();
         let name = format!("pattern-{}", self.pattern_numbers.entry(source).or_insert(next_number));
-        if !self.named_definitions.contains_key(&name) {
+        if !self.shared_definitions.contains_key(&name) {
             let schema = self.parse_pattern(source)?.to_schema();
-            self.named_definitions.insert(name.clone(), schema);
+            self.shared_definitions.insert(name.clone(), schema);
         }
         Some(reference(&name))
     }

@@ -1,12 +1,13 @@
 //! To predict whether a client's SDK accepts a tool's result, the guard validates the result against a copy of the
-//! tool's JSON schema. This file assembles that copy, with two additions that signal to our validator.
+//! tool's JSON schema. This file assembles that copy, with two markers by which our validator learns that it cannot
+//! decide:
 //!
 //! - [`undecidable`] is a schema that no value fits. It is applied if an SDK's verdict on a value cannot be predicted.
 //! - [`TIME_CHECK`] stops a slow validation. It is a custom format that fits every value until the validator's
 //!   deadline, and none afterwards.
 //!
-//! The validator notices if either addition rejects a value. It then reports `Undecided` if its verdict cannot be
-//! trusted.
+//! The validator notices if either marker rejects a value. If that may have changed the verdict, the validator reports
+//! `Undecided`.
 
 use serde_json::{Map, Value, json};
 
@@ -18,7 +19,8 @@ pub(super) struct SchemaCopy {
     pub(super) keywords: Map<String, Value>,
     /// Schemas that a value must fit too, such as the target of a `$ref`.
     pub(super) all_of: Vec<Value>,
-    /// A value that fails one of these schemas is *undecidable*: the SDK's verdict on it cannot be predicted.
+    /// A value that fails one of these schemas is *undecidable*: the SDK's verdict on it cannot be predicted. An
+    /// example is a number so large that JavaScript rounds it.
     pub(super) decidable_if: Vec<Value>,
 }
 

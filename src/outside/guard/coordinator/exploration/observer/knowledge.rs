@@ -111,7 +111,7 @@ impl Observer {
                     // only its own write, as another write may still have taken effect.
                     Response::Success => learned.successes = identical,
                     // With `--strict`, even an ordinary error leaves the outcome unknown.
-                    Response::OrdinaryError if !self.setup.policy.is_strict => {
+                    Response::OrdinaryError if !self.setup.safety.is_strict => {
                         learned.errors_or_late_successes = only(write);
                     }
                     _ => learned.unknown_outcomes = only(write),
@@ -128,7 +128,7 @@ impl Observer {
                     learned.warned_about_on_repeat |= writes & repeated;
                 }
             }
-            Answer::NoResponse(_) | Answer::Refused(_) | Answer::Expired | Answer::Unavailable(_) => {
+            Answer::NoResponse(_) | Answer::Refused(_) | Answer::EndedElsewhereAndDeleted | Answer::Unavailable(_) => {
                 learned.unknown_outcomes = identical;
             }
         }

@@ -99,7 +99,7 @@ impl Observer {
 
     /// With `--strict`, an excuse counts only if a person has also checked whether the write took effect.
     fn allowed_by_policy(&self) -> Writes {
-        if self.setup.policy.is_strict { self.resolved_by_person() } else { ALL_WRITES }
+        if self.setup.safety.is_strict { self.resolved_by_person() } else { ALL_WRITES }
     }
 
     fn resolved_by_person(&self) -> Writes {

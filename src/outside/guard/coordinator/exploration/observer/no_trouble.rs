@@ -21,13 +21,13 @@ use super::{Checked, NO_WRITES, Observer, Status};
 impl Observer {
     /// Rule 1. Called when the guard needs a person to check a write. Fails if nothing justifies that.
     pub(in super::super) const fn check_person_may_be_needed(&self) -> Checked {
-        let is_excused = self.has_had_trouble || self.setup.policy.is_strict;
+        let is_excused = self.has_had_trouble || self.setup.safety.is_strict;
         if is_excused { Ok(()) } else { Err("a person was needed although nothing had gone wrong") }
     }
 
     /// Rule 2. Whether the guard would have no excuse for delaying a new request with these arguments.
     pub(in super::super) fn must_forward_at_once(&self, guard: usize, arguments: usize) -> bool {
-        if self.has_had_trouble || self.setup.policy.is_strict {
+        if self.has_had_trouble || self.setup.safety.is_strict {
             return false;
         }
 

@@ -23,7 +23,7 @@ pub(super) struct OpenWrites {
 
 impl Proxy<'_> {
     /// Call this before a message, which may be a batch, goes to the server.
-    pub(super) fn outdate_results_before_relayed_write(&mut self, message: &Message) {
+    pub(super) fn outdate_results_if_relaying_write(&mut self, message: &Message) {
         for call in message.items().filter(|item| item["method"] == "tools/call") {
             if call["params"]["name"].as_str().is_some_and(|name| self.catalog.only_reads(name, self.options)) {
                 continue;
@@ -40,7 +40,7 @@ impl Proxy<'_> {
     }
 
     /// Call this for each response from the server.
-    pub(super) fn outdate_results_after_relayed_write(&mut self, id: &Value) {
+    pub(super) fn outdate_results_if_relayed_write_ended(&mut self, id: &Value) {
         let ids = &mut self.relayed_writes.ids;
         if let Some(index) = ids.iter().rposition(|open| open == id) {
             ids.remove(index);
