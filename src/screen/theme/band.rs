@@ -9,7 +9,7 @@ use super::{Appearance, StyleRole};
 
 impl Appearance {
     /// A style as it looks on the band. A theme without a grey underlines the text instead.
-    pub(crate) fn on_band(self, style: Style) -> Style {
+    pub(crate) fn on_highlight_band(self, style: Style) -> Style {
         let Some(band) = self.theme.band() else { return style.add_modifier(Modifier::UNDERLINED) };
         let has_own_background = style.add_modifier.contains(Modifier::REVERSED)
             || style.bg.is_some_and(|colour| Some(colour) != self.theme.background());
@@ -33,6 +33,6 @@ impl Appearance {
 
     /// Text on the band's grey background, if the theme paints one.
     pub(crate) fn shaded(self, role: StyleRole) -> Style {
-        if self.theme.band().is_some() { self.on_band(self.line_style(role)) } else { self.line_style(role) }
+        if self.theme.band().is_some() { self.on_highlight_band(self.line_style(role)) } else { self.line_style(role) }
     }
 }

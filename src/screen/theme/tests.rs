@@ -91,7 +91,7 @@ fn styles(appearance: Appearance) -> Vec<(String, Style)> {
         styles.push((format!("filled {role:?}"), appearance.filled(role)));
         // The band is the grey row that marks the current time.
         if appearance.theme.band().is_some() {
-            styles.push((format!("{role:?} on the band"), appearance.on_band(appearance.style(role))));
+            styles.push((format!("{role:?} on the band"), appearance.on_highlight_band(appearance.style(role))));
         }
     }
     styles.into_iter().map(|(name, style)| (name, appearance.background().patch(style))).collect()

@@ -33,7 +33,7 @@ pub(crate) const MARKER_COLUMNS: usize = 4;
 /// The columns of the glyph and the spaces around a flaw's text.
 const FLAW_MARGINS: usize = 6;
 const RIGHT_MARGIN: u16 = 1;
-/// The least distance between a line of code and the listing's title in the same row.
+/// The least distance between a line of code and the listing's caption in the same row.
 const CAPTION_GAP: u16 = 2;
 /// The words that are coloured as keywords.
 const KEYWORDS: [&str; 15] =
@@ -50,25 +50,25 @@ fn width_with_flaw(line: &CodeLine) -> usize {
     width(&line.text) + line.flaw.map_or(0, |flaw| flaw.len() + FLAW_MARGINS)
 }
 
-/// Draws the lines that fit, in the middle of the area. The title appears only if there is a spare row for it.
+/// Draws the lines that fit, in the middle of the area. The [`caption`] goes above them if a row is spare.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, code: &CodeView) {
     if area.is_empty() {
         return;
     }
     let shown = visible_lines(&code.lines, area.height);
-    let has_title_row = shown.len() < area.height.into();
-    let title_rows = usize::from(has_title_row);
-    let rows = title_rows + shown.len();
+    let has_caption_row = shown.len() < area.height.into();
+    let caption_rows = usize::from(has_caption_row);
+    let rows = caption_rows + shown.len();
     let top_margin = (usize::from(area.height) - rows) / 2;
     let [rule, body] = split_at_column(Rect { height: capped_u16(rows), ..skip_rows(area, top_margin) }, 1);
 
     pane::fill(frame, rule, appearance.glyph(Glyph::Vertical), appearance.style(StyleRole::Dim));
-    let line_widths = draw_lines(frame, skip_rows(body, title_rows), appearance, code, &shown);
+    let line_widths = draw_lines(frame, skip_rows(body, caption_rows), appearance, code, &shown);
 
     let caption = Line::styled(caption(code, shown.len()), appearance.style(StyleRole::Dim));
-    if has_title_row {
-        let [_margin, title_area] = split_at_column(body, 1);
-        write(frame, title_area, &caption);
+    if has_caption_row {
+        let [_margin, caption_area] = split_at_column(body, 1);
+        write(frame, caption_area, &caption);
     } else if shown.len() < code.lines.len() {
         // A caption such as "2 lines hidden" goes at the right end of the first row that has space for it.
         let caption_start = body.width.saturating_sub(capped_u16(caption.width() + 1));
@@ -79,13 +79,16 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, co
     }
 }
 
-/// The title and the subtitle. If only some lines are `shown`, the number of hidden lines instead.
+/// The [`full_title`]. If only some lines are `shown`, the number of hidden lines instead.
 pub(crate) fn caption(code: &CodeView, shown: usize) -> String {
     match code.lines.len() - shown {
-        0 if code.subtitle.is_empty() => code.title.clone(),
-        0 => format!("{}: {}", code.title, code.subtitle),
+        0 => full_title(code),
         hidden => format!("{} hidden", counted(hidden, "line")),
     }
+}
+
+pub(super) fn full_title(code: &CodeView) -> String {
+    if code.subtitle.is_empty() { code.title.clone() } else { format!("{}: {}", code.title, code.subtitle) }
 }
 
 /// Returns the width of each line.
@@ -107,8 +110,11 @@ fn draw_lines(
 
 /// Starts a row with the markers: `▸` or a space, and then the sign of a diff.
 pub(crate) fn line_markers(appearance: Appearance, code: &CodeView, line: &CodeLine) -> LineBuilder {
+    /// `▸` and a space, in a listing that is not a diff.
+    const POINTER_COLUMNS: usize = 2;
+
     let builder = LineBuilder::list_row(appearance, line.is_current || line.is_marked);
-    with_diff_sign(builder, code, line).pad_to(2)
+    with_diff_sign(builder, code, line).pad_to(POINTER_COLUMNS)
 }
 
 /// Appends the line and its flaw. If the line is wider than `columns`, its comment is left out.
@@ -227,6 +233,7 @@ fn with_highlighted_code(mut builder: LineBuilder, line: &CodeLine) -> LineBuild
         // In generated code, `op` is the record that holds a pinned key.
         let is_key = is_outside_string && matches!(token, "key " | "key, " | "op ");
         let style = if line.is_marked || is_key {
+            // The highlight is the style that inline code has in prose.
             appearance.code()
         } else if is_outside_string && role == StyleRole::Text && KEYWORDS.contains(&token.trim_end()) {
             // Keywords borrow the colour of requests.

@@ -191,7 +191,7 @@ pub(crate) fn columns_in(area: Rect) -> usize {
     area.width.saturating_sub(2).into()
 }
 
-/// The area without its left margin of one column.
+/// The area without its left margin of one column. To keep a right margin too, wrap the text to [`columns_in`].
 pub(crate) fn indented(area: Rect) -> Rect {
     Rect { x: area.x + 1, width: area.width.saturating_sub(1), ..area }
 }

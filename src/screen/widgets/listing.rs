@@ -112,21 +112,20 @@ impl<'a> Listing<'a> {
         }
     }
 
-    /// Returns the rows of the box.
+    /// Returns the height of the box.
     fn draw_boxed(&self, frame: &mut Frame<'_>, area: Rect, spacing: Spacing) -> u16 {
         let mut lines = self.code_lines(area.width.saturating_sub(2 * BOX_SIDE_COLUMNS));
         if spacing.between_lines > 0 {
             lines = double_spaced(lines);
         }
         let height = capped_u16(lines.len()) + BORDER_ROWS + 2 * spacing.padding;
-        let visible_lines = self.code.lines.len();
-        let title = code::caption(self.code, visible_lines);
+        let title = code::full_title(self.code);
         let inner = Border::new(self.appearance, &title).draw(frame, Rect { height, ..area });
         write_all(frame, inner.inner(Margin::new(1, spacing.padding)), lines);
         height
     }
 
-    /// Draws the code without a box, and returns its rows. The steps keep at most half of the area.
+    /// Draws the code without a box, and returns its height. The steps keep at most half of the area.
     fn draw_unboxed(&self, frame: &mut Frame<'_>, area: Rect) -> u16 {
         let free_rows = area.height - capped_u16(self.explanation_rows()).min(area.height / 2);
         let area = Rect { height: free_rows.min(capped_u16(self.code.lines.len() + TITLE_ROWS)), ..area };
@@ -135,8 +134,7 @@ impl<'a> Listing<'a> {
             return area.height;
         }
 
-        let visible_lines = self.code.lines.len();
-        let title = code::caption(self.code, visible_lines);
+        let title = code::full_title(self.code);
         let mut lines = vec![Line::styled(title, self.appearance.style(StyleRole::Dim))];
         lines.extend(self.code_lines(area.width));
 

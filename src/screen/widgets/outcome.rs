@@ -2,8 +2,6 @@
 //!
 //! An outcome compares the ledger with the agent's report. For example, a duplicate is *quiet* if the agent reports
 //! "completed", and a *false success* is that report without any effect.
-//!
-//! Some [`StyleRole`]s, such as `Request` and `Unknown`, are borrowed for their colours, whatever their names say.
 
 use std::fmt::Display;
 
@@ -14,6 +12,10 @@ use retryscope_core::trace::{OutcomeKind, Report, Trace};
 
 use super::lines::LineBuilder;
 use crate::theme::{Appearance, Glyph, StyleRole, Theme};
+
+// These two have no colours of their own, and borrow those of other roles.
+const HONEST_FAILURE: StyleRole = StyleRole::Request;
+const REPORTED_FAILURE: StyleRole = StyleRole::Unknown;
 
 #[derive(Clone, Copy)]
 pub(crate) struct OutcomeStyle {
@@ -30,8 +32,8 @@ pub(crate) const fn outcome_style(kind: OutcomeKind) -> OutcomeStyle {
     let (role, glyph) = match kind {
         OutcomeKind::Right => (StyleRole::Good, Glyph::Done),
         OutcomeKind::HonestUnknown => (StyleRole::Honest, Glyph::Honest),
-        OutcomeKind::HonestFailure => (StyleRole::Request, Glyph::HonestFailure),
-        OutcomeKind::FalseFailure => (StyleRole::Late, Glyph::FalseFailure),
+        OutcomeKind::HonestFailure => (HONEST_FAILURE, Glyph::HonestFailure),
+        OutcomeKind::FalseFailure => (StyleRole::WARNING, Glyph::FalseFailure),
         OutcomeKind::FalseSuccess => (StyleRole::Bad, Glyph::FalseSuccess),
         OutcomeKind::LoudDuplicate => (StyleRole::Bad, Glyph::LoudDuplicate),
         OutcomeKind::QuietDuplicate => (StyleRole::Bad, Glyph::Failed),
@@ -86,10 +88,9 @@ pub(crate) fn map_cell_style(appearance: Appearance, role: StyleRole) -> Style {
     match role {
         StyleRole::Dim => style,
         StyleRole::Good => style.remove_modifier(Modifier::BOLD),
-        // An honest "unknown" or "failed" normally gets a background. Without colours, it would then look wrong.
-        StyleRole::Honest | StyleRole::Request if appearance.theme == Theme::Mono => {
-            style.remove_modifier(Modifier::BOLD)
-        }
+        // An honest "unknown" or "failed" normally gets a background. Without colours, that background would make the
+        // cell look like a wrong outcome.
+        StyleRole::Honest | HONEST_FAILURE if appearance.theme == Theme::Mono => style.remove_modifier(Modifier::BOLD),
         StyleRole::Bad => appearance.filled(role),
         _ => style.add_modifier(Modifier::REVERSED),
     }
@@ -99,7 +100,7 @@ pub(crate) fn map_cell_style(appearance: Appearance, role: StyleRole) -> Style {
 pub(crate) const fn report_style(report: Report) -> OutcomeStyle {
     let (role, glyph) = match report {
         Report::Completed => (StyleRole::Good, Glyph::Done),
-        Report::Failed | Report::FailedBecause(_) => (StyleRole::Unknown, Glyph::Failed),
+        Report::Failed | Report::FailedBecause(_) => (REPORTED_FAILURE, Glyph::Failed),
         Report::UnknownEscalate => (StyleRole::Honest, Glyph::Honest),
     };
     OutcomeStyle { role, glyph }

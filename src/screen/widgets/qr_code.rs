@@ -115,6 +115,7 @@ impl SplitCell {
 
 /// A black or white background, with the opposite colour for a block character.
 const fn background(shade: Shade) -> Style {
+    // Use colours even under `NO_COLOR`, because an inverted code does not scan.
     let has_colours = true;
     let light = Appearance::qr_code(has_colours);
     match shade {
@@ -140,10 +141,13 @@ mod tests {
     #[test]
     fn half_cells_show_the_same_modules_as_whole_cells() {
         let sizes = renderings(Appearance::default(), ADDRESS);
-        for (whole, halves) in [(&sizes[0], &sizes[2]), (&sizes[1], &sizes[3])] {
+        let [whole_wide, whole_tight, halves_wide, halves_tight] = &sizes[..] else { panic!("expected four sizes") };
+        for (whole, halves) in [(whole_wide, halves_wide), (whole_tight, halves_tight)] {
             for (y, row) in whole.iter().enumerate() {
                 for (x, module) in row.iter().enumerate() {
-                    assert_eq!(stripes(&halves[y / 2].spans[x])[1 + y % 2], stripes(module)[0], "{x}, {y}");
+                    let [_, upper, lower, _] = stripes(&halves[y / 2].spans[x]);
+                    let is_dark = if y.is_multiple_of(2) { upper } else { lower };
+                    assert_eq!(is_dark, stripes(module)[0], "{x}, {y}");
                 }
             }
         }

@@ -22,7 +22,7 @@ use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::{capped_u16, put};
 
 /// The width of the stage from which the times have margins around them.
-pub(super) const ROOMY_FROM: u16 = 70;
+pub(super) const MARGINS_FROM_WIDTH: u16 = 70;
 /// The three spaces and the sign in ` 00:17 » `. The `»` appears while playback hurries through a wait.
 const MARGIN_COLUMNS: u16 = 4;
 /// Even a narrow stage has room for the `»`.
@@ -37,7 +37,7 @@ const EVENTS_SAMPLED: usize = 64;
 /// The width of the times, with their margins.
 pub(super) fn width(diagram: &Diagram, scene: &Scene<'_>, stage_columns: u16) -> u16 {
     let time_width = whole_seconds_width(scene);
-    if stage_columns < ROOMY_FROM {
+    if stage_columns < MARGINS_FROM_WIDTH {
         return time_width + HURRY_SIGN_COLUMNS;
     }
     time_width + MARGIN_COLUMNS + if needs_fractions(diagram, scene) { FRACTION_COLUMNS } else { 0 }

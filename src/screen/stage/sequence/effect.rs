@@ -10,6 +10,9 @@
 //! An effect's *summary* is its ID and as many of its [`values`] as fit. Here those are the *name* `acme` and the
 //! *amount* `$49.00`.
 //!
+//! A retry can change the values. A summary always shows the values that its own effect was committed with. But the
+//! operation's *first call* decides which arguments there is room for, so that its effects list the same arguments.
+//!
 //! A duplicate also has the *flag* `DUPLICATE`, which leaves less room for its summary.
 //!
 //! A *chip* is the coloured `key 25D8`. Optional words are dropped from a narrow line, lowest [`Rank`] first.
@@ -35,37 +38,51 @@ const SHORT_FLAG: &str = "DUP";
 const SEARCHED_EFFECTS_MAX: usize = 16;
 
 impl Stage<'_> {
-    /// The entry of the effect in a row. A line has `columns`, of which the time at its right takes `time_columns`.
-    pub(super) fn effect_entry(&self, row_index: usize, charge: &Charge, columns: u16, time_columns: u16) -> EntryText {
-        let beside_time = columns.saturating_sub(time_columns);
+    /// The entry of the effect in a row. These are the widths in this file:
+    ///
+    /// ```text
+    /// ch_1 acme $49, key 25D8 00:02
+    /// ├───────────────────────────┤   line_columns
+    /// ├─────────────────────┤├────┤   beside_time, time_columns
+    /// ├───────────┤                   summary_columns
+    ///      ├──────┤                   value_columns
+    /// ```
+    pub(super) fn effect_entry(
+        &self,
+        row_index: usize,
+        charge: &Charge,
+        line_columns: u16,
+        time_columns: u16,
+    ) -> EntryText {
+        let beside_time = line_columns.saturating_sub(time_columns);
         // `nth` counts an operation's effects from 1. It is 0 for an effect from before the run.
         match charge.nth {
             0 => self.pre_existing_entry(charge, beside_time),
             1 => self.first_effect_entry(row_index, charge, beside_time),
-            2.. => self.duplicate_entry(row_index, charge, columns, beside_time),
+            2.. => self.duplicate_entry(row_index, charge, line_columns, beside_time),
         }
     }
 
-    fn pre_existing_entry(&self, charge: &Charge, columns: u16) -> EntryText {
-        let summary = self.effect_summary(charge, columns.saturating_sub(capped_u16(" (old)".len())));
+    fn pre_existing_entry(&self, charge: &Charge, beside_time: u16) -> EntryText {
+        let summary = self.effect_summary(charge, beside_time.saturating_sub(capped_u16(" (old)".len())));
         let label = self.empty_label().with(StyleRole::Text, [summary]);
         let age_forms = ["(an earlier operation)", "(earlier)", "(old)"];
         EntryText::one_line(label.with_optional(Rank::High, StyleRole::Text, age_forms))
     }
 
-    fn first_effect_entry(&self, row_index: usize, charge: &Charge, columns: u16) -> EntryText {
-        if let Some(line) = self.summary_with_key(row_index, charge, columns) {
+    fn first_effect_entry(&self, row_index: usize, charge: &Charge, beside_time: u16) -> EntryText {
+        if let Some(line) = self.summary_with_key(row_index, charge, beside_time) {
             return EntryText::one_line(line);
         }
         EntryText {
-            first: self.empty_label().with(StyleRole::Good, [self.effect_summary(charge, columns)]),
+            first: self.empty_label().with(StyleRole::Good, [self.effect_summary(charge, beside_time)]),
             second: self.key_line(row_index, charge),
             is_time_below: false,
         }
     }
 
     /// `ch_1 acme $49, key 25D8`. `None` if the effect has no key, or the key needs a line of its own.
-    fn summary_with_key(&self, row_index: usize, charge: &Charge, columns: u16) -> Option<Label> {
+    fn summary_with_key(&self, row_index: usize, charge: &Charge, beside_time: u16) -> Option<Label> {
         let key = charge.key?;
         // If the service ignores keys, the key gets its own line, which reads `with key 25D8 ignored`.
         if self.is_known_to_ignore_keys() {
@@ -73,10 +90,10 @@ impl Stage<'_> {
         }
 
         let key_text = self.with_key_chip(self.empty_label(), Rank::Required, key).longest_line();
-        let summary_columns = columns.checked_sub(capped_u16(", ".len() + key_text.width()))?;
+        let summary_columns = beside_time.checked_sub(capped_u16(", ".len() + key_text.width()))?;
         let value_columns = columns_beside(&self.scene.trace.effect_id(charge.id), summary_columns)?;
         // A second line is better than a shortened name.
-        if !self.first_call_values(charge).fits_with_whole_name(value_columns) {
+        if !self.first_call_values(charge).whole_name_and_amount_fit(value_columns) {
             return None;
         }
 
@@ -84,8 +101,7 @@ impl Stage<'_> {
         Some(self.with_stored_key(label, row_index, key))
     }
 
-    /// `columns` is the width of a whole line. `beside_time` is the width that remains if the line also shows the time.
-    fn duplicate_entry(&self, row_index: usize, charge: &Charge, columns: u16, beside_time: u16) -> EntryText {
+    fn duplicate_entry(&self, row_index: usize, charge: &Charge, line_columns: u16, beside_time: u16) -> EntryText {
         let in_red = |text: String| self.empty_label().with(StyleRole::Alarm, [text]);
 
         // Everything fits in the first line: `ch_2 $49 DUPLICATE 00:33`.
@@ -98,19 +114,19 @@ impl Stage<'_> {
         }
 
         // Move the time to the second line, which leaves `ch_2 $49 DUPLICATE`.
-        if let Some(summary) = self.flagged_summary(charge, columns, FLAG) {
+        if let Some(summary) = self.flagged_summary(charge, line_columns, FLAG) {
             return EntryText { first: in_red(summary), second: self.key_line(row_index, charge), is_time_below: true };
         }
 
         // Move the amount to the second line too, which leaves `ch_2 DUPLICATE`.
         let id_and_flag = format!("{} {FLAG}", self.scene.trace.effect_id(charge.id));
-        if width(&id_and_flag) <= columns.into() {
+        if width(&id_and_flag) <= line_columns.into() {
             let second = Some(self.line_below_flag(row_index, charge));
             return EntryText { first: in_red(id_and_flag), second, is_time_below: true };
         }
 
         // As a last resort, shorten the flag: `ch_2 $49 DUP`.
-        let summary = self.summary_with_short_flag(charge, columns);
+        let summary = self.summary_with_short_flag(charge, line_columns);
         EntryText { first: in_red(summary), second: self.key_line(row_index, charge), is_time_below: true }
     }
 
@@ -125,35 +141,35 @@ impl Stage<'_> {
     }
 
     /// The first that fits of `ch_2 acme $49.00`, `ch_2 $49.00` and `ch_2 $49`.
-    fn summary_keeping_amount(&self, charge: &Charge, amount: &Value, columns: u16) -> Option<String> {
-        let summary = self.effect_summary(charge, columns);
+    fn summary_keeping_amount(&self, charge: &Charge, amount: &Value, summary_columns: u16) -> Option<String> {
+        let summary = self.effect_summary(charge, summary_columns);
         let has_full_amount = summary.ends_with(amount.longest_form());
-        if has_full_amount && width(&summary) <= columns.into() {
+        if has_full_amount && width(&summary) <= summary_columns.into() {
             return Some(summary);
         }
 
         let id = self.scene.trace.effect_id(charge.id);
         let without_name = amount.forms.iter().map(|amount| format!("{id} {amount}"));
-        first_fitting(without_name, columns.into())
+        first_fitting(without_name, summary_columns.into())
     }
 
     /// The summary of an effect that has no amount, such as an e-mail. `None` if its name does not fit.
-    fn summary_keeping_name(&self, charge: &Charge, columns: u16) -> Option<String> {
-        let value_columns = columns_beside(&self.scene.trace.effect_id(charge.id), columns)?;
-        if !self.first_call_values(charge).fits_with_shortest_name(value_columns) {
+    fn summary_keeping_name(&self, charge: &Charge, summary_columns: u16) -> Option<String> {
+        let value_columns = columns_beside(&self.scene.trace.effect_id(charge.id), summary_columns)?;
+        if !self.first_call_values(charge).name_and_amount_fit(value_columns) {
             return None;
         }
-        Some(self.effect_summary(charge, columns))
+        Some(self.effect_summary(charge, summary_columns))
     }
 
     /// `ch_2 $49 DUP`, or else `× ch_2 $49`.
-    fn summary_with_short_flag(&self, charge: &Charge, columns: u16) -> String {
-        if let Some(summary) = self.flagged_summary(charge, columns, SHORT_FLAG) {
+    fn summary_with_short_flag(&self, charge: &Charge, line_columns: u16) -> String {
+        if let Some(summary) = self.flagged_summary(charge, line_columns, SHORT_FLAG) {
             return summary;
         }
         // The cross and its space take two columns. The cross precedes the ID, because `$49 ×` would read as a
         // multiplication.
-        let summary = self.effect_summary(charge, columns.saturating_sub(2));
+        let summary = self.effect_summary(charge, line_columns.saturating_sub(2));
         format!("{} {summary}", self.scene.appearance.glyph(Glyph::Failed))
     }
 
@@ -199,8 +215,8 @@ impl Stage<'_> {
         self.scene.trace.knows_contract() && !self.scene.trace.scenario().contract.stores_keys()
     }
 
-    /// Adds the chip of an entry's key. The chip has a solid background while its row is the latest event. The
-    /// background returns once the service has recognised the key in a later request.
+    /// Adds the chip of an entry's key. The chip has a solid background in two cases: while its row is the latest
+    /// event, and once the service has recognised the key in a later request. Otherwise it is only coloured text.
     fn with_stored_key(&self, label: Label, row_index: usize, key: Key) -> Label {
         let is_latest_event = self.is_row_in_focus(row_index) && !self.scene.is_finished();
         let is_recognised = self.rows_in_view().filter_map(|(_, row)| row.ledger).any(|cell| match cell.entry {
@@ -215,23 +231,21 @@ impl Stage<'_> {
         label.with_styled(Rank::High, style, self.chip_forms(key))
     }
 
-    /// The ID and the values that fit beside it in `columns`, such as `ch_1 acme $49.00`.
-    fn effect_summary(&self, charge: &Charge, columns: u16) -> String {
+    /// The ID and the values that fit beside it in `summary_columns`, such as `ch_1 acme $49.00`.
+    fn effect_summary(&self, charge: &Charge, summary_columns: u16) -> String {
         let id = self.scene.trace.effect_id(charge.id);
-        let value_columns = columns_beside(&id, columns).unwrap_or(0);
-        let values = self.committed_values(charge).fitted_like(self.first_call_values(charge), value_columns);
-        format!("{id} {values}").trim_end().to_owned()
+        let value_columns = columns_beside(&id, summary_columns).unwrap_or(0);
+        let mut values = self.committed_values(charge);
+        values.keep_those_that_fit_for(self.first_call_values(charge), value_columns);
+        format!("{id} {}", values.text(value_columns)).trim_end().to_owned()
     }
 
-    /// The values of the operation's first call. They decide which values a summary has room for, so that the choice
-    /// stays the same if a retry makes a value longer.
     fn first_call_values(&self, charge: &Charge) -> Values {
         let trace = self.scene.trace;
         let (_tool, args) = trace.tool_call_of(charge.agent);
         Values::new(self.scene.appearance, trace.task_of(charge.agent).effect(), args)
     }
 
-    /// The values with which this effect was made. They differ from the first call's if a retry changed them.
     fn committed_values(&self, charge: &Charge) -> Values {
         let trace = self.scene.trace;
         Values::new(self.scene.appearance, trace.task_of(charge.agent).effect(), trace.args_of(charge))

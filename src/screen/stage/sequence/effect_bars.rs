@@ -33,8 +33,8 @@ const SEARCHED_EFFECTS_MAX: usize = 64;
 const WORK_BARS_MAX: usize = 3;
 
 impl Stage<'_> {
-    /// Draws each effect's bar from its entry down to the last revealed row. An effect keeps its bar after its entry
-    /// has scrolled out of view.
+    /// Draws each effect's bar from its entry down to the last row that playback has reached. An effect keeps its bar
+    /// after its entry has scrolled out of view.
     pub(super) fn draw_effect_bars(&self, frame: &mut Frame<'_>, area: Rect) {
         let appearance = self.scene.appearance;
         let last_row = self.last_reached_row();
@@ -61,11 +61,12 @@ impl Stage<'_> {
         let made_in_run = &ledger[pre_existing..];
         let count_above = self.diagram.totals_above_row(self.first_row_in_view).map_or(0, |totals| totals.effects);
         let above_view = &made_in_run[..count_above.min(made_in_run.len())];
-        let (with_own_bar, sharing_last_bar) = above_view.split_at(above_view.len().min(capacity));
-        let searched_for_duplicate = sharing_last_bar.iter().rev().take(SEARCHED_EFFECTS_MAX);
+        let (within_capacity, beyond_capacity) = above_view.split_at(above_view.len().min(capacity));
+        let searched_for_duplicate = beyond_capacity.iter().rev().take(SEARCHED_EFFECTS_MAX);
 
+        // Once the capacity is used up, `add` only turns the last bar red for a duplicate.
         let mut bars = Bars { roles: Vec::new(), capacity };
-        for effect in with_own_bar.iter().chain(searched_for_duplicate) {
+        for effect in within_capacity.iter().chain(searched_for_duplicate) {
             bars.add(effect);
         }
         bars

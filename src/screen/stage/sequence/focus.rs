@@ -6,6 +6,7 @@
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
+use retryscope_core::model::Time;
 use retryscope_core::trace::{Message, MessageId};
 
 use super::Stage;
@@ -44,18 +45,22 @@ pub(super) fn present_row(diagram: &Diagram, scene: &Scene<'_>) -> usize {
     if is_event_in_progress {
         return clock_row;
     }
+    next_row_if_arrow_is_moving(diagram, scene, clock_row, animated_now).unwrap_or(clock_row)
+}
 
-    let next_event = (clock_row + 1..diagram.rows.len()).find(|index| diagram.rows[*index].is_event());
-    let Some(next) = next_event else { return clock_row };
-    let Some(id) = diagram.message_in(&diagram.rows[next]) else { return clock_row };
-    let message = scene.trace.message(id);
+/// The first event's row below `clock_row`, if its arrow has started to cross.
+fn next_row_if_arrow_is_moving(
+    diagram: &Diagram,
+    scene: &Scene<'_>,
+    clock_row: usize,
+    animated_now: Time,
+) -> Option<usize> {
+    let next = (clock_row + 1..diagram.rows.len()).find(|index| diagram.rows[*index].is_event())?;
+    let message = scene.trace.message(diagram.message_in(&diagram.rows[next])?);
     // A message is not drawn until the clock has reached its departure.
-    if message.sent_at > scene.snapshot.at {
-        return clock_row;
-    }
-
-    let has_started_to_cross = starts_crossing_at(scene.trace, message) < animated_now;
-    if has_started_to_cross { next } else { clock_row }
+    let is_drawn = message.sent_at <= scene.snapshot.at;
+    let is_moving = is_drawn && starts_crossing_at(scene.trace, message) < animated_now;
+    is_moving.then_some(next)
 }
 
 impl Stage<'_> {
@@ -124,7 +129,7 @@ impl Stage<'_> {
         }
         let band = self.line_of(columns, self.present_row).intersection(frame.area());
         for cell in row_cells(frame.buffer_mut(), band) {
-            cell.set_style(self.scene.appearance.on_band(cell.style()));
+            cell.set_style(self.scene.appearance.on_highlight_band(cell.style()));
         }
     }
 }

@@ -59,6 +59,7 @@ impl Stage<'_> {
     /// A step after which the harness sends nothing, at least for now.
     pub(super) fn step_label(&self, label: Label, step: &HarnessStep) -> Label {
         let label = self.with_harness_prefix(label);
+        // `Blocks` stops a repeat, and `Refuses` stops a call whose arguments have changed.
         // A blocked call decides the outcome of its run, so it gets a solid background, as `DUPLICATE` does.
         let is_block = matches!(step.what, StepKind::Blocks | StepKind::Refuses(_));
         let appearance = self.scene.appearance;
@@ -90,7 +91,7 @@ impl Stage<'_> {
 pub(super) const fn step_words(step: StepKind) -> &'static [&'static str] {
     match step {
         StepKind::Waits(_) => &["finds it in flight, and waits", "finds it, waits", "waits"],
-        // The second pattern is a record that another agent's attempt has completed in the meantime.
+        // `Stores` gets a row only if this attempt did not succeed, but another agent has completed the record.
         StepKind::ReturnsStoredResult(RecordState::Completed) | StepKind::Stores(_, RecordState::Completed) => {
             &["finds it done, sends nothing", "finds it done", "is done"]
         }

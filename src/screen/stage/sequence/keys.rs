@@ -79,16 +79,21 @@ impl Stage<'_> {
     }
 
     /// [`Self::arrow_has_place_for_key`] for the message in `row`.
-    pub(super) fn has_key_on_arrow(&self, row: &Row) -> bool {
+    pub(super) fn row_has_place_for_key(&self, row: &Row) -> bool {
         self.diagram.message_in(row).is_some_and(|id| self.arrow_has_place_for_key(self.scene.trace.message(id)))
     }
 
-    /// Whether a request leaves at the moment of a question, to which its key would be the answer.
+    /// Whether to hide a request's key, because the audience is being asked to predict it.
     pub(super) fn is_key_withheld(&self, message: &Message) -> bool {
-        // On its way to the question, playback passes the departures of earlier requests, whose keys must stay visible.
-        // Playback has reached the question only if it has stopped, or has less than one frame left to play.
-        let is_at_question = self.scene.is_question && self.scene.playback.is_none_or(|position| position.left < FRAME);
-        is_at_question && message.sent_at == self.scene.revealed_until() && self.compared_key(message).is_some()
+        if !self.scene.is_question {
+            return false;
+        }
+        // The page plays the run, and stops just as the request in question leaves. Earlier requests leave while
+        // playback is still going, and their keys stay visible.
+        let playback_time_left = self.scene.playback.map(|playback| playback.left);
+        let is_still_playing = playback_time_left.is_some_and(|time_left| time_left >= FRAME);
+        let is_leaving_now = message.sent_at == self.scene.revealed_until();
+        !is_still_playing && is_leaving_now && self.compared_key(message).is_some()
     }
 
     pub(super) fn withholds_a_key(&self) -> bool {
@@ -113,23 +118,23 @@ impl Stage<'_> {
 
     /// Adds two parts to the label of a request's arrow: the request's name and its key, as in `req 1  6E9C`.
     ///
-    /// Each part has alternative texts, called *forms*. The key is `Rank::Required`, so it is laid out first, in its
-    /// longest form that fits. The name gets the remaining width.
+    /// Each part has alternative texts, called *forms*. Both parts start in their shortest forms. Spare width then
+    /// lengthens the key first, because the key has the higher [`Rank`].
     pub(super) fn keyed_label(&self, label: Label, message: &Message, key: Key, role: StyleRole) -> Label {
         if self.highlight == Highlight::LargeKeys {
             // A card covers the arrow, and names the request itself.
             return self.empty_label();
         }
 
-        let columns = self.columns.in_flight.width;
+        let in_flight_width = self.columns.in_flight.width;
         let style = self.key_style(key);
         // A page that compares keys shows them even in a column that has no room for the name as well.
-        if self.compares_keys() && columns < SHORT_NAME_AND_KEY_WIDTH {
+        if self.compares_keys() && in_flight_width < SHORT_NAME_AND_KEY_WIDTH {
             return label.with_styled(Rank::Required, style, self.chip_forms(key));
         }
 
         let label = label.with_optional(Rank::High, role, self.names_beside_key(message));
-        if columns >= LONG_NAME_AND_KEY_WIDTH {
+        if in_flight_width >= LONG_NAME_AND_KEY_WIDTH {
             label.with_styled(Rank::Required, style, self.chip_forms(key))
         } else {
             // The key's longest form, `key 6E9C`, would crowd out the name. Start with the next form, `6E9C`.
@@ -147,7 +152,7 @@ impl Stage<'_> {
             names.retain(|name| name.contains("copy"));
             names.push("copy".to_owned());
         }
-        // Drop names as short as `1`. It is better to keep `req 1`, and shorten `key 6E9C` to `6E9C`.
+        // Do not let a name such as `req 1` shrink to a bare `1`.
         if names.iter().any(|name| width(name) >= NAME_COLUMNS_MIN) {
             names.retain(|name| width(name) >= NAME_COLUMNS_MIN);
         }

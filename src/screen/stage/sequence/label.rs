@@ -1,7 +1,13 @@
 //! A line of fields that adapts to its width by shortening or dropping whole fields.
 //!
-//! A *field* has alternative texts, its *forms*, and a *rank* that says how important it is. As room shrinks, `sm_1
-//! Your parcel arrives today +15550100` becomes `sm_1 Your parcel… +15550100`, then `sm_1 +15550100`, and then `sm_1`.
+//! A *field* has alternative texts, its *forms*, and a *rank* that says how important it is. As room shrinks:
+//!
+//! ```text
+//! sm_1 Your parcel arrives today +15550100
+//! sm_1 Your parcel… +15550100
+//! sm_1 +15550100
+//! sm_1
+//! ```
 
 use ratatui::style::Style;
 use retryscope_core::internal::Argument;
@@ -130,13 +136,13 @@ impl Label {
 
         let chosen = self.choose_forms(columns);
         let mut line = LineBuilder::new(self.appearance);
-        for (mut field, form) in self.fields.into_iter().zip(chosen) {
-            let Some(form) = form else { continue };
+        for (mut field, form_index) in self.fields.into_iter().zip(chosen) {
+            let Some(form_index) = form_index else { continue };
             if line.width() > 0 {
                 line = line.text(StyleRole::Text, " ");
             }
             let room = columns.saturating_sub(line.width());
-            let text = field.forms.swap_remove(form);
+            let text = field.forms.swap_remove(form_index);
             line = line.styled_text(
                 if width(&text) > room { truncate(self.appearance, &text, room) } else { text },
                 field.style,
@@ -189,11 +195,11 @@ impl Label {
 
         // Then lengthen them with the columns that are left.
         for &index in &by_rank {
-            let Some(form) = &mut chosen[index] else { continue };
+            let Some(form_index) = &mut chosen[index] else { continue };
             let forms = &self.fields[index].forms;
-            let room = spare + width(&forms[*form]);
-            *form = forms.iter().position(|text| width(text) <= room).unwrap_or(*form);
-            spare = room - width(&forms[*form]);
+            let room = spare + width(&forms[*form_index]);
+            *form_index = forms.iter().position(|text| width(text) <= room).unwrap_or(*form_index);
+            spare = room - width(&forms[*form_index]);
         }
         chosen
     }
@@ -228,7 +234,7 @@ pub(super) fn padded_forms(forms: &[String]) -> impl Iterator<Item = String> {
 }
 
 /// The forms of an argument. A named one, such as `order 5521`, is never cut, because that would remove its value. It
-/// drops its name instead, if the value is recognisable alone.
+/// drops its name instead, if the value is recognisable alone: `5521` is, but `1` and `true` are not.
 pub(super) fn argument_forms(appearance: Appearance, argument: &Argument) -> Vec<String> {
     if argument.name.is_none() {
         return abbreviations(appearance, &argument.value);

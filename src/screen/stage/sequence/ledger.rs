@@ -117,8 +117,8 @@ impl Stage<'_> {
         }
     }
 
-    /// Draws an entry's second line. That line lies in the next row, for which the axis may show a later time. To tie
-    /// the entry's own time to its words, the time reads `at 00:33` if there is room.
+    /// Draws an entry's second line. That line lies in the next row, for which the axis may show a later time. If there
+    /// is room, the line reads `no new charge at 00:33`, which makes clear that 00:33 is the time of the entry.
     fn draw_second_line(&self, frame: &mut Frame<'_>, line: Rect, label: Label, time: Option<String>) {
         if let Some(time) = &time {
             // Shorten the words to leave room for `00:33`. If `at` then fits too, write `no new charge at 00:33`.
@@ -178,8 +178,8 @@ impl Stage<'_> {
             return None;
         }
 
-        // A narrow column has no room for the exact time. It rounds as the axis does, so that an effect never seems to
-        // precede its request.
+        // A narrow column has no room for the exact time. The time is then rounded as on the axis, so that an effect
+        // never seems to precede its request.
         Some(if self.columns.ledger.width >= EXACT_TIME_WIDTH_MIN { at.to_string() } else { self.axis_time_text(at) })
     }
 

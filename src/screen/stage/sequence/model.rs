@@ -10,20 +10,29 @@
 //! ```
 //!
 //! A call's *words* are the arguments that the model can change, here the description. They come from the run, unless
-//! a lesson page has a *script*: one text for each attempt, such as `memo: "May"` or `pay(acme, memo: "May")`.
+//! a lesson page has a *script*: one text for each attempt. A scripted text is one argument, such as `memo: "May"`, or
+//! a whole call. Besides the usual layout above, there are three others:
+//!
+//! ```text
+//! │ model writes the call          │   A script with a whole call, which can take two rows
+//! │ pay(acme,                      │
+//! │  memo: "May")                  │
+//!
+//! │ model writes a call with       │   A page that *compares keys*, to show whether a retry gets the same key.
+//! │ "March invoice"                │   Only the argument's value is shown.
+//!
+//! │ model writes "March invoice"   │   One row, if the stage also draws the record of a pinned key
+//! ```
 //!
 //! Each row is a [`Label`] with several *forms*, of which the longest that fits is drawn. For example,
 //! `retries in other words` shrinks to `rewords`. If room is still short, the parts with a low [`Rank`] are dropped.
-//!
-//! A shortened value must still show how the original call and the reworded call differ. The functions that shorten a
-//! value therefore also take the `other_calls_value`.
 
 mod arguments;
 mod call_text;
 
 use arguments::ChangeableArgument;
 pub(super) use call_text::split_call;
-use call_text::{ArgumentText, tool_of};
+use call_text::{ArgumentText, tool_if_whole_call};
 use ratatui::style::Modifier;
 use retryscope_core::internal::spec::{HasSpec as _, changes_only_prose};
 use retryscope_core::model::{AgentId, Text};
@@ -41,7 +50,7 @@ const TIMEOUT_ERRORS: [&str; 2] = ["reads \"Error: request timed out\"", "reads 
 const REWORDING_VERBS: [&str; 2] = ["rewords it as", "writes"];
 const MODEL: &str = "model";
 const IGNORED: &str = "ignored";
-/// The width of the Agent column's text from which changed words start with `≠`.
+/// The narrowest Agent column that shows `≠` before changed words.
 const DIFFERS_SIGN_WIDTH_MIN: u16 = 33;
 /// The colours of the original words and of the reworded ones. Each matches the colour of the key that is made from
 /// those words.
@@ -61,7 +70,7 @@ impl Stage<'_> {
     }
 
     fn first_call_verbs(&self, agent: AgentId, call: ModelCall) -> &'static [&'static str] {
-        let shows_whole_call = self.scripted_text(agent, call).is_some_and(|text| tool_of(text).is_some());
+        let shows_whole_call = self.scripted_text(agent, call).is_some_and(|text| tool_if_whole_call(text).is_some());
         if shows_whole_call {
             &["writes the call", "writes"]
         } else if self.is_reworded(agent, call) {
@@ -82,24 +91,30 @@ impl Stage<'_> {
         }
     }
 
-    /// The row of the model's words, such as `description: "March invoice"`. A page that compares keys shows only the
-    /// value, unless it has a script.
+    /// The row of the model's words, such as `description: "March invoice"`.
+    ///
+    /// A shortened value must still show how the original call and the retry differ. Shortening therefore needs the
+    /// `compared_value`: for "March invoice" that is "Bill for March", and the other way round.
     pub(super) fn wording_label(&self, agent: AgentId, call: ModelCall) -> Label {
         let is_reworded = self.is_reworded(agent, call);
         let role = words_role(is_reworded);
         if let Some(text) = self.scripted_text(agent, call) {
-            return self.differs_sign_if(is_reworded).with(role, self.scripted_forms(agent, call, text));
+            let forms = match tool_if_whole_call(text) {
+                Some(tool) => self.whole_call_forms(tool, text, call.attempt),
+                None => ArgumentText::parse(text).forms(self.scene.appearance, self.compared_value(agent, text)),
+            };
+            return self.differs_sign_if(is_reworded).with(role, forms);
         }
         if self.compares_keys() {
-            return self.with_words(self.empty_label(), role, self.wording_value_forms(agent, call));
+            return self.append_value(self.empty_label(), role, self.bare_value_forms(agent, call));
         }
 
         let mut label = self.differs_sign_if(is_reworded);
         let arguments = arguments::changeable(self.scene.trace, agent, call.args).take(FIELDS_MAX);
-        for (index, ChangeableArgument { name, value, other_calls_value, .. }) in arguments.enumerate() {
+        for (index, ChangeableArgument { name, value, compared_value, .. }) in arguments.enumerate() {
             let forms = match &value {
                 Some(value) => {
-                    ArgumentText { name: Some(&name), value }.forms(self.scene.appearance, other_calls_value.as_deref())
+                    ArgumentText { name: Some(&name), value }.forms(self.scene.appearance, compared_value.as_deref())
                 }
                 None => vec![format!("no {name} yet"), format!("no {name}")],
             };
@@ -118,18 +133,13 @@ impl Stage<'_> {
         }
     }
 
-    /// The forms of a scripted text. If the text is a whole call, such as `pay(acme)`, its short form is `pay(…)`.
-    fn scripted_forms(&self, agent: AgentId, call: ModelCall, text: &Text) -> Vec<String> {
-        let appearance = self.scene.appearance;
-        let Some(tool) = tool_of(text) else {
-            return ArgumentText::parse(text).forms(appearance, self.other_calls_value(agent, text));
-        };
-
-        let ellipsis = appearance.glyph(Glyph::Ellipsis);
-        if call.attempt == 1
+    /// The forms of a whole scripted call, such as `pay(acme)` and `pay(…)`.
+    fn whole_call_forms(&self, tool: &str, text: &Text, attempt: u32) -> Vec<String> {
+        let ellipsis = self.scene.appearance.glyph(Glyph::Ellipsis);
+        // The stage reserves a second row only for the call that opens the run. `rest_of_call_label` fills that row.
+        if attempt == 1
             && let Some((first_row, _)) = split_call(text)
         {
-            // The call takes two rows, and this is the upper one.
             vec![format!("{first_row},"), format!("{tool}({ellipsis},")]
         } else {
             vec![text.to_string(), format!("{tool}({ellipsis})")]
@@ -149,12 +159,12 @@ impl Stage<'_> {
     /// If room is short, `writes` is dropped first, and then the words are shortened.
     pub(super) fn one_row_call_label(&self, agent: AgentId, call: ModelCall) -> Label {
         let label = self.label_with_agent_name(agent).with(StyleRole::Title, [MODEL]);
-        let words = self.words_that_fit(agent, call, label.required_columns() + " ".len());
+        let words = self.longest_fitting_value(agent, call, label.required_columns() + " ".len());
 
         let is_reworded = self.is_reworded(agent, call);
         let verbs: &[&str] = if is_reworded { &REWORDING_VERBS } else { &["writes"] };
         let label = label.with_optional(Rank::Medium, StyleRole::Text, verbs.iter().copied());
-        self.with_words(label, words_role(is_reworded), words.into_iter().collect())
+        self.append_value(label, words_role(is_reworded), words.into_iter().collect())
     }
 
     /// The row `model writes "Bill for March" ignored`, if the harness resends the call that it stored instead. The
@@ -168,7 +178,7 @@ impl Stage<'_> {
         }
 
         let appearance = self.scene.appearance;
-        let words = self.words_that_fit(agent, call, label.required_columns() + IGNORED.len() + 2 * " ".len());
+        let words = self.longest_fitting_value(agent, call, label.required_columns() + IGNORED.len() + 2 * " ".len());
         label
             .with_optional(Rank::Medium, StyleRole::Text, REWORDING_VERBS)
             .with_styled(Rank::Required, appearance.style(StyleRole::Title).add_modifier(Modifier::CROSSED_OUT), words)
@@ -177,40 +187,40 @@ impl Stage<'_> {
             .or_as_last_resort(appearance.glyph(Glyph::Failed))
     }
 
-    /// The longest form of a call's words that fits in the Agent column beside `used_columns`, or else the shortest.
-    fn words_that_fit(&self, agent: AgentId, call: ModelCall, used_columns: usize) -> Option<String> {
+    /// The longest form of the value that fits in the Agent column beside `used_columns`, or else the shortest.
+    fn longest_fitting_value(&self, agent: AgentId, call: ModelCall, used_columns: usize) -> Option<String> {
         let room = usize::from(self.columns.agent_text().width).saturating_sub(used_columns);
-        let forms = self.wording_value_forms(agent, call);
+        let forms = self.bare_value_forms(agent, call);
         first_fitting(&forms, room).or(forms.last()).cloned()
     }
 
     /// The forms of a call's words without the argument's name, such as `"March invoice"`. A bare `2` would mean
     /// nothing, so a value that is neither text nor money keeps the name.
-    pub(super) fn wording_value_forms(&self, agent: AgentId, call: ModelCall) -> Vec<String> {
+    pub(super) fn bare_value_forms(&self, agent: AgentId, call: ModelCall) -> Vec<String> {
         let appearance = self.scene.appearance;
         if let Some(text) = self.scripted_text(agent, call) {
             return forms_showing_difference(
                 appearance,
                 ArgumentText::parse(text).value,
-                self.other_calls_value(agent, text),
+                self.compared_value(agent, text),
             );
         }
 
         let Some(argument) = arguments::changeable(self.scene.trace, agent, call.args).next() else {
             return Vec::new();
         };
-        let ChangeableArgument { name, value, other_calls_value, needs_name } = argument;
+        let ChangeableArgument { name, value, compared_value, needs_name } = argument;
         match &value {
             Some(value) if needs_name => {
-                ArgumentText { name: Some(&name), value }.forms(appearance, other_calls_value.as_deref())
+                ArgumentText { name: Some(&name), value }.forms(appearance, compared_value.as_deref())
             }
-            Some(value) => forms_showing_difference(appearance, value, other_calls_value.as_deref()),
+            Some(value) => forms_showing_difference(appearance, value, compared_value.as_deref()),
             None => vec![format!("no {name}")],
         }
     }
 
-    /// Adds the model's words. On a page about keys they have a solid background, like the key that is made from them.
-    fn with_words(&self, label: Label, role: StyleRole, forms: Vec<String>) -> Label {
+    /// On a page that compares keys, the value has a solid background, like the key that is made from it.
+    fn append_value(&self, label: Label, role: StyleRole, forms: Vec<String>) -> Label {
         if self.compares_keys() {
             label.with_styled(Rank::Required, self.scene.appearance.filled(role), padded_forms(&forms))
         } else {
@@ -275,7 +285,7 @@ impl Stage<'_> {
     }
 
     /// The value with which the audience compares `text`. It comes from the first scripted text that differs.
-    fn other_calls_value(&self, agent: AgentId, text: &Text) -> Option<&str> {
+    fn compared_value(&self, agent: AgentId, text: &Text) -> Option<&str> {
         let other = self.script(agent).iter().find(|other| *other != text)?;
         Some(ArgumentText::parse(other).value)
     }

@@ -38,7 +38,7 @@ impl Stage<'_> {
 
         let mut label = self.empty_label().with(StyleRole::Text, [id]);
         for columns in ID_ENDING_WIDTHS {
-            let ending = self.distinct_id(agent, columns).unwrap_or_else(|| number.clone());
+            let ending = self.shortened_id_if_unique(agent, columns).unwrap_or_else(|| number.clone());
             label = label.or_as_last_resort(ending);
         }
         label
@@ -64,13 +64,14 @@ impl Stage<'_> {
             return None;
         }
 
-        // An ellipsis that saves only one column is not worth the two letters that it hides.
+        // An ellipsis that saves only one column is not worth the two letters that it hides. With 9 columns, show
+        // `invoice-42` in 10, and not `…voice-42`.
         let all_fit_in_one_more = trace.agents().all(|other| width(&trace.task_of(other).id) <= columns + 1);
-        self.distinct_id(agent, if all_fit_in_one_more { columns + 1 } else { columns })
+        self.shortened_id_if_unique(agent, if all_fit_in_one_more { columns + 1 } else { columns })
     }
 
     /// The agent's operation ID in at most `columns`. `None` if two agents would then have the same name.
-    fn distinct_id(&self, agent: AgentId, columns: usize) -> Option<String> {
+    fn shortened_id_if_unique(&self, agent: AgentId, columns: usize) -> Option<String> {
         let trace = self.scene.trace;
         let shortened = trace.agents().map(|other| self.shortened_operation_id(other, columns));
         // An ID with double-width characters can still be too wide.

@@ -35,7 +35,7 @@ use retryscope_core::internal::outcome;
 use retryscope_core::model::Time;
 use retryscope_core::trace::OutcomeKind;
 
-use super::axis::{self, ROOMY_FROM};
+use super::axis::{self, MARGINS_FROM_WIDTH};
 use super::columns::Columns;
 use super::diagram::{Aligned, Diagram};
 use super::{ROWS_AHEAD, Stage, row_options};
@@ -58,8 +58,8 @@ const AROUND_TITLE_COLUMNS: usize = 4;
 const RUN_COLUMNS_MIN_FOR_GAP: u16 = 24;
 /// The width of the time axis of a short run in a narrow terminal.
 const GUTTER_MIN: u16 = 6;
-/// In a window at least this wide, the axis has its full margins.
-const FULL_MARGINS_FROM: u16 = 100;
+/// In an area at least this wide, the axis has its full margins.
+const FULL_MARGINS_FROM_WIDTH: u16 = 100;
 /// The rows of a run that are not part of its diagram: two borders, the names of the sides, and the count.
 const FRAME_ROWS: u16 = 4;
 const ROWS_MAX: u16 = 46;
@@ -88,8 +88,13 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
         return;
     }
 
-    // From the top, a run has its title, `Agent   Ledger`, the diagram, the bottom border and the count. A stage keeps
-    // one row free above and below its diagram, so it gets everything between the title and the count.
+    // A stage leaves its own first and last rows free:
+    //
+    //     ╭ 1 naive retry ─╮
+    //     │ Agent   Ledger │  ┐
+    //     │ the diagram    │  │ `stage_area`
+    //     ╰────────────────╯  ┘
+    //         2 charges
     let stage_area = Rect { y: area.y + 1, height: area.height - 2, ..area };
     let is_scrolled = top > 0 || axis.starts_midway();
     let axis_stage = Stage::from_diagram(axis, top, Columns::new(stage_area, gutter_columns), longest);
@@ -124,11 +129,14 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     }
 }
 
-/// In a window of medium width, the time axis gives two columns of its margins to the runs. In a narrower window, it
-/// has no margins to give.
-fn gutter_columns(axis: &Diagram, longest: &Scene<'_>, window_columns: u16) -> u16 {
-    let usual = axis::width(axis, longest, window_columns);
-    let is_medium_width = (ROOMY_FROM..FULL_MARGINS_FROM).contains(&window_columns);
+/// The width of the time axis, whose margins depend on `area_width`:
+///
+/// - Below 70 columns, the axis has no margins.
+/// - From 70 to 99, it gives two columns of its margins to the runs.
+/// - From 100, it keeps its full margins.
+fn gutter_columns(axis: &Diagram, longest: &Scene<'_>, area_width: u16) -> u16 {
+    let usual = axis::width(axis, longest, area_width);
+    let is_medium_width = (MARGINS_FROM_WIDTH..FULL_MARGINS_FROM_WIDTH).contains(&area_width);
     if is_medium_width { usual - 2 } else { usual }
 }
 
@@ -187,35 +195,28 @@ fn draw_count(frame: &mut Frame<'_>, row: Rect, scene: &Scene<'_>) {
         return write_centered(frame, row, "unknown", appearance.style(StyleRole::Unknown));
     }
 
-    let kind = match scene.outcome() {
+    // Without a margin, the backgrounds of two adjacent counts would merge.
+    let row = row.inner(Margin::new(1, 0));
+    let outcome_so_far = match scene.outcome() {
         // A duplicate is wrong even before the agent reports. Both kinds of duplicate are drawn alike.
         None if snapshot.is_duplicate() => Some(OutcomeKind::QuietDuplicate),
         outcome => outcome,
     };
-    let caveat = scene.caveat();
-    let style = match (caveat, kind) {
-        (Some(_), _) => appearance.style(WITH_CAVEAT.role),
-        (None, Some(kind)) => {
-            result_bar_style(*appearance, outcome_style(merge_duplicate_kinds(kind)).role, is_wrong(kind))
-        }
-        (None, None) => appearance.style(StyleRole::Title),
-    };
 
-    let counts = match kind {
-        Some(kind) => count_forms_with_outcome(scene, kind),
-        None => count_forms(scene),
-    };
-    let texts = match caveat {
-        Some(caveat) => count_forms_with_caveat(scene, &counts[0], caveat),
-        None => counts,
-    };
-
-    // Without a margin, the backgrounds of two adjacent counts would merge.
-    let row = row.inner(Margin::new(1, 0));
-    if kind.is_some() {
+    let (forms, style) = if let Some(kind) = outcome_so_far {
+        // `✓ 1 charge`
+        let style = result_bar_style(*appearance, outcome_style(merge_duplicate_kinds(kind)).role, is_wrong(kind));
         fill(frame, row, " ", style);
-    }
-    write_centered(frame, row, &best_fit(*appearance, &texts, row.width.into()), style);
+        (count_forms_with_outcome(scene, kind), style)
+    } else if let Some(caveat) = scene.caveat() {
+        // A count that looks right but misleads gets a *caveat* in place of an outcome:
+        // `? 1 charge: not the one intended`
+        (count_forms_with_caveat(scene, caveat), appearance.style(WITH_CAVEAT.role))
+    } else {
+        // `1 charge`
+        (count_forms(scene), appearance.style(StyleRole::Title))
+    };
+    write_centered(frame, row, &best_fit(*appearance, &forms, row.width.into()), style);
 }
 
 /// The ways to say how many effects there are so far, longest first.
@@ -227,11 +228,15 @@ fn count_forms(scene: &Scene<'_>) -> Vec<String> {
 
     let effect = scene.trace.scenario().task.effect();
     let total = scene.snapshot.charged();
-    let mut forms = vec![scene.effect_count_text()];
+    let mut forms = vec![scene.effect_count_text()]; // `3 charges for 2 operations`
     if let operations @ 2.. = scene.operation_count() {
         forms.push(format!("{total} for {operations} operations"));
     }
-    forms.extend([effect.counted_each(&scene.snapshot.charged_each()), effect.counted(total), total.to_string()]);
+    forms.extend([
+        effect.counted_each(&scene.snapshot.charged_each()), // `2 / 1 charges`
+        effect.counted(total),                               // `3 charges`
+        total.to_string(),
+    ]);
     forms
 }
 
@@ -250,8 +255,8 @@ fn count_forms_with_outcome(scene: &Scene<'_>, kind: OutcomeKind) -> Vec<String>
     forms.iter().map(|form| format!("{symbol} {form}")).collect()
 }
 
-/// A *caveat* says why a count that looks right misleads, as in `1 charge: not the one intended`.
-fn count_forms_with_caveat(scene: &Scene<'_>, longest_count: &str, caveat: Caveat) -> Vec<String> {
+fn count_forms_with_caveat(scene: &Scene<'_>, caveat: Caveat) -> Vec<String> {
+    let longest_count = &count_forms(scene)[0];
     let [long, short] = caveat.long_and_short_label();
     let forms = [
         format!("{longest_count}: {long}"),

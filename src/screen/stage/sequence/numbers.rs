@@ -3,9 +3,7 @@
 //! The Why screen lists the *causes* of an outcome. If the first is a lost response, the arrow of that response gets a
 //! `1` on a coloured background, a *badge*.
 //!
-//! A cause is located by its row and its `Pane`: Agent, Wire (the In flight column) or Ledger. A person's decision is
-//! located in `Pane::Agent`. A wide stage shows that person in a fourth column, Person, which is not a `Pane`. The
-//! decision's badge is then drawn in the Person column instead.
+//! A cause is located by its row and its `Pane`: Agent, Wire (the In flight column) or Ledger.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -27,6 +25,9 @@ const BADGE_COLOUR: StyleRole = StyleRole::WARNING;
 
 impl Stage<'_> {
     /// Appends the numbers of the causes in a row to its label in the Agent, In flight or Ledger column.
+    ///
+    /// A person's decision is located in `Pane::Agent`. But a wide stage shows that person in a fourth column, Person,
+    /// which is not a `Pane`. The decision's badge is then drawn in the Person column instead.
     pub(super) fn with_cause_numbers(&self, label: Label, row_index: usize, pane: Pane) -> Label {
         if pane == Pane::Agent && self.has_decision_in_person_column(row_index) {
             return label;
@@ -61,7 +62,8 @@ impl Stage<'_> {
         if let Some(number) = self.numbers_in(row_index, Pane::Ledger).last() {
             let x = line.x + capped_u16(words.width()).saturating_sub(CAUSE_NUMBER_COLUMNS);
             let appearance = self.scene.appearance;
-            // A badge is in reverse video, so a red background would turn its digit red.
+            // A badge is in reverse video, so a red background would turn its digit red. The dimmed style has the
+            // theme's normal background.
             let normal_background = appearance.dimmed().bg;
             let style = Style { bg: normal_background, ..appearance.filled(BADGE_COLOUR) };
             put(frame, (x, line.y), &format!(" {number} "), CAUSE_NUMBER_COLUMNS.into(), style);

@@ -103,7 +103,7 @@ impl Stage<'_> {
 
     /// `waits 10 s`, if `row` is the one row that says so.
     ///
-    /// A *pause* is a long time between two events. The stage draws it as several rows, of which one `shows_duration`.
+    /// A *pause* is a long time between two events. Its rows are of `RowKind::Wait`, and one `shows_duration`.
     /// The person's wait can span two pauses, as when a late request arrives in the middle. The words appear only once,
     /// in the first of those pauses that is in view.
     fn person_wait_label(&self, row: &Row, pause_start: Time) -> Option<Label> {
@@ -136,7 +136,7 @@ impl Stage<'_> {
     /// The Agent column's label in a row of the person.
     pub(super) fn person_in_agent_column(&self, entry: AgentEntry) -> Option<Label> {
         let runs_again = matches!(entry, AgentEntry::PersonDecides { runs_again: true, .. });
-        // The short form of their choice would read "person failed".
+        // On a phone, say `person reruns it`, because `person chooses "failed"` would shrink to `person failed`.
         if self.columns.is_for_phone && runs_again {
             return Some(
                 self.empty_label().with(StyleRole::Title, ["person"]).with(ROLE, ["reruns it", "reruns", "redo"]),
@@ -185,7 +185,8 @@ fn action_forms(trace: &Trace, entry: AgentEntry) -> Vec<String> {
             step: HarnessStep { what: StepKind::PersonDecides { found, is_accepted }, .. },
             ..
         } => {
-            // `found` is the effect that the person saw. The record refuses a decision about an outdated state.
+            // `found` is the effect that the person saw. `is_accepted` is false if the record has changed in the
+            // meantime, so that the decision is out of date.
             let choice = if found.is_some() { "completed" } else { "failed" };
             if is_accepted {
                 vec![

@@ -13,7 +13,7 @@
 //! ```
 //!
 //! A call's *wording* is the argument that the model rewords, here "March invoice". Each text is a [`Label`] with
-//! several *forms*, of which the longest that fits is drawn. [`drawing`] adds the box.
+//! several *forms*, longest first. The first form that fits is drawn. [`drawing`] adds the box.
 
 mod drawing;
 
@@ -38,7 +38,8 @@ const BOX_SIDES_COLUMNS: usize = 4;
 const BOX_COLUMNS_MAX: u16 = 56;
 
 impl Stage<'_> {
-    /// Whether this lesson page is about the record. The stage then leaves out details such as the model's error text.
+    /// Whether this lesson page is about the record: it compares the requests' keys, and also draws the box.
+    /// The stage then leaves out details such as the model's error text.
     pub(super) fn is_about_record(&self) -> bool {
         self.compares_keys() && row_options(self.scene).draws_record_box
     }
@@ -96,7 +97,7 @@ impl Stage<'_> {
     pub(super) fn saved_arguments_label(&self, agent: AgentId, args: ArgsId) -> Label {
         let trace = self.scene.trace;
         let saved = trace.args(args);
-        let wording_forms = self.wording_value_forms(agent, ModelCall { attempt: 1, args });
+        let wording_forms = self.bare_value_forms(agent, ModelCall { attempt: 1, args });
 
         // If the ledger shows the wording too, it must not be listed twice.
         let mut arguments = Argument::all(trace.task_of(agent).effect(), saved);

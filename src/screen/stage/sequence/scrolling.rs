@@ -27,14 +27,14 @@ pub(super) fn first_row_in_view(diagram: &Diagram, scene: &Scene<'_>, height: us
         return first_row_in_view;
     }
 
-    // The flag is set when a challenge ends in a duplicate. If all effects fit in the view, scroll back to the first
-    // effect. Otherwise show the last effect.
-    let effects = diagram.rows_of_effects();
-    if effects.len() <= height { first_row_in_view.min(effects.start) } else { effects.end - height }
+    // `keeps_effects_in_view` is set when a challenge ends in a duplicate. If all effects fit in the view, scroll back
+    // to the first effect. Otherwise show the last effect.
+    let effect_rows = diagram.rows_of_effects();
+    if effect_rows.len() <= height { first_row_in_view.min(effect_rows.start) } else { effect_rows.end - height }
 }
 
-/// The number of rows beyond which the stage does not scroll. A growing run has no limit. Nor has a long run that is
-/// laid out only in part, and goes on below its diagram.
+/// The number of rows beyond which the stage does not scroll. There is no limit if the run is growing, or if the
+/// diagram leaves out the end of a long run.
 fn scroll_limit(diagram: &Diagram, scene: &Scene<'_>) -> usize {
     if diagram.ends_midway || is_growing(scene) {
         return usize::MAX;

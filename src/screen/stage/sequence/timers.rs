@@ -55,8 +55,9 @@ impl PendingAttempt {
 impl Stage<'_> {
     pub(super) fn draw_wait_bars(&self, frame: &mut Frame<'_>) {
         let latest_row = self.last_reached_row();
-        for (index, row) in self.rows_in_view().filter(|(index, row)| *index <= latest_row && row.agent_cell.is_none())
-        {
+        let reached_rows_without_entry =
+            self.rows_in_view().filter(|(index, row)| *index <= latest_row && row.agent_cell.is_none());
+        for (index, row) in reached_rows_without_entry {
             for agent in self.scene.trace.agents().filter(|agent| row.activities_before.is_waiting(*agent)) {
                 self.draw_bar_cell(frame, index, agent, Stroke::Heavy);
             }
@@ -210,8 +211,8 @@ impl Stage<'_> {
         since_agent_acted.any(|row| row.wait().is_some())
     }
 
-    /// A run that has scrolled shows no deadlines, because their position would tell the audience that the end is near.
-    /// Deadlines go in the rows below the clock, and a scrolling stage has fewer of those rows just before its end.
+    /// Deadlines go in the rows below the clock. A scrolling stage has fewer of those rows just before the run ends, so
+    /// a deadline's position would tell the audience that the end is near.
     ///
     /// A game has no ending to give away, because the player has yet to decide it.
     fn deadlines_would_reveal_end(&self) -> bool {

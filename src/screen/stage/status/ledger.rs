@@ -16,7 +16,7 @@ use crate::widgets::outcome::WITH_CAVEAT;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Placement {
-    /// `meant 1, got 2` is beside the bar. If the run has one operation, that text already says what is wrong.
+    /// The text `meant 1, got 2` is beside the bar. For a single operation, that text already says what is wrong.
     BesideComparison,
     Alone,
 }
@@ -39,6 +39,7 @@ enum CountState {
 impl CountState {
     fn of(scene: &Scene<'_>) -> Self {
         let snapshot = &scene.snapshot;
+        // A duplicate fails at once. A missing effect can fail only once the run has ended.
         let worst_verdict = snapshot.charged_each().into_iter().filter_map(|count| scene.failing_verdict(count)).max();
         if let Some(verdict) = worst_verdict {
             return Self::Wrong(verdict);

@@ -85,7 +85,7 @@ impl Stage<'_> {
     /// Appends the request's key on a coloured background (a *chip*), or else `no key`. Nothing is appended if the
     /// request's arrow already shows the key.
     fn with_key_unless_on_arrow(&self, label: Label, key: Option<Key>, row: &Row) -> Label {
-        if self.has_key_on_arrow(row) {
+        if self.row_has_place_for_key(row) {
             return label;
         }
         match key {

@@ -84,7 +84,7 @@ impl<'a> Builder<'a> {
         for (event, index) in trace.during(start, end).iter().zip(range.clone()) {
             builder.add_steps_before_event(index, end);
             builder.add_attempts_started_before(event.at);
-            builder.add_service_changes(event.at);
+            builder.add_service_changes_until(event.at);
             builder.add_event(event);
         }
 
@@ -93,7 +93,7 @@ impl<'a> Builder<'a> {
         for attempt in std::mem::take(&mut builder.attempts_without_row) {
             builder.add_attempt(attempt, None);
         }
-        builder.add_service_changes(end);
+        builder.add_service_changes_until(end);
 
         Diagram {
             totals_before_start,
@@ -112,7 +112,7 @@ impl<'a> Builder<'a> {
 
         let before = Snapshot::at(self.trace, start.back(SimDuration::ms(1)));
         for in_flight in &before.wire {
-            self.rows.resume(&in_flight.message);
+            self.rows.open_lane_from_above(&in_flight.message);
         }
         for agent in self.trace.agents() {
             let attempt = before.last_attempt_of(agent);
@@ -132,7 +132,7 @@ impl<'a> Builder<'a> {
     }
 
     /// Adds the expiries and outages up to and including `until`, so that they precede an event at the same instant.
-    fn add_service_changes(&mut self, until: Time) {
+    fn add_service_changes_until(&mut self, until: Time) {
         while let Some((at, entry)) = self.service_changes.pop_if(|(at, _)| *at <= until) {
             let causing_message = None;
             self.rows.push_ledger(Cell { at, agent: AgentId::default(), entry }, causing_message);
@@ -160,6 +160,7 @@ impl<'a> Builder<'a> {
                 self.rows.start_exchange(Cell { entry: AgentEntry::SkippedOperation, ..cell });
                 self.rows.push_agent(cell);
             }
+            // `NothingToRead` means that the agent wants to verify, but no lookup is possible.
             any_event!(TimedOut | LookupTimedOut | NothingToRead | Remembered | HarnessResumed) => {
                 self.rows.push_agent(cell);
                 self.rows.set_activity(agent, Activity::Idle);

@@ -1,15 +1,19 @@
 //! Cuts a diagram between two events of one instant, at the *stop* where a lesson page waits for the speaker.
 //!
-//! For example, the model rewords its call and the harness sends it, both at 00:31. A page can stop between the two.
-//! The events after the stop are *pending*, and `event_limit` counts those before it.
-//!
-//! The stage shows everything whose time the clock has reached. So the cut hides the first pending entry, and
-//! everything below it, by adding a millisecond to their times:
+//! A row of the diagram has up to three *parts*: the agent's entry, a message's arrow and the ledger's entry. The row
+//! has a time, and each entry is in a `Cell` with a time of its own. All of this can happen at 00:31:
 //!
 //! ```text
-//! 00:31.000   model retries in other words   visible while the clock is at 00:31
-//! 00:31.001   harness sends it               hidden
+//!         agent's entry   arrow          ledger's entry
+//! row 1   attempt 2       ── req 2 ──▶   ch_2 $49
+//! row 2   completed       ◀─ charged ─
 //! ```
+//!
+//! Suppose that the page stops after the request arrives, but before the charge. Whatever comes after the stop is
+//! *pending*. Here that is the ledger's entry in row 1, and all of row 2.
+//!
+//! The stage shows everything whose time the clock has reached. To hide the pending parts while the clock says 00:31,
+//! the cut postpones them to 00:31.001.
 
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::EventKind;
@@ -17,56 +21,61 @@ use retryscope_core::trace::EventKind;
 use super::{AgentEntry, Cell, Diagram, LedgerEntry, Row};
 use crate::stage::scene::Scene;
 
-/// Which parts of a row come after the stop.
-#[expect(clippy::struct_excessive_bools, reason = "each flag answers a separate question about the row")]
+/// Which parts of a row are pending. A flag is false if the row lacks that part.
 struct PendingParts {
     agent_entry: bool,
+    arrow: bool,
     ledger_entry: bool,
-    /// Whether an entry or the row's message is pending.
-    any: bool,
-    /// Whether the row has nothing to show before the stop.
-    whole_row: bool,
+}
+
+impl PendingParts {
+    const fn any(&self) -> bool {
+        self.agent_entry || self.arrow || self.ledger_entry
+    }
+
+    /// Whether the stop comes before the first part of `row`.
+    const fn cover_whole_row(&self, row: &Row) -> bool {
+        let shows_agent_entry = row.agent_cell.is_some() && !self.agent_entry;
+        let shows_arrow = row.arrow.is_some() && !self.arrow;
+        // The ledger's entry needs no check. It happens last, so it is pending whenever another part is.
+        self.any() && !shows_agent_entry && !shows_arrow
+    }
 }
 
 impl Diagram {
     pub(in crate::stage::sequence) fn cut_at_stop(&mut self, scene: &Scene<'_>) {
-        let Some(event_limit) = scene.event_limit else { return };
+        let Some(events_before_stop) = scene.event_limit else { return };
         let now = scene.snapshot.at;
 
-        let mut is_past_cut = false;
+        let mut is_below_stop = false;
         for index in 0..self.rows.len() {
-            let pending = self.pending_parts(scene, &self.rows[index], event_limit);
+            let pending = self.pending_parts(scene, &self.rows[index], events_before_stop);
             let row = &mut self.rows[index];
-            if is_past_cut || pending.whole_row {
+            if is_below_stop || pending.cover_whole_row(row) {
+                // A row can span some time: its request leaves at `at`, and arrives at `until`.
                 postpone_if_now(&mut row.at, now);
                 postpone_if_now(&mut row.until, now);
             }
             if let Some(cell) = &mut row.agent_cell
-                && (is_past_cut || pending.agent_entry)
+                && (is_below_stop || pending.agent_entry)
             {
                 postpone_if_now(&mut cell.at, now);
             }
             if let Some(cell) = &mut row.ledger
-                && (is_past_cut || pending.ledger_entry)
+                && (is_below_stop || pending.ledger_entry)
             {
                 postpone_if_now(&mut cell.at, now);
             }
-            is_past_cut |= pending.any;
+            is_below_stop |= pending.any();
         }
     }
 
-    fn pending_parts(&self, scene: &Scene<'_>, row: &Row, event_limit: usize) -> PendingParts {
-        let agent_entry = row.agent_cell.is_some_and(|cell| is_pending_in_agent(scene, cell, event_limit));
-        let ledger_entry = row.ledger.is_some_and(|cell| is_pending_in_ledger(scene, cell));
-        let is_message_pending = row.at == scene.snapshot.at && self.has_unsent_message(scene, row);
-        let any = agent_entry || ledger_entry || is_message_pending;
-
-        // The stop can divide a row: its request has arrived, but the resulting charge is pending. Such a row stays
-        // visible. The ledger's entry happens last in a row, so only the other two parts can keep the row visible.
-        let has_visible_message = row.arrow.is_some() && !is_message_pending;
-        let has_visible_agent_entry = row.agent_cell.is_some() && !agent_entry;
-        let whole_row = any && !has_visible_message && !has_visible_agent_entry;
-        PendingParts { agent_entry, ledger_entry, any, whole_row }
+    fn pending_parts(&self, scene: &Scene<'_>, row: &Row, events_before_stop: usize) -> PendingParts {
+        PendingParts {
+            agent_entry: row.agent_cell.is_some_and(|cell| is_agent_entry_pending(scene, cell, events_before_stop)),
+            arrow: row.at == scene.snapshot.at && self.has_unsent_message(scene, row),
+            ledger_entry: row.ledger.is_some_and(|cell| is_ledger_entry_pending(scene, cell)),
+        }
     }
 
     fn has_unsent_message(&self, scene: &Scene<'_>, row: &Row) -> bool {
@@ -74,21 +83,24 @@ impl Diagram {
     }
 }
 
+/// Other times need no change: an earlier time is before the stop, and a later time is hidden anyway.
 fn postpone_if_now(at: &mut Time, now: Time) {
     if *at == now {
         *at = now + SimDuration::ms(1);
     }
 }
 
-fn is_pending_in_agent(scene: &Scene<'_>, cell: Cell<AgentEntry>, event_limit: usize) -> bool {
+fn is_agent_entry_pending(scene: &Scene<'_>, cell: Cell<AgentEntry>, events_before_stop: usize) -> bool {
     if cell.at != scene.snapshot.at {
         return false;
     }
-    // A step of the harness is not an event of the trace.
+    // A *step* is a decision of the harness or a person, such as blocking a repeat. The trace lists steps apart from
+    // its events, and each step says how many events came before it.
     if let AgentEntry::Step(step) | AgentEntry::PersonDecides { step, .. } = cell.entry {
-        return step.events_before as usize >= event_limit;
+        return step.events_before as usize >= events_before_stop;
     }
 
+    // Any other entry is pending if it shows a pending event.
     let mut pending_events = scene.pending_events().filter(|event| event.agent == cell.agent);
     pending_events.any(|event| match (cell.entry, event.what) {
         (AgentEntry::Attempt { number, .. }, EventKind::AttemptStarted { attempt, .. }) => number == attempt,
@@ -98,6 +110,6 @@ fn is_pending_in_agent(scene: &Scene<'_>, cell: Cell<AgentEntry>, event_limit: u
     })
 }
 
-fn is_pending_in_ledger(scene: &Scene<'_>, cell: Cell<LedgerEntry>) -> bool {
+fn is_ledger_entry_pending(scene: &Scene<'_>, cell: Cell<LedgerEntry>) -> bool {
     scene.pending_events().any(|event| event.at == cell.at && cell.entry == LedgerEntry::Event(event.what))
 }

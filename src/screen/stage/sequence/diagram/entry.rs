@@ -61,9 +61,11 @@ pub(in crate::stage::sequence) enum AgentEntry {
     SkippedOperation,
     /// A person looks in the ledger for the operation's effect: `finds ch_1`, or `finds nothing`.
     PersonLooks(Option<ChargeId>),
-    /// The person's decision: `chooses "failed"`. `runs_again` if it makes the agent run the operation again.
+    /// The person's decision: `chooses "failed"`.
     PersonDecides {
+        /// The decision as the trace logs it, with the effect that the person found.
         step: HarnessStep,
+        /// Whether the decision makes the agent run the operation again.
         runs_again: bool,
     },
 }
@@ -85,11 +87,13 @@ pub(in crate::stage::sequence) enum AttemptText {
     /// The attempt repeats the previous call's arguments, and no record is mentioned: `harness resends`. The arguments
     /// are in the row below.
     ResendsCall,
-    /// The attempt sends `args` from a record that the stage draws. If the record `is_new`, it is just above, and the
-    /// row reads `harness then sends it`. Otherwise it reads `harness resends the saved call`, with `args` below.
+    /// The attempt sends `args` from a record that the stage draws as a box.
+    /// - A new record is just above: `harness then sends it`.
+    /// - For an older record: `harness resends the saved call`, with `args` below.
     SendsBoxedRecord { args: ArgsId, is_new: bool },
-    /// The attempt sends a record that the stage does not draw: `harness saves and sends` if the record `is_new`, and
-    /// otherwise `harness finds it, resends`.
+    /// The attempt sends a record that the stage does not draw.
+    /// - For a new record: `harness saves and sends`.
+    /// - For an older record: `harness finds it, resends`.
     MentionsRecord { is_new: bool },
 }
 

@@ -1,6 +1,8 @@
 //! Lays out a run for a stage of a given height.
 //!
 //! First each event gets a row. Then the rows are *spread*: waits and blank rows are inserted, as a [`Spacing`] says.
+//! A *wait* is one or more rows that only show time passing.
+//!
 //! For example, if a run has 6 event rows and the stage has 20 rows, the spacing may add up to 14. If even
 //! [`Spacing::COMPACT`] adds too many, the stage scrolls.
 //!
@@ -37,19 +39,19 @@ impl Diagram {
     pub(in crate::stage::sequence) fn fitted(input: LayoutInput<'_>, fit: Fit<'_>, height: usize, now: Time) -> Self {
         let Some(unspread) = Self::with_event_rows_only(input, height) else {
             // The run is too long to lay out whole.
-            let events = event_count_until(input.trace, input.until);
-            let range = events_around(input.trace, events, EVENTS_PER_ROW * height.max(1), now);
+            let event_count = event_count_until(input.trace, input.until);
+            let range = events_around(input.trace, event_count, EVENTS_PER_ROW * height.max(1), now);
             return Builder::build(input, range).spread(input, Spacing::COMPACT);
         };
 
         let spacing = match fit {
             Fit::Growing => {
-                let steady = Spacing::for_growing_run(input.trace, height);
+                let fixed_spacing = Spacing::for_growing_run(input.trace, height);
                 // When a simulated run outgrows the stage, it switches to compact spacing, which moves its rows. A real
                 // client's live run keeps its spacing and scrolls instead, so that the picture does not jump.
                 let is_real_client = input.trace.observed().is_some();
-                let keeps_scale = is_real_client || unspread.height_with(input, steady) <= height;
-                if keeps_scale { steady } else { Spacing::COMPACT }
+                let keeps_spacing = is_real_client || unspread.height_with(input, fixed_spacing) <= height;
+                if keeps_spacing { fixed_spacing } else { Spacing::COMPACT }
             }
             Fit::PageEndingAt(end) => Spacing::filling(height, unspread.longest_wait(input, end), |spacing| {
                 unspread.spread(input, spacing).height_needed_at(end)
@@ -91,13 +93,13 @@ impl Diagram {
 
     /// The rows of the events alone. `None` if there are far too many for `height` rows.
     fn with_event_rows_only(input: LayoutInput<'_>, height: usize) -> Option<Self> {
-        let events = event_count_until(input.trace, input.until);
+        let event_count = event_count_until(input.trace, input.until);
         let events_per_stage = EVENTS_PER_ROW * height.max(1);
         // With more events than fill two stages, `fitted` lays out only the events around the clock.
-        if events > 2 * events_per_stage {
+        if event_count > 2 * events_per_stage {
             return None;
         }
-        Some(Builder::build(input, 0..events))
+        Some(Builder::build(input, 0..event_count))
     }
 
     /// The longest of the waits that begin before `end`.

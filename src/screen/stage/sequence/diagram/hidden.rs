@@ -28,8 +28,10 @@ impl Diagram {
                 row.arrow = None;
                 // A row spans the time from `at` to `until`, which may be the times of the hidden message. Take the
                 // times from the remaining entries instead. The agent's entry happens first, and the ledger's last.
-                row.at = row.agent_cell.map(|cell| cell.at).or(row.ledger.map(|cell| cell.at)).unwrap_or(row.at);
-                row.until = row.ledger.map_or(row.at, |cell| cell.at);
+                let agent_time = row.agent_cell.map(|cell| cell.at);
+                let ledger_time = row.ledger.map(|cell| cell.at);
+                row.at = agent_time.or(ledger_time).unwrap_or(row.at);
+                row.until = ledger_time.unwrap_or(row.at);
             }
         }
         if hidden_panes.contains(&Pane::Agent) {

@@ -1,7 +1,7 @@
 //! How many rows waits and gaps take.
 //!
-//! All waits of a run have one *scale*: a row for each multiple of a round duration. At 10 s, the wait from 00:02 to
-//! 00:30 has two rows, for 00:10 and 00:20. Every wait has at least one row.
+//! All waits of a run have one *scale*: about one row for each multiple of a round duration. At 10 s, the wait from
+//! 00:02 to 00:30 has two rows, for 00:10 and 00:20. Every wait has at least one row.
 //!
 //! A *gap* is blank rows between two events. Unlike a wait, it stands for no time.
 //! An *exchange* is an attempt, a lookup or a call of the model, with the events that follow from it.
@@ -78,8 +78,8 @@ impl Spacing {
         // The diagram includes the top margin, but not the bottom one.
         let fits = |spacing: Self| rows_with(spacing) + spacing.margin <= height;
 
-        // On a lesson page, the scale suits only the waits up to the page's end. Without this limit, a later wait of
-        // days would get thousands of rows.
+        // On a lesson page, the scale suits only the waits up to the page's end. Without `wait_rows_max`, a later
+        // wait of days would get thousands of rows.
         let mut spacing = Self { wait_rows_max: Some(height.max(1)), ..Self::COMPACT };
 
         // 1. A few rows for the waits, and then a blank row between exchanges.
@@ -168,7 +168,7 @@ impl Spacing {
 }
 
 /// The interval between the times that the axis shows. At a fine scale, it is the next coarser scale that is a
-/// multiple and does not crowd the axis: with a row for each second, every fifth row shows its time.
+/// multiple of `scale_ms` and does not crowd the axis. With a row for each second, every fifth row shows its time.
 fn label_interval_ms(scale_ms: u64) -> u64 {
     if scale_ms >= ALL_LABELLED_FROM_MS {
         return scale_ms;

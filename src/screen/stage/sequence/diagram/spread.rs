@@ -15,9 +15,6 @@
 //!
 //! Every row records the agents' *activities*: what they are doing, such as waiting for a response. The stage draws a
 //! bar down the rows in which an agent waits. Inserted rows need the activities too, or the bar would have holes.
-//!
-//! An *exchange* is an attempt, a lookup or a call of the model, with the events that follow from it. A *card* is an
-//! idempotency key in large type, which covers `CARD_MARGIN` rows above and below the arrow of its request.
 
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::Payload;
@@ -32,9 +29,13 @@ struct Spreader {
     rows: Vec<Row>,
     /// The latest time in any row.
     latest: Time,
-    /// The index of the first row of the latest exchange.
+    /// The index of the first row of the latest *exchange*: an attempt, a lookup or a call of the model, with the
+    /// events that follow from it.
     exchange_start: usize,
     /// The index of the first row below the latest card. `None` until the first card.
+    ///
+    /// A *card* is a box with an idempotency key in large type. It lies on the arrow of its request, and covers
+    /// `CARD_MARGIN` rows above and below that arrow.
     below_card: Option<usize>,
 }
 
@@ -42,6 +43,7 @@ impl Diagram {
     /// Spreads a diagram that has only the rows of its events.
     pub(super) fn spread(&self, input: LayoutInput<'_>, spacing: Spacing) -> Self {
         let start = match self.rows.first() {
+            // The diagram of a long run may leave out the beginning, and start at 10:00, for example.
             Some(first) if self.starts_midway() => first.at,
             _ => Time::ZERO,
         };
@@ -104,7 +106,7 @@ impl Spreader {
             self.fill_to_below_card(row.activities_before);
         }
 
-        self.push_below_second_line(row);
+        self.push_row(row);
         if row.gap == Gap::BeforeExchange {
             self.exchange_start = self.rows.len() - 1;
         }
@@ -129,7 +131,7 @@ impl Spreader {
             return false;
         }
         for row in self.spacing.rows_for_wait(self.latest, until) {
-            self.push_below_second_line(&Row { activities_before: activities, ..row });
+            self.push_row(&Row { activities_before: activities, ..row });
         }
         self.latest = until;
         true
@@ -140,7 +142,7 @@ impl Spreader {
     }
 
     /// Adds a row. If the row would collide with the second line of the entry above, a filler goes in between.
-    fn push_below_second_line(&mut self, row: &Row) {
+    fn push_row(&mut self, row: &Row) {
         let has_agent_text = row.agent_cell.is_some() || row.can_show_wait_duration();
         let is_taken = self.rows.last().is_some_and(|last| {
             let collides_in_ledger = last.has_second_ledger_line && row.ledger.is_some();

@@ -168,8 +168,16 @@ proptest! {
 
     #[test]
     fn a_record_is_three_adjacent_rows_and_hides_no_wait(trace in trace()) {
-        // A pinned key's record is drawn as a box, but only below a call whose text is shown. So this acts as a lesson
-        // page that supplies the text of two calls: one that saves the record, and one that resends it.
+        // A lesson page that supplies the text of two calls draws a pinned key's record like this:
+        //
+        //     model writes "March invoice"
+        //     ┏━ harness saves ━━ key 25D8 ┓   `Top`
+        //     ┃ acme  $49  "March invoice" ┃   `Saved`
+        //     ┗━ under invoice-7 ━━━━━━━━━━┛   `Bottom`
+        //     harness then sends it            an attempt whose record `is_new`
+        //     ...
+        //     harness resends the saved call   a later attempt
+        //       acme  $49  "March invoice"     drawn over the next row
         let options = RowOptions { scripted_calls: 2, draws_record_box: true, ..RowOptions::default() };
         for diagram in diagrams_of(LayoutInput { options, ..input(&trace) }) {
             let entry = |index: usize| diagram.rows[index].agent_cell.map(|cell| cell.entry);
@@ -182,8 +190,7 @@ proptest! {
                     let three_rows_above = (index - 3..index).map(entry);
                     prop_assert!(three_rows_above.eq(expected));
                 } else {
-                    // A resend lists the saved arguments in the next row, which must not cover an entry or
-                    // `waits 30 s`.
+                    // The saved arguments must not cover an entry or `waits 30 s`.
                     prop_assert_eq!(entry(index + 1), None);
                     prop_assert!(!diagram.rows[index + 1].can_show_wait_duration());
                 }
@@ -201,10 +208,11 @@ proptest! {
     }
 
     #[test]
-    fn a_run_that_fits_compactly_also_fits_with_its_spacing(trace in trace(), height in 1_usize..60) {
+    fn spacing_never_adds_rows_beyond_the_stage(trace in trace(), height in 1_usize..60) {
+        // Skip a run whose events would fill more than two stages. Such a run is never laid out whole.
         let Some(compact) = Diagram::compact(input(&trace), height) else { return Ok(()) };
         let fitted = fitted_alone(&trace, height, Time::ZERO);
-        // Even the compact diagram can be taller than the stage. The spacing must then add no rows.
+        // If the run is too tall even with the least spacing, it must not get any taller.
         prop_assert!(fitted.rows.len() <= height.max(compact.rows.len()));
     }
 }

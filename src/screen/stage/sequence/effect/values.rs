@@ -3,6 +3,14 @@
 //! Two values identify an effect, so they are the last to be dropped from a narrow column. One is its *amount*, here
 //! `$49.00`. The other is its *name*, which is the most important of the remaining values, here `acme`. An effect may
 //! lack either.
+//!
+//! As the column narrows, a long name goes through three stages:
+//!
+//! | The name is | Example | Its text is |
+//! |---|---|---|
+//! | Whole | `Your parcel arrives today` | The longest of its *forms*, which are prepared alternative texts |
+//! | Abbreviated | `Your parcel…` | A shorter form |
+//! | A *stub* | `Your…` | Made to measure, because not even the shortest form fits |
 
 use retryscope_core::internal::Argument;
 use retryscope_core::model::Effect;
@@ -16,7 +24,7 @@ use crate::widgets::lines::truncate;
 /// A value's *rank* says how important it is. Only the amount is `High`, and other values are `Medium` or `Low`.
 const AMOUNT_RANK: Rank = Rank::High;
 /// Three letters and an ellipsis. Fewer letters would not identify anyone.
-const CUT_NAME_COLUMNS_MIN: usize = 4;
+const STUB_COLUMNS_MIN: usize = 4;
 
 #[derive(Clone)]
 pub(super) struct Values {
@@ -48,25 +56,26 @@ impl Values {
         Self { appearance, list }
     }
 
-    /// The values that fit in `columns`, with spaces between them.
+    /// Keeps the arguments that would fit in `columns` if they had the values of the operation's `first_call`.
     ///
-    /// A duplicate should list the same arguments as its original, even if a retry has changed their lengths. So the
-    /// values of the operation's `first_call` are measured, and `self` follows the result. For example, if the first
-    /// call's description does not fit, the duplicate omits its own description too, however short that is.
-    pub(super) fn fitted_like(mut self, mut first_call: Self, columns: u16) -> String {
-        // Do not shorten the name just to make room for one more value. This rule affects which values fit, so it must
-        // also apply when `first_call` is measured.
-        if first_call.fits_with_whole_name(columns) && self.fits_with_whole_name(columns) {
+    /// All effects of an operation should list the same arguments, even if a retry has changed their lengths. For
+    /// example, if the first call's description does not fit, a duplicate omits its description too, however short.
+    pub(super) fn keep_those_that_fit_for(&mut self, mut first_call: Self, columns: u16) {
+        // If the whole name fits, do not abbreviate it just to make room for one more value.
+        if first_call.whole_name_and_amount_fit(columns) && self.whole_name_and_amount_fit(columns) {
             first_call.keep_name_whole();
             self.keep_name_whole();
         }
 
-        if first_call.fits_with_shortest_name(columns) {
+        if first_call.name_and_amount_fit(columns) {
             self.keep_values_shown_in(&first_call, columns);
         } else {
-            // The original's entry has room only for a cut name and the amount, so this entry shows no more.
-            self.reduce_to_cut_name_and_amount(columns);
+            self.reduce_to_stub_and_amount(columns);
         }
+    }
+
+    /// The values in their longest forms that fit in `columns`, with spaces between them.
+    pub(super) fn text(&self, columns: u16) -> String {
         self.label().fit(columns).line().to_string()
     }
 
@@ -83,16 +92,16 @@ impl Values {
         }
     }
 
-    /// Whether the name and the amount both fit in their shortest forms. A value that the effect lacks always fits.
-    pub(super) fn fits_with_shortest_name(&self, columns: u16) -> bool {
+    /// Whether the name and the amount both fit, in any of their forms. A value that the effect lacks always fits.
+    pub(super) fn name_and_amount_fit(&self, columns: u16) -> bool {
         let is_shown = self.label().shown_in(columns);
         [self.amount_index(), self.name_index()].into_iter().flatten().all(|index| is_shown[index])
     }
 
-    pub(super) fn fits_with_whole_name(&self, columns: u16) -> bool {
+    pub(super) fn whole_name_and_amount_fit(&self, columns: u16) -> bool {
         let mut values = self.clone();
         values.keep_name_whole();
-        values.fits_with_shortest_name(columns)
+        values.name_and_amount_fit(columns)
     }
 
     pub(super) fn amount(&self) -> Option<&Value> {
@@ -117,18 +126,18 @@ impl Values {
         self.list.iter().fold(Label::new(self.appearance), |label, value| value.add_to(label))
     }
 
-    /// Removes the shortened forms of the name.
+    /// Removes the abbreviated forms of the name.
     fn keep_name_whole(&mut self) {
         if let Some(index) = self.name_index() {
             self.list[index].forms.truncate(1);
         }
     }
 
-    /// The last resort, if no form of the name fits: cuts it to the columns that the amount leaves, as in `acm… $49`.
-    fn reduce_to_cut_name_and_amount(&mut self, columns: u16) {
+    /// Keeps only the amount, and as much of the name as fits beside it: `acm… $49`.
+    fn reduce_to_stub_and_amount(&mut self, columns: u16) {
         let shortest_amount = self.amount().and_then(|amount| amount.forms.last());
         let amount_columns = shortest_amount.map_or(0, |text| width(text) + " ".len());
-        let name = self.cut_name(usize::from(columns).saturating_sub(amount_columns));
+        let name = self.name_stub(usize::from(columns).saturating_sub(amount_columns));
 
         self.list.retain(|value| value.rank == AMOUNT_RANK);
         if let Some(name) = name {
@@ -137,11 +146,11 @@ impl Values {
     }
 
     /// `None` if there is no name, or too little of it would remain.
-    fn cut_name(&self, columns: usize) -> Option<Value> {
+    fn name_stub(&self, columns: usize) -> Option<Value> {
         let name = self.name()?;
         let whole = name.longest_form();
         let short = truncate(self.appearance, whole, columns);
-        let is_readable = width(&short) >= CUT_NAME_COLUMNS_MIN || width(&short) == width(whole);
+        let is_readable = width(&short) >= STUB_COLUMNS_MIN || width(&short) == width(whole);
         if is_readable { Some(Value { rank: name.rank, forms: vec![short] }) } else { None }
     }
 }

@@ -1,7 +1,7 @@
 //! The arguments that a simulated model can change, as text for the stage.
 //!
 //! Each argument has an original value and a changed one, such as "March invoice" and "Bill for March". A call uses one
-//! of the two. The other call's value is kept too, so that a shortened text can still show where the values differ.
+//! of the two. The unused value is kept too, so that a shortened text can still show where the values differ.
 
 use retryscope_core::internal::circumstance::Rewording;
 use retryscope_core::internal::spec::HasSpec as _;
@@ -16,7 +16,7 @@ pub(super) struct ChangeableArgument {
     /// `None` if this call lacks the argument.
     pub(super) value: Option<String>,
     /// The value that this call does not use. `None` if the model added the argument, so that it has no original value.
-    pub(super) other_calls_value: Option<String>,
+    pub(super) compared_value: Option<String>,
     /// Whether the value means nothing without its name, as with a bare `2`. Text and money need no name.
     pub(super) needs_name: bool,
 }
@@ -35,7 +35,7 @@ pub(super) fn changeable(trace: &Trace, agent: AgentId, args: ArgsId) -> impl It
             name: Text::new(if is_amount { "amount" } else { name }),
             // `value_text` takes all of a call's arguments to find the currency of an amount.
             value: value.map(|value| value_text(name, &near_difference(value, other), args)),
-            other_calls_value: other.map(|other| value_text(name, &near_difference(other, value), original)),
+            compared_value: other.map(|other| value_text(name, &near_difference(other, value), original)),
             needs_name: !changed.is_string() && !is_amount,
         }
     })

@@ -9,13 +9,14 @@ use crate::stage::sequence::calls::forms_showing_difference;
 use crate::theme::Appearance;
 
 /// The tool's name, if a scripted text is a whole call such as `create_charge(acme)`.
-pub(super) fn tool_of(text: &str) -> Option<&str> {
+pub(super) fn tool_if_whole_call(text: &str) -> Option<&str> {
     text.split_once('(').map(|(tool, _)| tool).filter(|tool| !tool.contains([' ', '"']))
 }
 
 /// The two rows of a scripted call with a named argument: `pay(acme, memo: "May")` gives `pay(acme` and `memo: "May"`.
+/// The comma and the closing bracket are dropped.
 pub(in crate::stage::sequence) fn split_call(text: &str) -> Option<(&str, &str)> {
-    tool_of(text)?;
+    tool_if_whole_call(text)?;
     let call = text.strip_suffix(')')?;
     let mut splits = call.match_indices(", ").map(|(index, comma)| (&call[..index], &call[index + comma.len()..]));
     splits.find(|(before, after)| {
@@ -41,11 +42,11 @@ impl<'a> ArgumentText<'a> {
 
     /// The forms of the argument, longest first. The name is dropped first, and then the value is shortened.
     ///
-    /// If the model rewords a call, the stage shows both the original call and the retry. `other_calls_value` is this
+    /// If the model rewords a call, the stage shows both the original call and the retry. `compared_value` is this
     /// argument's value in the other of those calls. Shortening keeps the difference visible. For example, if the
     /// original says "will arrive on Monday", the retry's "will arrive on Tuesday" becomes "…Tuesday".
-    pub(super) fn forms(&self, appearance: Appearance, other_calls_value: Option<&str>) -> Vec<String> {
-        let values = forms_showing_difference(appearance, self.value, other_calls_value);
+    pub(super) fn forms(&self, appearance: Appearance, compared_value: Option<&str>) -> Vec<String> {
+        let values = forms_showing_difference(appearance, self.value, compared_value);
         let named = self.name.zip(values.first()).map(|(name, value)| format!("{name}: {value}"));
         named.into_iter().chain(values).collect()
     }

@@ -37,6 +37,7 @@ const PADDED_FROM: u16 = 15;
 const WORDS_USE_PADDING_BELOW: u16 = 19;
 /// The distance to the words from the rightmost lane, or from the agent's symbol in a row without lanes.
 const LANE_TO_WORDS_COLUMNS: u16 = 2;
+const SYMBOL_COLUMNS: usize = 1;
 
 /// The blank columns between each border and the text: one if the area `inside` the borders is wide enough.
 pub(super) fn padding(inside: Rect) -> u16 {
@@ -127,7 +128,8 @@ impl Stage<'_> {
             }
             // The row has a ledger entry without a message, as when a key expires.
             (None, _) if row.ledger.is_some() => {
-                self.draw_narrow_ledger_entry(frame, areas, row, areas.after_lanes.x - LANE_TO_WORDS_COLUMNS);
+                let rightmost_lane_x = areas.after_lanes.x - LANE_TO_WORDS_COLUMNS;
+                self.draw_narrow_ledger_entry(frame, areas, row, rightmost_lane_x);
             }
             // Anything else is on the agent's side. A line joins the agent's symbol to the lane of its message.
             _ => {
@@ -151,7 +153,7 @@ impl Stage<'_> {
             frame,
             (areas.without_padding.x, areas.without_padding.y),
             symbol,
-            1,
+            SYMBOL_COLUMNS,
             self.scene.appearance.line_style(role),
         );
 
@@ -185,7 +187,7 @@ impl Stage<'_> {
                 frame,
                 (areas.without_padding.x, areas.without_padding.y),
                 bar,
-                1,
+                SYMBOL_COLUMNS,
                 appearance.line_style(StyleRole::Unknown),
             );
         }

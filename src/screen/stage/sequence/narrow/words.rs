@@ -114,8 +114,9 @@ impl Stage<'_> {
         let call = if is_new { sent } else { ModelCall { attempt: 1, ..sent } };
 
         let mut forms = Vec::new();
+        // If the model changes only free text in this run, a resend speaks of "words" too.
         if self.changes_only_free_text(agent, call)
-            && let Some(quote) = self.wording_value_forms(agent, call).first()
+            && let Some(quote) = self.bare_value_forms(agent, call).first()
         {
             forms.extend([format!("{verb} {quote}"), format!("{verb} {age} words"), format!("{age} words")]);
         }
@@ -186,6 +187,7 @@ impl Stage<'_> {
             Some(LedgerEntry::Event(EventKind::Replayed { charge: Some(charge), request })) => {
                 label.with(self.replay_role(request, charge), ["seen before", "seen"])
             }
+            // The service recognises the key, and replays a success that names no effect.
             Some(LedgerEntry::Event(EventKind::Replayed { charge: None, .. })) => {
                 label.with(StyleRole::Lost, ["empty success", "empty"])
             }

@@ -8,7 +8,8 @@
 //! ```
 //!
 //! Every `index` is a row of the diagram. A row's `wait()` is `Some` if the row only shows time passing. The deadlines
-//! go below any *statuses*, which are texts such as `backs off: 4 s left`.
+//! go below any *statuses*, which are texts such as `backs off: 4 s left`. The picture has no status, so
+//! `row_below_statuses` is the row below the clock, row 6.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -101,6 +102,7 @@ impl Stage<'_> {
 
     /// Draws `┊` on the time axis, which is the left border of the Agent column.
     fn draw_dashed_axis_cell(&self, frame: &mut Frame<'_>, index: usize) {
+        // Unlike `columns.agent_text()`, the area `columns.agent` includes the borders.
         const TOP_BORDER_ROWS: u16 = 1;
 
         let appearance = self.scene.appearance;

@@ -29,7 +29,7 @@ mod sent;
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps::{self, HarnessStep, RecordState, StepKind};
 use retryscope_core::model::{AgentId, ArgsId, Time};
-use retryscope_core::trace::{ChargeId, Event, EventKind, Response};
+use retryscope_core::trace::{ChargeId, Event, EventKind, Key, Response};
 use sent::Request;
 
 use super::Builder;
@@ -74,7 +74,7 @@ impl Builder<'_> {
             self.next_step += 1;
             // Rows must be in time order. Any earlier attempt, key expiry or outage has to get its row first.
             self.add_attempts_started_before(step.at);
-            self.add_service_changes(step.at);
+            self.add_service_changes_until(step.at);
             self.add_step(step);
         }
     }
@@ -104,11 +104,13 @@ impl Builder<'_> {
             StepKind::Refuses(_) | StepKind::ReturnsStoredResult(_) | StepKind::Blocks => {
                 self.add_step_without_request(step);
             }
+            // After each attempt, the harness stores the result in the pinned key's record. The step holds the
+            // response, if any, and the record's new state.
             StepKind::Stores(response, RecordState::Completed) => {
-                // A record is normally completed by a successful response, which already has a row. Without such a
-                // response, another agent has completed the record, and the step needs a row to show that.
-                let is_completed_by_other_agent = !matches!(response, Some(Response::Success { .. }));
-                if is_completed_by_other_agent {
+                // Normally the attempt has succeeded, and the row of its response is enough. But this agent may have
+                // timed out while another agent completed the same record. That needs a row: `harness finds it done`.
+                let has_attempt_succeeded = matches!(response, Some(Response::Success { .. }));
+                if !has_attempt_succeeded {
                     self.add_step_without_request(step);
                 }
             }
@@ -161,38 +163,44 @@ impl Builder<'_> {
         let Event { at, agent, what: EventKind::AttemptStarted { attempt: number, key, .. } } = start else {
             return;
         };
-        let state = &mut self.call_states[agent.index()];
-        state.attempt = number;
+        self.call_states[agent.index()].attempt = number;
 
-        let rows_before = self.rows.count();
-        let attempt_text = if let Some(args) = sent_args {
-            // A harness without a pinned key may record no `Called` step. Such a harness sends exactly what the model
-            // wrote, so the call can be recovered from the request.
-            if self.trace.spec().key_of(agent).pin().is_none() {
-                state.pending_args.get_or_insert(args);
-            }
-            let is_record_new = std::mem::take(&mut state.has_saved_record);
-            let call = self.take_pending_call(agent, number);
-            let request = Request { at, agent, key, args, is_record_new };
-            let layout = self.choose_call_layout(call, request);
-            self.add_rows_above_attempt(layout, request);
-            sent::attempt_text(self.trace, layout, request)
-        } else {
-            AttemptText::Numbered
+        // First the rows of the model's call, if it gets any.
+        let rows_before_call = self.rows.count();
+        let text = match sent_args {
+            Some(args) => self.add_rows_for_sent_call(at, agent, key, args),
+            None => AttemptText::Numbered,
         };
+        let call_has_rows = self.rows.count() > rows_before_call;
 
-        let cell = Cell { at, agent, entry: AgentEntry::Attempt { number, key, text: attempt_text } };
-        let call_has_rows = self.rows.count() > rows_before;
+        // Then the row of the attempt.
+        let cell = Cell { at, agent, entry: AgentEntry::Attempt { number, key, text } };
         if call_has_rows {
             self.rows.continue_exchange(cell);
         } else {
             self.rows.start_exchange(cell);
         }
         // `harness resends` is followed by the words of the first call.
-        if let (AttemptText::ResendsCall, Some(args)) = (attempt_text, sent_args) {
+        if let (AttemptText::ResendsCall, Some(args)) = (text, sent_args) {
             self.rows.continue_exchange(Cell { entry: AgentEntry::Wording(ModelCall { attempt: 1, args }), ..cell });
         }
         self.rows.set_activity(agent, Activity::Waiting { since: at });
+    }
+
+    /// Adds the rows of the call that the agent's latest attempt sends. Returns the text for the attempt's own row,
+    /// because that text refers to the call's rows: below a quoted call, `attempt 2` becomes `harness sends it`.
+    fn add_rows_for_sent_call(&mut self, at: Time, agent: AgentId, key: Option<Key>, args: ArgsId) -> AttemptText {
+        let state = &mut self.call_states[agent.index()];
+        // A harness without a pinned key may log no `Called` step. Such a harness sends exactly what the model wrote,
+        // so the call can be recovered from the request.
+        if self.trace.spec().key_of(agent).pin().is_none() {
+            state.pending_args.get_or_insert(args);
+        }
+        let is_record_new = std::mem::take(&mut state.has_saved_record);
+        let attempt = state.attempt;
+
+        let display = self.take_pending_call(agent, attempt);
+        self.add_rows_above_attempt(display, Request { at, agent, key, args, is_record_new })
     }
 
     /// Takes the agent's pending call, and decides whether to quote it. The call's arguments are remembered, so that

@@ -201,8 +201,9 @@ impl<'a> Rows<'a> {
             let row_at_departure = self.diagram.rows.last().filter(|row| row.at == copy.sent_at);
             row_at_departure.and_then(|row| self.diagram.message_in(row)) == Some(original)
         } else {
+            let is_original_in_last_row = self.crossing_last_row == Some(original);
             // In a single run, a copy that arrives soon needs no lane.
-            !arrives_soon && self.crossing_last_row == Some(original)
+            is_original_in_last_row && !arrives_soon
         };
 
         if branches_off_original {
@@ -216,7 +217,7 @@ impl<'a> Rows<'a> {
 
     /// The diagram of a long run can start midway. This opens a lane for a message that was sent before the first row,
     /// unless the message is lost.
-    pub(super) fn resume(&mut self, message: &Message) {
+    pub(super) fn open_lane_from_above(&mut self, message: &Message) {
         if message.arrives_at().is_some() {
             self.open_lane(message, None);
         }

@@ -36,11 +36,11 @@ impl Request {
 
 /// The rows above an attempt. `previous` holds the arguments of the model's previous call.
 #[derive(Clone, Copy)]
-pub(super) enum CallLayout {
+enum CallLayout {
     /// The attempt's row stands alone.
     None,
     /// The model asks for an effect, without a quote: `model wants a charge`.
-    Asks,
+    UnquotedCall,
     /// What the model does, with its words below:
     ///
     /// ```text
@@ -77,18 +77,22 @@ pub(super) enum CallLayout {
 }
 
 impl Builder<'_> {
-    /// Adds the rows of `layout`. The caller then adds the attempt's own row.
-    pub(super) fn add_rows_above_attempt(&mut self, layout: CallLayout, request: Request) {
+    /// Adds the rows of the call. Returns the text for the attempt's own row, which the caller adds.
+    pub(super) fn add_rows_above_attempt(&mut self, display: CallDisplay, request: Request) -> AttemptText {
+        let layout = self.choose_call_layout(display, request);
         match layout {
             CallLayout::None => {}
-            CallLayout::Asks => self.rows.start_exchange(request.cell(AgentEntry::UnquotedCall { is_repeat: false })),
+            CallLayout::UnquotedCall => {
+                self.rows.start_exchange(request.cell(AgentEntry::UnquotedCall { is_repeat: false }));
+            }
             CallLayout::UsualQuote { call, previous } => self.add_usual_quote(call, previous, request),
             CallLayout::BoxedRecord { quote } => self.add_quote_and_box(quote, request),
             CallLayout::SideBySideQuote { call, previous } => self.add_side_by_side_quote(call, previous, request),
         }
+        attempt_text(self.trace, layout, request)
     }
 
-    pub(super) fn choose_call_layout(&self, display: CallDisplay, request: Request) -> CallLayout {
+    fn choose_call_layout(&self, display: CallDisplay, request: Request) -> CallLayout {
         if self.input.is_side_by_side {
             return self.choose_side_by_side_layout(display, request.agent);
         }
@@ -101,8 +105,8 @@ impl Builder<'_> {
             // The call was shown earlier, as when the harness made it wait for an attempt in flight.
             CallDisplay::AlreadyShown if has_box => CallLayout::BoxedRecord { quote: None },
             CallDisplay::AlreadyShown | CallDisplay::Unquoted => {
-                if self.needs_asks_row(request) {
-                    CallLayout::Asks
+                if self.shows_unquoted_call(request) {
+                    CallLayout::UnquotedCall
                 } else {
                     CallLayout::None
                 }
@@ -133,7 +137,7 @@ impl Builder<'_> {
     /// model asks again
     /// harness BLOCKS the repeat
     /// ```
-    fn needs_asks_row(&self, request: Request) -> bool {
+    fn shows_unquoted_call(&self, request: Request) -> bool {
         let sends_once = self.trace.spec().key_of(request.agent).pin().is_some_and(Pin::sends_once);
         // `model asks again` is not drawn if there are several agents, or if a person decides unknown outcomes.
         let shows_second_call = self.trace.agents().len() == 1 && !self.input.options.has_deciding_person;
@@ -177,7 +181,7 @@ impl Builder<'_> {
     }
 }
 
-pub(super) fn attempt_text(trace: &Trace, layout: CallLayout, request: Request) -> AttemptText {
+fn attempt_text(trace: &Trace, layout: CallLayout, request: Request) -> AttemptText {
     let is_new = request.is_record_new;
     match layout {
         CallLayout::BoxedRecord { .. } => AttemptText::SendsBoxedRecord { args: request.args, is_new },
@@ -185,7 +189,7 @@ pub(super) fn attempt_text(trace: &Trace, layout: CallLayout, request: Request) 
         _ if record_matters(trace, request.agent) => AttemptText::MentionsRecord { is_new },
         CallLayout::UsualQuote { previous, .. } if previous == Some(request.args) => AttemptText::ResendsCall,
         CallLayout::UsualQuote { .. } | CallLayout::SideBySideQuote { .. } => AttemptText::SendsCall,
-        CallLayout::None | CallLayout::Asks => AttemptText::Numbered,
+        CallLayout::None | CallLayout::UnquotedCall => AttemptText::Numbered,
     }
 }
 
