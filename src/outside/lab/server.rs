@@ -60,6 +60,7 @@ impl Lab {
         upstream: Option<Upstream>,
         mut options: Options,
     ) -> io::Result<Self> {
+        // `key` names the field that identifies a task, such as `order_id`. The options take precedence.
         options.key = options.key.or_else(|| upstream.as_ref()?.key.clone());
         let engine = Engine::with_options(setup, options);
         let proxy = match upstream.map(|upstream| Proxy::new(upstream, engine.clone())) {
@@ -140,7 +141,7 @@ impl Router {
     async fn serve_connection(self, stream: TcpStream, peer: IpAddr, has_request: Arc<AtomicBool>) {
         _ = stream.set_nodelay(true);
         let socket = Connection::new(stream);
-        // Only for WebSocket upgrades.
+        // If the real service accepts a WebSocket upgrade, this tunnel relays the rest of the connection.
         let tunnel = Tunnel::default();
         let service = service_fn(|mut request: Request<Body>| {
             has_request.store(true, Ordering::Relaxed);
@@ -149,27 +150,15 @@ impl Router {
             if self.proxy.is_some() && request.version() == Version::HTTP_11 {
                 request.extensions_mut().insert(interim_sender);
             }
-            Box::pin(async {
-                // `attach` makes the breaker a task-local value. The `broken-response` fault trips it there, and it
-                // then cuts the reply's body short.
-                let breaker = Breaker::default();
-                let reply = breaker.attach(self.route(request, peer)).await;
-                socket.end_request();
-                let reply = reply?;
-                if breaker.is_tripped() && reply.body().is_end_stream() {
-                    self.engine.warn(NO_BODY_TO_BREAK);
-                    return Err(reset());
-                }
-                Ok(breaker.wrap_reply(tunnel.prepare(reply), socket.clone()))
-            })
+            Box::pin(self.respond(request, peer, &socket, &tunnel))
         });
 
         let mut settings = http1::Builder::new();
         settings.timer(TokioTimer::new()).header_read_timeout(HEAD_TIMEOUT).max_buf_size(HEAD_BYTES_MAX);
         settings.half_close(true).preserve_header_case(self.proxy.is_some());
         let mut http = settings.serve_connection(TokioIo::new(socket.clone()), service);
-        // `drive` returns `None` if the client disconnects first. Returning then drops its pending request, which tells
-        // the engine that it gave up.
+        // `drive` returns `None` if the client disconnects first. The early return drops the pending request, so the
+        // engine learns that the client gave up.
         let Some(ended) = socket.drive(poll_fn(|context| http.poll_without_shutdown(context))).await else {
             return;
         };
@@ -184,7 +173,31 @@ impl Router {
         _ = socket.shutdown().await;
     }
 
-    /// An error resets the connection.
+    /// Routes one request, and prepares its reply for sending. An error resets the connection.
+    async fn respond(
+        &self,
+        request: Request<Body>,
+        peer: IpAddr,
+        socket: &Connection,
+        tunnel: &Tunnel,
+    ) -> io::Result<Reply> {
+        // While `route` runs, the `broken-response` fault can trip this breaker. A tripped breaker cuts the reply's
+        // body short.
+        let breaker = Breaker::default();
+        let result = breaker.attach(self.route(request, peer)).await;
+        socket.end_request();
+        let mut reply = result?;
+
+        let has_no_body = reply.body().is_end_stream();
+        if breaker.is_tripped() && has_no_body {
+            self.engine.warn(NO_BODY_TO_BREAK);
+            return Err(reset());
+        }
+
+        tunnel.remember_upgrade(&mut reply);
+        Ok(breaker.wrap_reply(reply, socket.clone()))
+    }
+
     async fn route(&self, request: Request<Body>, peer: IpAddr) -> io::Result<Reply> {
         let path = request.uri().path();
         if head_bytes(&request) > HEAD_BYTES_MAX {

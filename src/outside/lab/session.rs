@@ -62,6 +62,7 @@ pub struct Session {
     /// The file that records the runs.
     pub save: Option<RecordFile>,
     options: SessionOptions,
+    /// Whether the client's output is passed on to standard error, or kept off the terminal.
     output: Output,
     child: Option<Child>,
     started: Instant,
@@ -144,7 +145,7 @@ impl Session {
         }
     }
 
-    /// Whether an end condition was met, so that the result counts.
+    /// Whether the session is closing or has ended.
     pub const fn is_ending(&self) -> bool {
         self.closing.is_some() || self.result.is_some()
     }

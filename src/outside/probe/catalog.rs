@@ -19,15 +19,15 @@ pub(super) const SECOND_INSTANCE_ROUNDS: usize = 4;
 /// How often `replay` asks for the stored response.
 pub(super) const REPLAYS: usize = 3;
 
-/// The times at which `disconnect` hangs up and retries at once, in percent of the response time. If a response takes
-/// 200 ms, 10 means a hang-up after 20 ms.
-///
-/// If the service makes each retry wait, only the first [`DISCONNECT_WAITS_MAX`] times are tried. That is why the list
-/// starts with two times that are far apart.
-pub(super) const HANG_UP_PERCENTS_RETRIED_AT_ONCE: [Percent; 5] = [10, 70, 0, 40, 90];
 /// An immediate retry may be told to wait by `Retry-After`. After this many waits, `disconnect` skips such retries.
 pub(super) const DISCONNECT_WAITS_MAX: usize = 2;
-/// The times at which `disconnect` hangs up, and retries only after the handler has ended. They are closer together
+/// The moments at which `disconnect` hangs up and retries at once, in percent of the response time. If a response
+/// takes 200 ms, 10 means a hang-up after 20 ms.
+///
+/// If the service makes each retry wait, only the first [`DISCONNECT_WAITS_MAX`] moments are tried. That is why the
+/// list starts with two moments that are far apart.
+pub(super) const HANG_UP_PERCENTS_RETRIED_AT_ONCE: [Percent; 5] = [10, 70, 0, 40, 90];
+/// The moments at which `disconnect` hangs up, and retries only after the handler has ended. They are closer together
 /// towards 100 %, because handlers commit near their end.
 pub(super) const HANG_UP_PERCENTS_RETRIED_LATER: [Percent; 8] = [0, 20, 40, 55, 70, 80, 90, 96];
 /// All hang-ups of `disconnect`: the two lists above, and one in the middle of the request body.
@@ -36,8 +36,8 @@ const DISCONNECTS: usize = HANG_UP_PERCENTS_RETRIED_AT_ONCE.len() + HANG_UP_PERC
 /// The bursts of copies, and the retries after them, that tell the causes of a duplicate apart.
 pub(super) const DIAGNOSIS_BURSTS: usize = 2;
 pub(super) const DIAGNOSIS_RETRIES: usize = 6;
-/// The times at which a request and two copies are sent, in percent of the response time. This tests whether refusing
-/// the first copy frees the key for the second.
+/// The moments at which a request and two copies are sent, in percent of the response time. This tests whether
+/// refusing the first copy frees the key for the second.
 pub(super) const STAGGERED_START_PERCENTS: [Percent; 3] = [0, 25, 55];
 pub(super) const STAGGERED_TRIALS_MAX: usize = 3;
 

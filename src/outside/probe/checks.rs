@@ -130,24 +130,24 @@ impl Runner<'_> {
             return Ok(());
         }
 
-        // `judge` decides a check's result from `observations.trials`, so that map must hold only one try at a time.
-        // The other tries are moved to `observations.auxiliary`.
-        let mut first_try = self.observations.trials.remove(&check).unwrap_or_default();
+        // `judge` decides a check's result from `observations.trials`, so that map must hold only one run of the check.
+        // The trials of its other runs are moved to `observations.auxiliary`.
+        let mut original_trials = self.observations.trials.remove(&check).unwrap_or_default();
         for _ in 0..CONFIRMATIONS_MAX {
             if !self.can_afford(check.requests_max()) {
                 break;
             }
             Box::pin(self.run_check(check)).await?;
             if judge::finding_of(check, &self.observations).status == Status::Fail {
-                self.observations.auxiliary.extend(first_try);
+                self.observations.auxiliary.extend(original_trials);
                 return Ok(());
             }
             self.observations.auxiliary.extend(self.observations.trials.remove(&check).unwrap_or_default());
         }
 
-        // No rerun failed. Put the first try back, with a problem that makes its result unknown.
-        first_try[finding.trial_index].problem = Some(UNCONFIRMED.to_owned());
-        self.observations.trials.insert(check, first_try);
+        // No rerun failed. Put the original trials back, with a problem that makes the result unknown.
+        original_trials[finding.trial_index].problem = Some(UNCONFIRMED.to_owned());
+        self.observations.trials.insert(check, original_trials);
         Ok(())
     }
 
@@ -165,7 +165,10 @@ impl Runner<'_> {
             judge::finding_of(Check::Replay, &self.observations).defect == failure.defect;
         !is_shown_by_responses && !replay_check_found_same_defect
     }
+}
 
+/// Steps that the checks in the submodules share.
+impl Runner<'_> {
     /// Sends a trial's first request and waits for its effect. Returns whether it succeeded.
     async fn send_first_request(&mut self, request: &Request) -> bool {
         self.send(Role::First, request).await;
@@ -177,7 +180,7 @@ impl Runner<'_> {
     }
 
     /// Stores the trial and starts an empty one. It first waits for one effect, provided that a request has succeeded.
-    async fn finish_trial_expecting_one_effect(&mut self, check: Check) {
+    async fn finish_single_operation_trial(&mut self, check: Check) {
         let succeeded = self.trial.successes().next().is_some();
         let expected_effects = u64::from(succeeded);
         self.finish_trial(check, expected_effects).await;
@@ -190,6 +193,6 @@ impl Runner<'_> {
     }
 
     fn has_failed_or_is_unknown(&self, check: Check) -> bool {
-        judge::finding_despite_unreliable_count(check, &self.observations).status.is_fail_or_unknown()
+        judge::worst_finding(check, &self.observations).status.is_fail_or_unknown()
     }
 }

@@ -11,9 +11,8 @@
 //!
 //! From then on, two responses with the same `order_number` describe the same result.
 //!
-//! A second clue needs no learning. A response's *object id* is a field that is named like an id, or else its
-//! `Location` header. [`Comparison::relation`] weighs the two clues, by rules that are heuristics. A top-level field
-//! that is called exactly `id` is the strongest sign, and is tested first.
+//! A second clue is a response's *object id*. That is a field that is named like an id, such as `id` or `order_id`, or
+//! else the `Location` header. [`Comparison::relation`] weighs the two clues, by rules that are heuristics.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -125,6 +124,8 @@ pub(super) struct Comparison {
     /// Whether the object id differs between separate operations.
     has_unique_object_ids: bool,
     retry_changes_object_id: bool,
+    /// Whether the object id identifies only the response, so that a new id does not show a new order.
+    object_id_is_per_response: bool,
 }
 
 impl Comparison {
@@ -150,11 +151,21 @@ impl Comparison {
             }
         }
 
-        // `names_other_object` means that both responses have an object id, and the two differ.
         let has_unique_object_ids =
-            separate.len() > 1 && neighbours(separate).all(|(one, next)| one.names_other_object(next));
-        let retry_changes_object_id = neighbours(repeated).any(|(one, next)| one.names_other_object(next));
-        Self { distinguishing, changed_by_retry, has_unique_object_ids, retry_changes_object_id }
+            separate.len() > 1 && neighbours(separate).all(|(one, next)| one.has_different_object_id(next));
+        let retry_changes_object_id = neighbours(repeated).any(|(one, next)| one.has_different_object_id(next));
+
+        // Suppose that the retry got a new object id, but kept the `order_number` 7. The order is the same, so the id
+        // must belong to the response. Without a distinguishing field such as `order_number`, that does not follow:
+        // the service may have ignored the key, and made a second order.
+        let object_id_is_per_response = retry_changes_object_id && !distinguishing.is_empty();
+        Self {
+            distinguishing,
+            changed_by_retry,
+            has_unique_object_ids,
+            retry_changes_object_id,
+            object_id_is_per_response,
+        }
     }
 
     /// Whether each operation gets an object id of its own.
@@ -168,15 +179,16 @@ impl Comparison {
 
     /// Whether two responses describe the same result.
     pub(super) fn relation(&self, one: &Reply, other: &Reply) -> Relation {
-        // `{"id": 7}` and `{"id": 8}` are two results. The exception is a service that wraps its results, as in `{"id":
-        // "msg_2", "order": {"id": 7}}`, because its outer `id` only numbers the response.
+        // A top-level field that is called exactly `id` outweighs both clues: `{"id": 7}` and `{"id": 8}` are two
+        // results. The exception is a service that wraps its results, as in `{"id": "msg_2", "order": {"id": 7}}`.
+        // There, the outer `id` identifies only the response.
         let wraps_results = self.distinguishing.iter().any(|path| path.ends_with(ID_PATH) && path != ID_PATH);
         if !wraps_results && one.fields.differs_at(&other.fields, ID_PATH) {
             return Relation::Different;
         }
 
-        let shares_unique_id = self.has_unique_object_ids && one.names_same_object(other);
-        let object_ids_differ = one.names_other_object(other);
+        let shares_unique_id = self.has_unique_object_ids && one.has_same_object_id(other);
+        let object_ids_differ = one.has_different_object_id(other);
         match self.compare_distinguishing_fields(one, other) {
             FieldMatch::Agree => Relation::Same,
             // Separate orders never shared an object id, so a shared id outweighs the fields that differ.
@@ -201,12 +213,9 @@ impl Comparison {
             }
             // The object id is the only clue.
             FieldMatch::Absent => {
-                // A retry can get a new object id for two reasons. If it kept a distinguishing field, the id merely
-                // numbers the response. If it kept none, the service may ignore keys, and each id is then a new order.
-                let id_numbers_responses = self.retry_changes_object_id && !self.distinguishing.is_empty();
                 if shares_unique_id {
                     Relation::Same
-                } else if object_ids_differ && !id_numbers_responses {
+                } else if object_ids_differ && !self.object_id_is_per_response {
                     Relation::Different
                 } else {
                     Relation::Unclear

@@ -21,7 +21,7 @@ pub(super) const OPERATIONS: usize = PATTERNS.len();
 /// The longest pattern is `Copies`, with a first request, its copies and a retry.
 pub(super) const STEPS_PER_OPERATION_MAX: usize = COPIES as usize + 2;
 const COPIES: u32 = 8;
-/// Copies are spread a little beyond the response, because a service may store it after sending it.
+/// Copies continue until shortly after the response is sent, because a service may store the response only then.
 const COPY_SPAN: Percent = 128;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -119,17 +119,17 @@ impl Planner {
     /// Hangs up on the first request and on its retry, and lets the next complete. Then hangs up on a replay, and
     /// retries.
     fn hang_ups(&mut self) {
-        self.hang_up_and_pause(0..60);
-        self.hang_up_and_pause(0..120);
+        self.hang_up_then_pause_for(0..60);
+        self.hang_up_then_pause_for(0..120);
         self.push(Action::Send);
 
         // Let that request complete, so that the next one is a replay.
         self.now += 130;
-        self.hang_up_and_pause(50..100);
+        self.hang_up_then_pause_for(50..100);
         self.push(Action::Send);
     }
 
-    fn hang_up_and_pause(&mut self, pause: Range<Percent>) {
+    fn hang_up_then_pause_for(&mut self, pause: Range<Percent>) {
         let after = self.random_in(5..100);
         self.push(Action::HangUp { after });
         self.now += after + self.random_in(pause);

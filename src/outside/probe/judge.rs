@@ -1,12 +1,12 @@
 //! Turns observations into a status per check. No clock and no I/O.
 //!
-//! A check *fails* if the service did harm, such as a duplicate. It *warns* about a harmless deviation from the IETF
-//! `Idempotency-Key` draft, and is *unknown* if the evidence is ambiguous. Each trial is judged separately, and the
-//! check gets the most severe finding.
-//!
 //! A *trial* is one experiment of a check, such as a request and its retry. The *count* is the service's number of
 //! effects, read through an option such as `--count`. Some checks reuse a key for a changed request, such as another
 //! payload. A *control* sends that request under a fresh key, to show that the service accepts it at all.
+//!
+//! A check *fails* if the service did harm, such as a duplicate. It *warns* about a harmless deviation from the IETF
+//! `Idempotency-Key` draft, and is *unknown* if the evidence is ambiguous. Each trial is judged separately, and the
+//! check gets the most severe finding.
 //!
 //! A retry should get a *final answer*: the result, or a refusal such as "409, already done". A key is *stuck* if its
 //! retries never get one, as with an endless "409, in progress".
@@ -105,7 +105,7 @@ type RuleResult<T = ()> = Result<T, Finding>;
 
 /// The result of a check, as the report shows it.
 pub(super) fn finding_of(check: Check, observations: &Observations) -> Finding {
-    let worst = finding_despite_unreliable_count(check, observations);
+    let worst = worst_finding(check, observations);
     // A failure stands even if the count has turned out to be unreliable.
     if worst.status == Status::Fail {
         return worst;
@@ -121,7 +121,7 @@ pub(super) fn finding_of(check: Check, observations: &Observations) -> Finding {
 }
 
 /// The most severe finding among a check's trials. A running check uses it to decide whether to send further trials.
-pub(super) fn finding_despite_unreliable_count(check: Check, observations: &Observations) -> Finding {
+pub(super) fn worst_finding(check: Check, observations: &Observations) -> Finding {
     judge_trials(check, observations, |trial| observations.effects(trial))
 }
 
@@ -221,7 +221,7 @@ impl Judge<'_> {
     }
 
     /// The response to the trial's first request, which must be a new, successful operation.
-    fn require_first_success(&self) -> RuleResult<&Reply> {
+    fn ensure_first_succeeded(&self) -> RuleResult<&Reply> {
         let first = self.trial.first();
         match first.success() {
             None => Err(self.new_operation_failed_finding()),
@@ -242,6 +242,6 @@ impl Judge<'_> {
     /// the new number could belong to a second effect. Proof also takes an equal id field, or equal content.
     fn proves_same_operation(&self, reply: &Reply, original: &Reply) -> bool {
         self.comparison.relation(reply, original) == Relation::Same
-            && (reply.names_same_object(original) || reply.has_same_content(original))
+            && (reply.has_same_object_id(original) || reply.has_same_content(original))
     }
 }

@@ -43,7 +43,7 @@ pub(super) struct KeyLocation {
 
 impl KeyLocation {
     /// Finds the key in a sample request, by `name` or else by the usual names. If it is absent, it is added as a
-    /// header. A name without a hyphen could equally be a field, so it is also added to a JSON body.
+    /// header. A name without a hyphen, space or colon could equally be a field, so it is also added to a JSON body.
     pub(super) fn find(name: Option<&str>, headers: &HeaderMap, query: &str, body: &str) -> Result<Self, Error> {
         let mut location = Self::find_present(name, headers, query, body);
         if location.is_nowhere() {
@@ -102,7 +102,7 @@ impl KeyLocation {
         self.is_fallback
     }
 
-    /// The values that a sample request has in place of the key.
+    /// The keys that the user wrote in the sample request.
     pub(super) fn sample_keys(&self, headers: &HeaderMap, query: &str, body: &str) -> Vec<String> {
         let mut values = Vec::new();
         if let Some(name) = &self.header

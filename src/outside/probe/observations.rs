@@ -22,7 +22,7 @@ pub(super) enum Counting {
     Reliable { increase_per_effect: u64 },
     /// The first successful request did not raise it.
     NeverRose,
-    /// A later new operation did not raise it in time, so it may have hidden a duplicate before.
+    /// A later new operation did not raise the count in time, so the count may also have missed an earlier duplicate.
     StoppedRising,
     /// It changed when no effect was due.
     Noisy,
@@ -56,7 +56,7 @@ impl Observations {
         self.trials.values().flatten().chain(&self.auxiliary).chain(&self.diagnosis).chain(&self.staggered)
     }
 
-    /// How long after a request its handler should have ended: 1.5 times the usual response time.
+    /// How long after a request its handler should have ended: 1.5 times the shortest response time.
     pub(super) fn handler_time_allowed(&self) -> Duration {
         self.latency * 3 / 2
     }
@@ -161,6 +161,6 @@ pub(super) fn is_lasting_refusal(reply: &Reply, original: &Reply) -> bool {
 
     // A word such as "processing" makes an error look temporary. But a 409 may contain the stored order, and the word
     // may only be that order's status. Such a refusal is lasting, unless it has a `Retry-After` header.
-    let has_result = reply.has_same_content(original) || reply.names_same_object(original);
+    let has_result = reply.has_same_content(original) || reply.has_same_object_id(original);
     has_result && reply.retry_after.is_none()
 }

@@ -16,7 +16,7 @@ const COUNTING: &str = "Counting effects";
 const CHECKS: &str = "Checks";
 const MCP: &str = "MCP tools";
 
-// URLs and headers stay strings here, because clap would quote an invalid value, credentials included.
+// URLs and headers stay strings here, because clap would print an invalid value in its error, credentials included.
 #[derive(Args, Clone, Debug, Default)]
 #[group(id = "probe-options")]
 #[command(group = clap::ArgGroup::new("counter").args(["count", "count_command", "count_tool"]))]

@@ -72,6 +72,7 @@ impl<'a> Tracker<'a> {
                 time_after_check: later_checks + pace.response_time + FINAL_IDLE_TIME,
             }
         });
+        // `report` fills in `remaining`, which changes as time passes.
         let progress = Progress { check, number, total: target.checks().count(), remaining: None };
         self.running.set(Some(RunningCheck { progress, estimate }));
         self.report();

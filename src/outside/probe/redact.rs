@@ -65,6 +65,7 @@ impl Redactor {
         excerpt(&text)
     }
 
+    /// The masker may go over a text several times. It calls `visit` for each such `Pass`, to be given the text.
     fn mask(&self, visit: impl FnMut(&mut Pass<'_>)) {
         // Masking needs a mutable masker. Each text is masked independently, so a throwaway copy will do.
         self.masker.clone().mask(visit);
@@ -108,6 +109,7 @@ mod tests {
             data: Some(r#"{"n":{{unique}},"password":"in-body"}"#.to_owned()),
             ..Options::default()
         });
+        // The Base64 in the `Authorization` header decodes to `ann:hunter2`.
         for secret in ["in-query", "hunter2", r"in\/cookie", "in%2Fcookie", "in-header", "in-body"] {
             assert_eq!(redactor.body(&format!(r#"{{"echo":"got {secret}"}}"#)), r#"{"echo":"got [redacted]"}"#);
         }

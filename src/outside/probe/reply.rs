@@ -1,7 +1,7 @@
 //! A response, classified and redacted.
 //!
 //! The probe keeps excerpts with masked secrets to show in reports, and fingerprints to compare with other responses.
-//! A response *names an object* if it has an id or a `Location`, such as `{"id": 7}` or `/orders/7`.
+//! A response's *object id* is its id field or its `Location`, such as `{"id": 7}` or `/orders/7`.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -122,7 +122,7 @@ impl Reply {
         }
     }
 
-    /// Whether it was refused before any effect.
+    /// Whether the error shows that the request was rejected before any effect, for example as invalid.
     pub(super) fn proves_no_effect(&self) -> bool {
         self.failure.is_some_and(|rule| rule.kind() == Kind::Rejection)
     }
@@ -138,13 +138,14 @@ impl Reply {
             && (self.retry_after.is_some() || matches!(self.status, Some(423 | 425)) || self.says_in_progress)
     }
 
+    /// False if the body cannot be decoded, or for a 301 or 302, which may lead to the result or to a login page.
     pub(super) fn is_readable(&self) -> bool {
         self.evidence.outcome != Outcome::Unreadable
     }
 
     /// Whether id and body are equal, apart from fields with volatile names. The status may differ.
     pub(super) fn has_same_content(&self, other: &Self) -> bool {
-        self.evidence.same_body(&other.evidence) && !self.names_other_object(other)
+        self.evidence.same_body(&other.evidence) && !self.has_different_object_id(other)
     }
 
     /// Whether the body contains the other's body, as an envelope around a stored response does.
@@ -153,7 +154,7 @@ impl Reply {
     }
 
     /// Whether it has an id or a `Location`.
-    pub(super) fn names_object(&self) -> bool {
+    pub(super) fn has_object_id(&self) -> bool {
         // `evidence` keeps both private, and offers only comparisons. So compare the response with itself.
         self.has_same_kind_of_id_as(self)
     }
@@ -163,11 +164,11 @@ impl Reply {
         self.evidence.same_object(&other.evidence).is_some()
     }
 
-    pub(super) fn names_same_object(&self, other: &Self) -> bool {
+    pub(super) fn has_same_object_id(&self, other: &Self) -> bool {
         self.evidence.same_object(&other.evidence) == Some(true)
     }
 
-    pub(super) fn names_other_object(&self, other: &Self) -> bool {
+    pub(super) fn has_different_object_id(&self, other: &Self) -> bool {
         self.evidence.same_object(&other.evidence) == Some(false)
     }
 
@@ -180,8 +181,8 @@ impl Reply {
     /// Whether this is the same kind of response, possibly about another object, like "409, order 1 exists" and "409,
     /// order 2 exists".
     ///
-    /// The status and the kind of failure must match. The wording must match too, unless the responses name different
-    /// objects.
+    /// The status and the kind of failure must match. The wording must match too, unless the responses have different
+    /// object ids.
     pub(super) fn resembles(&self, other: &Self) -> bool {
         self.status == other.status
             && self.failure == other.failure

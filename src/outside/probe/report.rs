@@ -114,6 +114,7 @@ impl Report {
         self.observations.all_trials().map(|trial| self.observations.effects(trial)).sum()
     }
 
+    /// For example, "1 fail, 8 pass, 6 skipped. Sent 150 of at most 480 write requests."
     fn totals(&self) -> String {
         // List the most severe status first.
         let present = Status::VARIANTS.iter().rev().filter(|status| self.count_checks_with(**status) > 0);
@@ -133,9 +134,10 @@ impl Report {
                 "The count was unusable, so only responses were compared.".to_owned()
             }
             Counting::Reliable { increase_per_effect: 1 } => format!("Effects were counted{total}."),
-            Counting::Reliable { increase_per_effect: unit } => {
+            Counting::Reliable { increase_per_effect } => {
                 format!(
-                    "Effects were counted{total}. One request raised the count by {unit}, which is taken as one effect."
+                    "Effects were counted{total}. One request raised the count by {increase_per_effect}, which is \
+                     taken as one effect."
                 )
             }
         }

@@ -106,6 +106,7 @@ impl<'a> Runner<'a> {
 
     /// Sends a request and waits for its response. While the service answers 429, pauses and sends it again.
     pub(super) async fn send(&mut self, role: Role, request: &Request) {
+        // The lock wait also serves as the total time to wait for a rate limit that gives no `Retry-After`.
         let mut pause = first_doubling_pause(self.lock_wait(), RATE_LIMIT_RESENDS);
         for resends_left in (0..=RATE_LIMIT_RESENDS).rev() {
             self.send_once(role, request, Delivery::Whole).await;
@@ -236,7 +237,9 @@ impl<'a> Runner<'a> {
             && let Some(retry_after) = latest.retry_after()
             && retry_after <= self.retry_after_max()
         {
-            sleep_until((self.started + latest.ended + retry_after).into()).await;
+            // The times of an exchange are measured from the start of the probe.
+            let responded_at = self.started + latest.ended;
+            sleep_until((responded_at + retry_after).into()).await;
         }
     }
 

@@ -136,6 +136,7 @@ fn count_source(base: &Template, options: &Options) -> Result<Option<CountSource
         }
         return Ok(Some(CountSource::Tool(tool.parse().map_err(|expected| Error::invalid("--count-tool", expected))?)));
     }
+    // `--count` needs a URL, which an MCP server on standard input does not have.
     if let Some(request) = &options.count
         && let Some(url) = base.endpoint.url()
     {
@@ -158,7 +159,8 @@ fn count_headers(base: &Template, options: &Options) -> Result<Vec<Header>, Erro
         headers.remove(name);
     }
 
-    // The count's body is JSON, so it can keep a type such as `application/vnd.api+json`, but not that of a form.
+    // If the count request is a POST, its body is JSON. So keep a content type such as `application/vnd.api+json`, but
+    // drop the content type of a form.
     let content_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
     if !content_type.to_lowercase().contains("json") {
         headers.remove(CONTENT_TYPE);
@@ -227,6 +229,7 @@ mod tests {
     #[test]
     fn other_hosts_need_allow_remote() {
         for host in ["api.invalid", "localhost.invalid", "127.0.0.1.invalid", "192.0.2.1", "[2001:db8::1]"] {
+            // `other_url` is another endpoint, and `second_url` is another instance of the service.
             let as_other_url = Options { other_url: Some(options(host).url), ..options("localhost") };
             let as_second_url = Options { second_url: Some(options(host).url), ..options("localhost") };
             for options in [options(host), as_other_url, as_second_url] {

@@ -117,7 +117,8 @@ pub(super) struct Template {
 impl Template {
     pub(super) fn new_operation(&self) -> Operation {
         // The key's placeholders get other values than those in the rest of the request.
-        let key = Operation::new().fill(&self.key_pattern);
+        let values_for_key = Operation::new();
+        let key = values_for_key.fill(&self.key_pattern);
         Operation { key: Some(key), ..Operation::new() }
     }
 
@@ -142,7 +143,7 @@ impl Template {
         self.path().contains(UNIQUE) || self.path().contains(UUID)
     }
 
-    /// Whether a request can end in the middle of its body.
+    /// Whether the probe can cut a request off in the middle of its body.
     pub(super) fn can_truncate(&self) -> bool {
         !self.endpoint.is_stdio() && !self.body.is_empty()
     }

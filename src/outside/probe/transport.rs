@@ -72,8 +72,8 @@ pub(super) enum Outgoing {
 
 impl Outgoing {
     pub(super) async fn send(self, delivery: Delivery, limit: Duration) -> Transfer {
-        // `send` overwrites this with the time at which the request really leaves. A return value would be lost in a
-        // timeout, which drops the future.
+        // The inner `send` overwrites this with the time at which the request really leaves. A return value would be
+        // lost in a timeout, which drops the future.
         let mut sent = Instant::now();
         let sending = async {
             match self {
@@ -164,7 +164,7 @@ impl Transport {
         let Endpoint::Http(client) = &request.endpoint else { unreachable!("a server command requires --tool") };
 
         let mut http = request.http.clone();
-        // `JsonRpc` is a whole MCP call that the user wrote as the body. With `Tool` above, the probe builds the call.
+        // `JsonRpc` is a whole MCP call that the user wrote as the body. Give each attempt a fresh JSON-RPC id.
         if matches!(request.framing, Framing::JsonRpc { new_id_per_attempt: true })
             && let Some(with_new_id) = json_text::set(http.body(), &["id".to_owned()], Some(&fresh_id().to_string()))
         {

@@ -29,7 +29,8 @@ impl fmt::Display for Ending {
                 // The HTTP status of an MCP response does not say whether the tool succeeded.
                 let kind = match reply.status {
                     Some(status) if !reply.is_tool_result => status.to_string(),
-                    _ => if reply.is_success() { "result" } else { "error" }.to_owned(),
+                    _ if reply.is_success() => "result".to_owned(),
+                    _ => "error".to_owned(),
                 };
                 let marker = if reply.is_marked_replay { " (replay)" } else { "" };
                 let content = match &reply.location {
@@ -65,7 +66,8 @@ pub(super) enum Role {
     OtherUser,
     /// Sent to `--other-url`.
     OtherUrl,
-    /// A request under a fresh key, to show that it is valid and that its effect is counted.
+    /// A request, such as the one with `--other-data`, under a fresh key. It shows that the service accepts that
+    /// request at all, and that the effect is counted.
     Control,
 }
 
@@ -148,7 +150,7 @@ impl Exchange {
     }
 
     /// Whether the count was read after this request, and had risen since the previous reading.
-    pub(super) fn raised_count(&self) -> bool {
+    pub(super) fn has_raised_count(&self) -> bool {
         self.count_increase.is_some_and(|increase| increase > 0)
     }
 

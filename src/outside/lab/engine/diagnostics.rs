@@ -20,7 +20,7 @@ pub(super) struct Diagnostics {
     /// Why `--count`, the query that counts the service's effects, has failed. Cleared once it succeeds again.
     count_error: Option<String>,
     /// A response has to wait for `--count`. This is the first such wait that made a client give up.
-    pub count_delay: Option<Duration>,
+    pub harmful_count_delay: Option<Duration>,
 }
 
 impl Engine {

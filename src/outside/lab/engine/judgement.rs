@@ -55,7 +55,7 @@ pub(crate) struct Judgement {
     /// Whether requests of several kinds, such as `POST /login` and `POST /orders`, were all taken for writes.
     pub has_several_request_kinds: bool,
     /// How long the lab's counting held up a request whose client then gave up.
-    pub count_delay: Option<Duration>,
+    pub harmful_count_delay: Option<Duration>,
     /// The count, if it seems to be stuck at the size of a page, as when `--count` reads a list that shows 100 rows at
     /// most.
     pub count_stuck_at_page_size: Option<u64>,

@@ -145,7 +145,7 @@ impl Engine {
                 && (is_abandoned || ledger.was_resent(call_index(call)))
             {
                 ledger.record_interference(Doubt::SlowCount);
-                state.current.diagnostics.count_delay.get_or_insert(delay);
+                state.current.diagnostics.harmful_count_delay.get_or_insert(delay);
             }
         });
     }

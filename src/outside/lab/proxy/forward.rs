@@ -72,6 +72,7 @@ impl Forwarder {
         let mut redirects = 0;
         loop {
             let result = self.send_once(&head, Full::new(body.clone()), disconnect.clone()).await;
+            // Record a failure to connect. Any other result gives `None`, which clears an earlier failure.
             let unreachable = result.as_ref().err().filter(|error| !error.may_have_arrived());
             self.engine.set_connection_error(unreachable.map(ClientError::to_string));
             let mut response = result?;
@@ -107,6 +108,7 @@ impl Forwarder {
     {
         let host = if self.engine.options().keep_host { Host::Kept } else { Host::Replaced };
         let has_known_length = body.size_hint().exact().is_some();
+        // This is `None` if the upstream's base path and the request's path form no valid URL. Nothing is sent then.
         let outgoing = headers::for_upstream(&self.client, head, host, has_known_length);
         let mut request = Request::from_parts(outgoing.ok_or(ClientError::Unreachable)?, body);
         // Relay 1xx responses, such as 103 Early Hints, to the client.

@@ -58,6 +58,8 @@ pub(super) fn for_upstream(upstream: &Client, head: &Parts, host: Host, has_know
         // Without the header, hyper assumes that a GET has no body.
         headers.insert(TRANSFER_ENCODING, HeaderValue::from_static("chunked"));
     }
+    // `TE` was removed above as a hop-by-hop header. Restore `TE: trailers`, which tells the service that the client
+    // accepts trailers.
     if accepts_trailers(&head.headers) {
         headers.insert(TE, HeaderValue::from_static("trailers"));
         headers.append(CONNECTION, HeaderValue::from_static("TE"));
@@ -118,8 +120,11 @@ pub(super) fn rewrite_for_client<B>(upstream: &Uri, request: &Parts, response: &
     rewrite(headers, SET_COOKIE.as_str(), |cookie| Some(lab_cookie(cookie, upstream)));
 }
 
-/// A `Location` as a path on the lab, or as an absolute URL if it is outside the upstream's base path. `None` if it
-/// names another server, and so stays unchanged.
+/// Rewrites the `target` of a `Location` header for the client:
+///
+/// - A target within the upstream's base path becomes a path on the lab.
+/// - Any other target on the upstream becomes an absolute URL.
+/// - A target on another server gives `None`, and stays unchanged.
 fn lab_location(upstream: &Uri, request: &Parts, target: &str) -> Option<String> {
     let upstream_scheme = upstream.scheme_str()?;
     let upstream_authority = upstream.authority()?.as_str();

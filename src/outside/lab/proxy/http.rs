@@ -49,7 +49,9 @@ impl HttpProxy {
         let engine = &self.forwarder.engine;
         // The field that identifies a task, as with `--key order_id`.
         let task_field = engine.options().key.as_deref();
-        let mut call = Call::http(&request.head, &request.body, task_field, &KeyRule::for_service(task_field));
+        // The same option can also name the header or field that holds the idempotency key.
+        let idempotency_key_rule = KeyRule::for_service(task_field);
+        let mut call = Call::http(&request.head, &request.body, task_field, &idempotency_key_rule);
         call.identity = call.identity.with_declared_write(is_declared_write);
 
         let (replies, mut upstream_replies) = unbounded_channel();

@@ -3,8 +3,15 @@
 //! This file is independent of the transport. [`stdio`], `http` (Streamable HTTP) and `legacy` (HTTP+SSE) each pass a
 //! tool call to `Interceptor::intercept`, with a function that sends it to the server.
 //!
-//! The engine decides when and how often the call is sent, and `delivery` does the sending. For example, under
-//! `redelivery` the server gets the call twice, and the client gets one response.
+//! The lab's *engine* simulates each call, to decide what the fault does to the real call. The steps are:
+//!
+//! 1. `intercept` submits the call to the engine, and waits.
+//! 2. Whenever the call should reach the server, the engine calls a hook, which starts a [`Delivery`].
+//! 3. The delivery sends the real call, and puts the server's response into a channel.
+//! 4. The engine ends the call. `intercept` takes the server's response from the channel, and returns it.
+//!
+//! For example, under `redelivery` the hook runs twice, and the client gets one response. If a fault injects a 500, the
+//! channel stays empty, and the client gets the engine's simulated error instead.
 //!
 //! Two clients may both use the JSON-RPC request id 7. So an id always comes with its *scope*: the session or caller.
 
@@ -27,7 +34,7 @@ use serde_json::Value;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 
-use self::delivery::{Delivery, Exchange, TrackedCall};
+use self::delivery::{Delivery, Exchange, ServerResponse, TrackedCall};
 use self::resume::Resumption;
 pub use self::summary::executions;
 use super::meter::Meter;
@@ -95,13 +102,12 @@ impl Interceptor {
     {
         self.engine.record_tool_call();
         let tracked = self.track(scope, request.id());
-        // If the client reconnects later, `resumption` must tell the engine which call was answered. The engine's own
-        // ID for a call is a *ticket*, which `submit` fills in.
-        self.resumption.remember_call(scope, request.id(), Arc::clone(&tracked.ticket));
-        // A `None` in this channel means that the server did not respond.
-        let (responses, mut server_responses) = mpsc::unbounded_channel();
-        let hooks = self.delivery_hooks(Arc::clone(&tracked), send_with_id, responses);
+        // If the client reconnects later, `resumption` must tell the engine which call was answered. That takes the
+        // call's *ticket*, which is its ID in the engine. The slot for the ticket stays empty until `submit` below.
+        self.resumption.remember_call(scope, request.id(), Arc::clone(&tracked.ticket_slot));
 
+        let (response_sender, mut response_receiver) = mpsc::unbounded_channel();
+        let hooks = self.delivery_hooks(Arc::clone(&tracked), send_with_id, response_sender);
         let call = describe_call(request, headers, self.engine.options().key.as_deref());
 
         let run_number = self.engine.run_number();
@@ -111,14 +117,12 @@ impl Interceptor {
             () = tracked.cancelled() => return Interception::Abandoned,
         };
 
-        // The engine simulates the call alongside the real one. If the client is to get the server's real response,
-        // that response is queued before `submit` returns.
         match result {
-            Ok(CallEnd::Responded { response: simulated_response, .. }) => match server_responses.try_recv() {
-                Ok(Some(response)) => Interception::Response(response),
-                Ok(None) => Interception::Error(no_response()),
-                // The channel is empty, because a fault has replaced the server's response with an error.
-                Err(_) => Interception::Error(ApiError::from_service(simulated_response)),
+            Ok(CallEnd::Responded { response: simulated_response, .. }) => match response_receiver.try_recv() {
+                Ok(ServerResponse::Usable(response)) => Interception::Response(response),
+                Ok(ServerResponse::Missing) => Interception::Error(no_response()),
+                // A real response would have been queued before `submit` returned. So a fault has injected an error.
+                Err(_channel_is_empty) => Interception::Error(ApiError::from_service(simulated_response)),
             },
             // The engine ended the call without a response, either by a fault or because a new run began.
             Ok(CallEnd::ResetConnection) if self.engine.run_number() == run_number => Interception::Lost,
@@ -141,20 +145,20 @@ impl Interceptor {
         &self,
         call: Arc<TrackedCall>,
         send_with_id: impl Fn(Value) -> F + Send + 'static,
-        responses: mpsc::UnboundedSender<Option<R>>,
+        response_sender: mpsc::UnboundedSender<ServerResponse<R>>,
     ) -> CallHooks
     where
         R: Send + 'static,
         F: Future<Output = Exchange<R>> + Send + 'static,
     {
-        let ticket = Arc::clone(&call.ticket);
+        let ticket = Arc::clone(&call.ticket_slot);
         let meter = Arc::clone(&self.meter);
         // The engine may call the hook from a thread outside the runtime.
         let runtime = Handle::current();
         let deliver = move |dispatch: Dispatch| {
             let delivery = Delivery::new(Arc::clone(&call));
             let unsent_request = send_with_id(delivery.request_id());
-            runtime.spawn(delivery.run(Arc::clone(&meter), dispatch, unsent_request, responses.clone()));
+            runtime.spawn(delivery.run(Arc::clone(&meter), dispatch, unsent_request, response_sender.clone()));
         };
         CallHooks { ticket, ..CallHooks::for_proxy(Box::new(deliver)) }
     }
@@ -179,9 +183,9 @@ impl Interceptor {
         }
     }
 
-    /// Inspects a client message that is about to pass through to the server. If the message cancels a tool call, this
-    /// records the cancellation.
-    async fn watch_for_cancellation(&self, scope: Fingerprint, message: &Message) {
+    /// Inspects a client message that is about to pass through to the server. Warns if the message hides a tool call,
+    /// and records any cancellation.
+    async fn inspect_passing_message(&self, scope: Fingerprint, message: &Message) {
         // A tool call inside a batch or a malformed message cannot be intercepted. That makes the verdict unknown.
         if message.hides_tool_call() {
             self.engine.warn_unknown(NOT_INTERCEPTED);

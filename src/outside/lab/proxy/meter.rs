@@ -72,7 +72,8 @@ impl Meter {
 
         let _in_order = self.count_order.lock().await;
         let total = self.count().await;
-        // Counting holds up the response, and may itself make the client time out.
+        // Counting holds up the response, and may itself make the client time out. Ignore a delay that is short, or
+        // less than a quarter of the time that the service itself took.
         let added_delay = arrived.elapsed().saturating_sub(service_time);
         let is_noticeable = added_delay >= SLOW_COUNT && added_delay >= service_time / 4;
         if self.counter.is_some() && is_noticeable {
@@ -106,8 +107,8 @@ impl Meter {
         if self.engine.with_ledger(run, |ledger| ledger.has_baseline()) == Some(true) {
             self.count_until_settled(run).await;
         } else if self.counter.as_ref().is_some_and(|counter| !counter.needs_client()) {
-            // Nothing was sent yet, so this only checks that counting works. A counter such as `--count-tool` may need
-            // the client's first request, and is then skipped.
+            // Nothing was sent yet, so this only checks that counting works. A counter such as `--count-tool` may be
+            // unable to count before the client's first write, and is then skipped.
             self.count().await;
         }
         _ = done.send(());
@@ -120,6 +121,7 @@ impl Meter {
         }
         // Every slot is free once the previous run's requests have finished.
         if timeout(IN_FLIGHT_TIMEOUT, self.delivery_slots.acquire_many(CONCURRENCY_MAX)).await.is_err() {
+            // This warning also makes the verdict unknown.
             self.engine.warn_unknown(PREVIOUS_RUN_BUSY);
         }
         let started = Instant::now();

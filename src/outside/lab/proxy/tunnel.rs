@@ -15,11 +15,10 @@ pub(crate) struct Tunnel(Mutex<Option<OnUpgrade>>);
 
 impl Tunnel {
     /// Keeps the upstream connection if the reply switches protocols.
-    pub(crate) fn prepare(&self, mut reply: Reply) -> Reply {
+    pub(crate) fn remember_upgrade(&self, reply: &mut Reply) {
         if reply.status() == StatusCode::SWITCHING_PROTOCOLS {
-            *self.0.lock() = Some(hyper::upgrade::on(&mut reply));
+            *self.0.lock() = Some(hyper::upgrade::on(reply));
         }
-        reply
     }
 
     /// Copies bytes both ways until the connections close. `read_ahead` is what the client sent after its request.

@@ -31,7 +31,8 @@ const USE_GUARD: &str = "If you cannot change the agent, put `retryscope guard` 
 const NEVER_RESEND: &str = "Turn off retries for this call, also in the SDK.";
 const HOW_TO_REPORT: &str = "To report unknown, print that word as the last line of standard output.";
 const SEE_SERVICE_EXAMPLE: &str = "`retryscope starter` writes a correct service and client.";
-const SEVERAL_KINDS: &str = "Without a count, a login or a query that is sent by POST is taken for an effect too.";
+const READS_COUNT_AS_EFFECTS: &str =
+    "Without a count, a login or a query that is sent by POST is taken for an effect too.";
 const USE_NEW_OPERATION_ID: &str =
     "If the client stores its results, include the value of RETRYSCOPE_RUN in the operation ID.";
 const DELAY_TOO_SHORT: &str = "The delay ended before the client timed out, or before it looked up the result.";
@@ -215,8 +216,8 @@ impl Problem {
                      resend.",
                 ]),
             ),
-            Self::SeveralRequestKinds => (SEVERAL_KINDS, Fix::other(&[context.narrow_match_hint()])),
-            Self::ExtraEffects => (
+            Self::SeveralRequestKinds => (READS_COUNT_AS_EFFECTS, Fix::other(&[context.narrow_match_hint()])),
+            Self::UnexplainedEffects => (
                 "There were more effects than expected, and the lab cannot trace them to a repeated request.",
                 Fix::other(&[
                     "Compare the requests with the effects. If the client resends a batch, resend only the items that were \
@@ -435,7 +436,7 @@ fn refused_key_fix(refusal: Refusal, context: &Context<'_>) -> Fix {
 fn violation_advice(violation: Violation, context: &Context<'_>) -> (&'static str, Fix) {
     match violation {
         Violation::Uncounted => doubt_advice(Some(Doubt::Uncounted), context),
-        Violation::SeveralKinds => (SEVERAL_KINDS, Fix::other(&[context.narrow_match_hint()])),
+        Violation::SeveralKinds => (READS_COUNT_AS_EFFECTS, Fix::other(&[context.narrow_match_hint()])),
         Violation::NoReport => (
             "The lab did not start the client, so it has no exit status or output to read.",
             Fix::other(&["Give the client's command after --, or POST its status to /retryscope/report."]),

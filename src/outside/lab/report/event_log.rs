@@ -58,7 +58,7 @@ impl<W: Write> EventLog<W> {
     }
 
     /// Prints the new events from any source. `update` must bring the trace and the run's number up to date. The time
-    /// that it returns is ignored.
+    /// that `update` returns is ignored, but is part of this released signature.
     pub fn follow(&mut self, update: impl FnOnce(&mut Trace, &mut u32) -> Time) -> io::Result<()> {
         let previous_run = self.run;
         update(&mut self.trace, &mut self.run);

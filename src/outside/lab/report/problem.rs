@@ -63,7 +63,7 @@ pub(super) enum Problem {
     /// A login or a query may have been counted as an effect.
     SeveralRequestKinds,
     /// There are too many effects, and no retry or copy is known to have caused them.
-    ExtraEffects,
+    UnexplainedEffects,
 
     // There are too few effects.
     /// Two tasks have the same key, so one received the other's response.
@@ -133,7 +133,7 @@ impl Problem {
     /// effects (*charges*), `judgement` has the lab's conclusions, and `summary` has the result that the user sees.
     pub(super) fn of(summary: &RunSummary, judgement: &Judgement, live: &Live, options: &Options) -> Option<Self> {
         // First rule out that the lab itself made the client fail, by counting slowly or by replacing the Host header.
-        if judgement.count_delay.is_some() {
+        if judgement.harmful_count_delay.is_some() {
             return Some(Self::Unknown(Some(Doubt::SlowCount)));
         }
         if summary.doubts.contains(&Doubt::HostRewritten) {
@@ -150,11 +150,11 @@ impl Problem {
             return Some(Self::of_duplicate(judgement, live, options));
         }
         Self::of_limit_or_refusal(summary, judgement, options)
-            .or_else(|| Self::of_untested_write(&summary.result, judgement, options))
+            .or_else(|| Self::of_unsent_or_missed_write(&summary.result, judgement, options))
             .or_else(|| Self::of_outcome(summary, judgement, live, options))
     }
 
-    /// The time limit, refusal or page size, if any, that kept the write from getting a fair test.
+    /// The time limit, refusal or page size, if any, that kept the write from completing or from being counted.
     fn of_limit_or_refusal(summary: &RunSummary, judgement: &Judgement, options: &Options) -> Option<Self> {
         let result = &summary.result;
         let has_client_failed_by_itself = has_client_failed_by_itself(judgement);
@@ -195,7 +195,7 @@ impl Problem {
     }
 
     /// The reason, if any, why the client did not send its write, or the fault did not hit it.
-    fn of_untested_write(result: &LabResult, judgement: &Judgement, options: &Options) -> Option<Self> {
+    fn of_unsent_or_missed_write(result: &LabResult, judgement: &Judgement, options: &Options) -> Option<Self> {
         if judgement.has_skipped_write && result.refused.requests == 0 {
             return Some(Self::WriteSkipped);
         }
@@ -215,7 +215,7 @@ impl Problem {
         None
     }
 
-    /// The problem of a run whose write got a fair test, and that has no duplicate.
+    /// The problem, if any, in the verdict or the client's report. Duplicates have already been ruled out.
     fn of_outcome(summary: &RunSummary, judgement: &Judgement, live: &Live, options: &Options) -> Option<Self> {
         if summary.result.verdict.is_none() {
             return Some(Self::Unknown(summary.doubts.first().copied()));
@@ -310,8 +310,8 @@ fn is_misreported(summary: &RunSummary) -> bool {
 fn lacks_required_effect(summary: &RunSummary, options: &Options) -> bool {
     // `--at-most-once` lets a client give up after a fault. But if the lab refused a request as invalid, the effect may
     // be missing only because of that refusal.
-    let may_be_missing = options.at_most_once && summary.result.refused.requests == 0;
-    summary.result.verdict == Some(Verdict::Missing) && !may_be_missing
+    let is_excused = options.at_most_once && summary.result.refused.requests == 0;
+    summary.result.verdict == Some(Verdict::Missing) && !is_excused
 }
 
 fn fault_of(live: &Live, call: u32) -> Option<&CallFault> {

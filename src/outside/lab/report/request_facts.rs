@@ -74,6 +74,7 @@ fn serialize_retry_body<S: Serializer>(body: &Option<RetryDifference>, serialize
     let name = body.as_ref().map(|body| match body {
         RetryDifference::Same => "same",
         RetryDifference::Changed(_) => "changed",
+        // The retry has lost something that the first attempt had.
         RetryDifference::Defective(_) => "lost",
     });
     name.serialize(serializer)

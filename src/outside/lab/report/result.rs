@@ -1,8 +1,8 @@
 //! The result of one run of the lab: its counts, its verdict and its warnings.
 //!
 //! It is read from `Live`, which has the run's write requests (*calls*) and effects (*charges*), and from the
-//! `Judgement`, whose `assessment` groups the requests into tasks and has the verdict. Only the deprecated
-//! `Engine::work_elsewhere` runs without a judgement, and the effects alone then decide.
+//! `Judgement`, whose `assessment` groups the requests into tasks and has the verdict. If there is no judgement, the
+//! effects alone decide.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use retryscope_core::sim::live::Live;
 use retryscope_core::trace::{OutcomeKind, Verdict};
 use serde::Serialize;
 
-use crate::evidence::{Assessment, Expectation, Source};
+use crate::evidence::{Expectation, Source};
 use crate::lab::config::options::Options;
 pub use crate::lab::deprecated::result::*;
 use crate::lab::engine::{Engine, InvalidRequests, Judgement};
@@ -208,20 +208,21 @@ impl LabResult {
 }
 
 /// The number of tasks that the client is known to have had.
+///
+/// The result is above 1 only if the assessment shows several tasks. Otherwise it is 1, or 0 for a run without a task.
 fn task_count(live: &Live, judgement: Option<&Judgement>) -> usize {
-    let charges_per_task = live.charged_each();
-    let Some(Judgement { assessment, .. }) = judgement else { return charges_per_task.len() };
+    // This list has one entry per task. It can be too long, because a reworded retry looks like a second task.
+    let apparent_tasks = live.charged_each().len();
+    let Some(Judgement { assessment, .. }) = judgement else { return apparent_tasks };
 
-    // `live` may list a reworded retry as a second task. So only the assessment can show that there were several.
-    let Assessment { effective: tasks_with_effect, missing: tasks_without_effect, .. } = assessment;
-    let assessed_tasks = tasks_with_effect + tasks_without_effect;
-    if assessed_tasks > 1 {
-        return assessed_tasks;
+    let tasks_with_known_result = assessment.effective + assessment.missing;
+    if tasks_with_known_result > 1 {
+        return tasks_with_known_result;
     }
 
-    // That sum leaves out a task whose effect is unknown, so it can be 0 although the client had a task. Count one
-    // task if `live` lists any.
-    charges_per_task.len().min(1)
+    // A single task counts whether or not its result is known.
+    let has_any_task = apparent_tasks > 0;
+    usize::from(has_any_task)
 }
 
 fn verdict(live: &Live, judgement: Option<&Judgement>) -> Option<Verdict> {
@@ -250,11 +251,13 @@ fn notes(live: &Live, judgement: Option<&Judgement>, options: &Options) -> Vec<T
     if !is_task_count_known && task_count(live, Some(judgement)) > 1 {
         // The lab knows the contracts of its two mocks (payments and `--any-path`), but not that of a real service.
         let is_payment_mock = live.trace().knows_contract() && options.any_path.is_none();
-        // The payment mock tells tasks apart by their customer, unless `--key` names another field.
+        // The payment mock tells tasks apart by their customer, unless the user has chosen another field to identify a
+        // task, as with `--key order_id`.
         let has_custom_task_field = options.key.is_some();
+        let were_tasks_grouped_by_guess = judgement.assessment.identity == Source::Inferred;
         if is_payment_mock && !has_custom_task_field {
             notes.push(Text::new(TASKS_BY_CUSTOMER));
-        } else if judgement.assessment.identity == Source::Inferred {
+        } else if were_tasks_grouped_by_guess {
             notes.push(Text::new(TASKS_BY_PAYLOAD));
         }
     }

@@ -1,7 +1,7 @@
 //! The result of a test suite that drives the lab through its *control API*.
 //!
-//! Each test resets the lab, which starts a new run, sends its requests, and usually reads the run's result. A reset
-//! discards the previous run, so the last run alone cannot decide the lab's exit status:
+//! Each test starts a new run by resetting the lab. The test then sends its requests, and usually reads the result.
+//! A reset discards the previous run, so the last run alone cannot decide the lab's exit status:
 //!
 //! - If a test has read a run's result, that test judges the run. It may expect a duplicate, for example. The lab only
 //!   checks the exit status of the test command.

@@ -3,6 +3,9 @@
 //! This file has the data, whose fields are in the order of the JSON output. `build` fills it in from the engine,
 //! `failure` decides whether the run passes, and `text` puts it into words. `fault_free` compares it with a
 //! *fault-free run*: a run of the same client without a fault.
+//!
+//! A run can have the right verdict, and still prove little. A *shortfall* is a reason why the whole run tested too
+//! little. An *untested task* is narrower: one of the client's tasks that no fault touched.
 
 mod build;
 mod failure;
@@ -109,7 +112,7 @@ enum ExpectationSource {
 
 impl RunSummary {
     /// Whether the write may be untested, as when the fault only hit a login, or the client fails even without a fault.
-    fn may_have_missed_write(&self) -> bool {
+    fn fault_may_have_missed_write(&self) -> bool {
         self.shortfall.is_some_and(Shortfall::may_have_missed_write)
     }
 

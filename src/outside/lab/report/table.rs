@@ -24,8 +24,8 @@ const NO_EXPECTED_OUTCOME: Option<&Expect> = None;
 
 /// A warning about more runs than this gives their number instead of their faults' names.
 const FAULTS_NAMED_MAX: usize = 4;
-const FAULT_COLUMNS_MIN: usize = 13;
-const FAULT_COLUMNS_MAX: usize = 20;
+const FAULT_WIDTH_MIN: usize = 13;
+const FAULT_WIDTH_MAX: usize = 20;
 
 /// A *rerun* repeats a fault, but resets the connection instead of letting the client time out. An *early* reset comes
 /// before the headers of an MCP response.
@@ -42,7 +42,7 @@ const RERUNS: [(&str, &str); 2] = [(RESET_SUFFIX, "  with reset"), (EARLY_RESET_
 /// ```
 pub fn text(client: &str, runs: &[RunSummary]) -> String {
     let rows = rows(runs);
-    let name_width = rows.iter().map(|(name, _)| width(name)).max().unwrap_or(0).max(FAULT_COLUMNS_MIN);
+    let name_width = rows.iter().map(|(name, _)| width(name)).max().unwrap_or(0).max(FAULT_WIDTH_MIN);
     let mut out = format!("{client}\n\n");
     for warning in warnings(runs) {
         _ = writeln!(out, "{warning}\n");
@@ -79,7 +79,7 @@ fn rows(runs: &[RunSummary]) -> Vec<(String, &RunSummary)> {
     let mut rows = Vec::new();
     for run in runs.iter().filter(|run| !is_rerun(run, runs)) {
         let fault = &run.result.fault;
-        rows.push((fit(fault, FAULT_COLUMNS_MAX, "..."), run));
+        rows.push((fit(fault, FAULT_WIDTH_MAX, "..."), run));
         for (suffix, label) in RERUNS {
             if let Some(rerun) = find_by_fault(runs, &format!("{fault}{suffix}")) {
                 rows.push((label.to_owned(), rerun));
@@ -158,6 +158,7 @@ fn warnings(runs: &[RunSummary]) -> Vec<String> {
     let mut faults_by_warning: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for run in runs {
         invalid.add(run.result.refused.requests, &run.result.refused.why);
+        // `--strict` fails a run for further reasons, such as a task that no fault touched.
         let strict = run.strict_failure(NO_EXPECTED_OUTCOME).map(|failure| format!("Failed {failure}."));
         for warning in run.result.notes.iter().map(ToString::to_string).chain(strict) {
             faults_by_warning.entry(warning).or_default().push(&run.result.fault);

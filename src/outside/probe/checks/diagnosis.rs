@@ -15,8 +15,8 @@ use crate::probe::transport::{Delivery, Release};
 use crate::probe::trial::Role;
 
 impl Runner<'_> {
-    /// After a duplicate, completes one more request and repeats it: first in bursts, which reach several workers, and
-    /// then one retry at a time.
+    /// After a duplicate, sends a new request and waits for its response. Then repeats that request: first in bursts,
+    /// which reach several workers, and then one retry at a time.
     pub(super) async fn diagnose_duplicates(&mut self) {
         let requests = 1 + DIAGNOSIS_BURSTS * COPIES + DIAGNOSIS_RETRIES;
         if !self.has_undiagnosed_duplicate() || !self.can_afford(requests) {
@@ -57,6 +57,7 @@ impl Runner<'_> {
                 self.send(Role::Copy, request).await;
             }
         } else {
+            // The copies wait for each other before sending their first byte.
             self.send_copies(vec![request.clone(); COPIES], Release::FirstByte).await;
         }
     }

@@ -18,6 +18,9 @@ use crate::probe::runner::{POLL_INTERVAL, Runner};
 use crate::probe::transport::Delivery;
 use crate::probe::trial::{Role, Trial};
 
+/// A short margin in which the service can read a request, or finish its handler.
+const REACTION_TIME: Duration = POLL_INTERVAL;
+
 /// The plan for one trial of `disconnect`: when to hang up, and when to retry.
 #[derive(Clone, Copy)]
 enum HangUp {
@@ -57,6 +60,7 @@ impl Runner<'_> {
 
             let coverage = self.hang_up_and_retry(hang_up).await;
             if coverage == Coverage::MaybeRateLimited && !self.has_failed_or_is_unknown(Check::Disconnect) {
+                // The trial may have tested nothing, so repeat it once.
                 self.hang_up_and_retry(hang_up).await;
             }
             if self.has_failed_or_is_unknown(Check::Disconnect) {
@@ -90,11 +94,11 @@ impl Runner<'_> {
                 // If the handler is allowed 300 ms, then 220 ms are left after a hang-up at 80 ms.
                 let handler_time_left =
                     self.observations.handler_time_allowed().saturating_sub(self.trial.first().duration());
-                sleep(handler_time_left + POLL_INTERVAL).await;
+                sleep(handler_time_left + REACTION_TIME).await;
                 self.count_now().await;
             }
             HangUp::MidBody => {
-                let hang_up_after = POLL_INTERVAL;
+                let hang_up_after = REACTION_TIME;
                 self.send_once(Role::Truncated, &request, Delivery::Truncate(hang_up_after)).await;
                 // The service may handle the half body, and store the response under the key. Leave time for both.
                 sleep(2 * latency + STORE_WAIT).await;
@@ -109,7 +113,7 @@ impl Runner<'_> {
         }
 
         let retry_was_rate_limited = self.trial.resends_after_429 > 0;
-        let first_took_effect = self.trial.first().raised_count();
+        let first_took_effect = self.trial.first().has_raised_count();
         // If the retry got a result or "already done", one effect must appear. Otherwise there is none to wait for.
         let expected_effects = u64::from(self.observations.got_final_answer(self.trial.last()));
         self.finish_trial(Check::Disconnect, expected_effects).await;

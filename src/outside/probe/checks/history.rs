@@ -56,7 +56,7 @@ impl<'a> Runner<'a> {
         let operations: [_; OPERATIONS] = std::array::from_fn(|_| original.new_operation());
         let handler_time = self.observations.latency.max(HANDLER_TIME_MIN);
 
-        // A plan starts at a random time, such as 40. There is no need to wait that long for its first step.
+        // A plan starts at a random time, such as 40 %. There is no need to wait that long for its first step.
         let start: Percent = steps.first().map_or(0, |step| step.at);
         let batch = steps.iter().map(|step| {
             let (role, template, delivery) = match step.action {
@@ -88,7 +88,8 @@ impl<'a> Runner<'a> {
                 return self.finish_trial(Check::History, effects_to_await).await;
             }
         }
-        self.finish_trial(Check::History, used_operations.len() as u64).await;
+        let effects_to_await = used_operations.len() as u64;
+        self.finish_trial(Check::History, effects_to_await).await;
     }
 
     /// Whether the first success under this key was a request with the other body. The service then regards the other

@@ -8,7 +8,7 @@
 //! 1. The `send` and `retry` methods add requests and their responses to it. Retries go on, within `--lock-wait`, until
 //!    a response is *final*: the result, or the service's usual refusal of a repeat, such as "409, already done".
 //! 2. The `count` methods add the new effects to it. They differ in how long they wait, because an effect can lag.
-//! 3. `finish_trial_expecting_one_effect` counts a last time, stores the trial for judging, and starts an empty one.
+//! 3. `finish_single_operation_trial` counts a last time, stores the trial for judging, and starts an empty one.
 
 use tokio::time::sleep;
 
@@ -24,8 +24,8 @@ use crate::probe::transport::Release;
 use crate::probe::trial::{Exchange, Role};
 use crate::probe::{Check, Error};
 
-/// The round before which a race looks, once, at whether the service has a rate limit.
-const RATE_LIMIT_CHECKPOINT_ROUND: usize = 4;
+/// A race stops after this many rounds, if any request has got a 429 (Too Many Requests) by then.
+const ROUNDS_IF_RATE_LIMITED: usize = 4;
 
 impl Runner<'_> {
     /// Sends the probe's very first request, measures its latency and how much it raises the count, and retries it.
@@ -63,7 +63,7 @@ impl Runner<'_> {
         }
 
         self.count_after_long_pause().await;
-        self.finish_trial_expecting_one_effect(Check::Replay).await;
+        self.finish_single_operation_trial(Check::Replay).await;
         Ok(())
     }
 
@@ -76,9 +76,9 @@ impl Runner<'_> {
     /// Half of the copies and the retry go to `second_instance`. To test a single instance, pass the main template.
     async fn race(&mut self, check: Check, rounds: usize, second_instance: &Template) {
         for round in 0..rounds {
-            // If the service has responded with 429, each further round would use up a whole period of its rate limit.
-            // Make do with the rounds so far.
-            if self.rate_limited_responses > 0 && round == RATE_LIMIT_CHECKPOINT_ROUND {
+            // Under a rate limit, a race is slow, because each round uses up a whole period of the limit. So decide
+            // after four rounds: stop if there has been a 429, and otherwise run all the remaining rounds.
+            if round == ROUNDS_IF_RATE_LIMITED && self.rate_limited_responses > 0 {
                 return;
             }
 
@@ -93,10 +93,10 @@ impl Runner<'_> {
             self.lower_latency_estimate();
             self.count_now().await;
 
-            // When a faulty service refuses a copy, it also frees the key or overwrites the stored response. One more
+            // A service may wrongly free the key, or overwrite the stored response, when it refuses a copy. One more
             // retry reveals that mistake.
             self.retry_until_final(&second_request).await;
-            self.finish_trial_expecting_one_effect(check).await;
+            self.finish_single_operation_trial(check).await;
             if self.has_failed_or_is_unknown(check) {
                 return;
             }
@@ -106,7 +106,7 @@ impl Runner<'_> {
     /// Corrects the service's response time after a round of copies.
     ///
     /// Suppose that the very first request took 900 ms, because the service was warming up. If every successful copy
-    /// took at most 40 ms, use 40 ms. The faster copies are no guide, because they may have been mere replays.
+    /// took at most 40 ms, use 40 ms. Go by the slowest copy, because the others may have been mere replays.
     fn lower_latency_estimate(&mut self) {
         let successes = self.trial.exchanges.iter().filter(|copy| copy.success().is_some());
         if let Some(slowest) = successes.map(Exchange::duration).max() {
@@ -121,18 +121,19 @@ impl Runner<'_> {
         if self.send_first_request(&template.traced_request(&operation)).await {
             self.retry_until_final(&template.traced_request(&operation).in_new_session()).await;
         }
-        self.finish_trial_expecting_one_effect(Check::VolatileHeaders).await;
+        self.finish_single_operation_trial(Check::VolatileHeaders).await;
     }
 
     /// Retries with the same JSON members in another order.
     pub(super) async fn reordered_json(&mut self) {
         let mut request = self.target.template.new_request();
         if self.send_first_request(&request).await {
+            // The retries below stop at a refusal. So first let the service store its response and unlock the key.
             sleep(STORE_WAIT).await;
             *request.http.body_mut() = reorder(request.http.body());
             self.retry_until_final_or(&request, |retry| retry.is_refused() && !retry.is_temporary_error()).await;
         }
-        self.finish_trial_expecting_one_effect(Check::ReorderedJson).await;
+        self.finish_single_operation_trial(Check::ReorderedJson).await;
     }
 
     /// Sends the retry to `--second-url`, to see whether two instances of the service share their keys.
@@ -143,11 +144,11 @@ impl Runner<'_> {
         if self.send_first_request(&request).await {
             self.retry_until_final(&second.request(&request.operation)).await;
         }
-        self.finish_trial_expecting_one_effect(check).await;
+        self.finish_single_operation_trial(check).await;
 
         // A new key shows whether the second instance works at all, and whether its effects are counted.
         self.send(Role::Control, &second.new_request()).await;
-        self.finish_trial_expecting_one_effect(check).await;
+        self.finish_single_operation_trial(check).await;
 
         if !self.has_failed_or_is_unknown(check) {
             self.race(check, SECOND_INSTANCE_ROUNDS, second).await;
@@ -170,7 +171,7 @@ impl Runner<'_> {
             };
             self.retry_until_final_or(&request, fails_alike).await;
         }
-        self.finish_trial_expecting_one_effect(Check::AfterError).await;
+        self.finish_single_operation_trial(Check::AfterError).await;
     }
 
     /// Waits for `--retention` before the retry, to see whether the service still knows the key.
@@ -180,7 +181,7 @@ impl Runner<'_> {
             self.stay_idle(std_duration(self.target.options.retention.unwrap_or_default())).await;
             self.retry_until_final(&request).await;
         }
-        self.finish_trial_expecting_one_effect(Check::Retention).await;
+        self.finish_single_operation_trial(Check::Retention).await;
     }
 }
 

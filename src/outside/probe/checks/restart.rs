@@ -36,7 +36,8 @@ impl fmt::Display for RestartError {
 impl Runner<'_> {
     pub(super) async fn restart(&mut self) {
         let request = self.target.template.new_request();
-        if self.send_first_request(&request).await {
+        let succeeded = self.send_first_request(&request).await;
+        if succeeded {
             // Effects are counted afresh after the restart, so late effects of earlier checks must be noticed now.
             self.verify_count_stays_still().await;
             // Retries end at a success, or at a refusal that waiting will not cure.
@@ -46,10 +47,11 @@ impl Runner<'_> {
                 Err(error) => self.trial.problem = Some(format!("--restart-command {error}")),
             }
         }
-        self.finish_trial_expecting_one_effect(Check::Restart).await;
+        self.finish_single_operation_trial(Check::Restart).await;
     }
 
     async fn restart_service(&mut self, request: &Request) -> Result<(), RestartError> {
+        // Forget any MCP sessions, and stop an MCP server that the probe has started, so that the retry starts afresh.
         self.transport.reset();
         run_command(self.target.options.restart_command.as_deref().unwrap_or_default()).await?;
 

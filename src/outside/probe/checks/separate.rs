@@ -3,6 +3,8 @@
 //! For example, one user sends an order, and another user sends an order under the same key. The second user must not
 //! get the first one's response. A *control* then sends the second request under a fresh key, to show that the service
 //! accepts it at all. The pair and the control are each one *trial*, whose effects are counted separately.
+//!
+//! A service may store its response only just after sending it. The pause `STORE_WAIT` leaves time for that.
 
 use tokio::time::sleep;
 
@@ -32,10 +34,10 @@ impl Runner<'_> {
         let template = &self.target.template;
         self.send(Role::First, &template.request(&template.new_operation().without_key())).await;
         if self.trial.first().success().is_none() {
-            return self.finish_trial_expecting_one_effect(Check::MissingKey).await;
+            return self.finish_single_operation_trial(Check::MissingKey).await;
         }
         let Some(other_data) = self.target.variants.get(&Check::ChangedBody) else {
-            return self.finish_trial_expecting_one_effect(Check::MissingKey).await;
+            return self.finish_single_operation_trial(Check::MissingKey).await;
         };
 
         self.count_until_effects_reach(1).await;
@@ -45,7 +47,7 @@ impl Runner<'_> {
         self.finish_trial(Check::MissingKey, expected_effects).await;
 
         self.send(Role::Control, &other_data.new_request()).await;
-        self.finish_trial_expecting_one_effect(Check::MissingKey).await;
+        self.finish_single_operation_trial(Check::MissingKey).await;
     }
 
     /// Reuses a key for a *variant*, which is the same request with another body, user or URL. Then sends the control.
@@ -53,22 +55,23 @@ impl Runner<'_> {
         let variant = &self.target.variants[&check];
         let request = self.target.template.new_request();
         if !self.send_first_request(&request).await {
-            return self.finish_trial_expecting_one_effect(check).await;
+            return self.finish_single_operation_trial(check).await;
         }
         sleep(STORE_WAIT).await;
 
         // Another user's effects may be hidden from the main count, so they are counted separately, before and after
         // each trial. For a variant with another body or URL, these extra counts are `None`.
-        let other_user_before = self.other_user_count(role).await;
+        let other_user_count_before = self.other_user_count(role).await;
         // A changed body should be refused, so it is sent once. Another user or URL may have to wait for a lock.
         let is_final = |exchange: &Exchange| role == Role::OtherBody || !exchange.is_temporary_error();
         self.retry_within(role, &variant.request(&request.operation), self.lock_wait(), is_final).await;
         let expected_effects = self.trial.successes().filter(|reply| !reply.is_marked_replay).count() as u64;
-        let other_user_before_control = self.finish_variant(check, role, expected_effects, other_user_before).await;
+        let other_user_count_before_control =
+            self.finish_variant(check, role, expected_effects, other_user_count_before).await;
 
         self.send(Role::Control, &variant.new_request()).await;
         let expected_effects = self.trial.successes().count() as u64;
-        self.finish_variant(check, role, expected_effects, other_user_before_control).await;
+        self.finish_variant(check, role, expected_effects, other_user_count_before_control).await;
     }
 
     /// The number of effects that `--other-user` sees, since a service may show each user only their own. `None` if the
@@ -83,10 +86,10 @@ impl Runner<'_> {
         check: Check,
         role: Role,
         expected_effects: u64,
-        other_user_before: Option<u64>,
+        other_user_count_before: Option<u64>,
     ) -> Option<u64> {
         self.count_until_effects_reach(expected_effects).await;
-        self.trial.other_users_count_increase = match (other_user_before, self.other_user_count(role).await) {
+        self.trial.other_users_count_increase = match (other_user_count_before, self.other_user_count(role).await) {
             (Some(before), Some(after)) => after.checked_sub(before),
             _ => None,
         };

@@ -78,6 +78,7 @@ impl Cause {
             (_, Check::RouteScope) => Self::SharedByRoutes,
 
             (Defect::OtherResult | Defect::RetryFails, _) => Self::ResponseIncomplete,
+            // `history` mixes retries, copies and hang-ups, so its failure points to no single mistake.
             (Defect::StuckKey, _) | (_, Check::History) => Self::Unidentified,
 
             // Only a duplicate or a wrong replay is left. Its cause is the mistake that the check was made to find.

@@ -1,10 +1,24 @@
 //! Judges `after-error`, which sends a request that makes the handler fail, and then retries it.
 //!
-//! The retry may fail again, or succeed with one effect. It must not write a second time, find its key still locked,
-//! or be told that the operation is done although nothing was written.
+//! The retry may fail again, or succeed with one effect. It must not write a second time, and its key must not be
+//! *stuck*. A key is stuck in two cases:
+//!
+//! - The retry never gets an answer, as with an endless "409, in progress".
+//! - The retry gets "409, already done", although nothing was written.
 
 use super::{DUPLICATES_UNTESTED, Defect, Finding, Judge, RuleResult, fail, pass, unknown, warn};
 use crate::probe::trial::{Ending, Exchange};
+
+/// How the retry of the failed request ended.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RetryOutcome {
+    Succeeded,
+    FailedAgain,
+    /// For example, "409, already done".
+    RefusedAsDone,
+    /// For example, "409, in progress", or a timeout.
+    StillPending,
+}
 
 impl Judge<'_> {
     /// The first rule that applies gives the finding. `Err` is a finding too, so that `?` can return it early.
@@ -20,36 +34,43 @@ impl Judge<'_> {
         }
 
         self.ensure_no_duplicate()?;
-        // A failing handler may write only a part of an operation each time. If an order has two rows and each request
-        // writes the first row, they add up to one effect, which the rule above accepts.
-        let both_wrote = self.effects.is_some() && first.raised_count() && retry.raised_count();
+        // The rule above can miss partial writes. Suppose that the count is in rows, and a whole order has two rows.
+        // If each request writes one row and then fails, the count rises twice, but `self.effects` is only 1.
+        let both_wrote = self.effects.is_some() && first.has_raised_count() && retry.has_raised_count();
         if both_wrote && retry.success().is_none() {
             return Ok(fail(Defect::Duplicate, "the failed request and its retry both wrote"));
         }
 
-        // The retry should fail again or get a *final answer*, which is a success or a refusal such as "already done".
-        let failed_again = has_failed_again(first, retry);
-        if !failed_again && !self.retry_got_final_answer() {
-            return Ok(self.stuck_key_finding());
-        }
-
-        // A success and an "already done" both claim that there is an effect, so the count must show one.
-        let is_refused_as_done = !failed_again && retry.success().is_none();
-        Ok(match self.effects {
-            Some(0) if is_refused_as_done => self.stuck_key_finding(),
-            Some(0) if retry.success().is_some() => fail(Defect::LostWrite, "the retry succeeded, with no effect"),
-            _ => self.harmless_error(is_refused_as_done),
+        let outcome = self.outcome_of_retry_after_error();
+        Ok(match (outcome, self.effects) {
+            (RetryOutcome::StillPending, _) | (RetryOutcome::RefusedAsDone, Some(0)) => self.stuck_key_finding(),
+            (RetryOutcome::Succeeded, Some(0)) => fail(Defect::LostWrite, "the retry succeeded, with no effect"),
+            _ => self.harmless_error(outcome),
         })
     }
 
+    fn outcome_of_retry_after_error(&self) -> RetryOutcome {
+        let retry = self.trial.last();
+        let succeeded = retry.success().is_some();
+        if seems_to_fail_again(self.trial.first(), retry) {
+            // An MCP tool responds with the same status whether it fails or succeeds.
+            return if succeeded { RetryOutcome::Succeeded } else { RetryOutcome::FailedAgain };
+        }
+        // A *final answer* is the operation's result, or the service's usual way of saying "already done".
+        if self.retry_got_final_answer() {
+            return if succeeded { RetryOutcome::Succeeded } else { RetryOutcome::RefusedAsDone };
+        }
+        RetryOutcome::StillPending
+    }
+
     /// No harm was found. Warns if the trial proved too little, or if no retry can ever succeed.
-    fn harmless_error(&self, is_refused_as_done: bool) -> Finding {
+    fn harmless_error(&self, outcome: RetryOutcome) -> Finding {
         let first = self.trial.first();
         let retry = self.trial.last();
         if self.effects.is_none() && !retry.is_marked_replay() {
             return warn(DUPLICATES_UNTESTED);
         }
-        if !is_refused_as_done && got_other_error(first, retry) {
+        if outcome != RetryOutcome::RefusedAsDone && got_other_error(first, retry) {
             return warn("no duplicate, but the retry got a different error; check that it is not a lock");
         }
         if is_rejected_as_invalid(first) {
@@ -73,8 +94,8 @@ impl Judge<'_> {
     }
 }
 
-/// Whether the retry got the stored error or failed in the handler again, rather than meeting a lock.
-fn has_failed_again(first: &Exchange, retry: &Exchange) -> bool {
+/// Whether the retry got the stored error, or a status that suggests another failure of the handler and not a lock.
+fn seems_to_fail_again(first: &Exchange, retry: &Exchange) -> bool {
     if let (Some(error), Some(reply)) = (first.reply(), retry.reply())
         && reply.is_marked_replay
         && reply.has_same_content(error)

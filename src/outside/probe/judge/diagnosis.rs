@@ -1,5 +1,7 @@
 //! Finds the mistake in the service (the [`Cause`]) behind the symptom that each failed check saw (the [`Defect`]).
 //!
+//! A *check* tests one property of the service. A *trial* is one of its experiments, such as a request and its retry.
+//!
 //! For example, a duplicate in the `disconnect` check suggests that a hang-up releases the key. That guess is checked
 //! in two ways:
 //!
@@ -15,7 +17,7 @@ mod underlying;
 
 use std::collections::BTreeMap;
 
-use self::experiments::{Repeats, classify_repeats, handler_runs, race_cause};
+use self::experiments::{RepeatPattern, classify_repeats, handler_runs, race_cause};
 use super::{Cause, Defect, Finding, finding_of};
 use crate::probe::Check;
 use crate::probe::catalog::COPIES;
@@ -34,7 +36,7 @@ pub(in crate::probe) fn causes(
 /// Whether this defect would appear in any check: even a plain retry has it, or each worker has its own key store.
 pub(in crate::probe) fn has_general_cause(defect: Defect, observations: &Observations) -> bool {
     finding_of(Check::Replay, observations).defect == Some(defect)
-        || (defect == Defect::Duplicate && classify_repeats(observations) == Some(Repeats::OneRunsPerWorker))
+        || (defect == Defect::Duplicate && classify_repeats(observations) == Some(RepeatPattern::OncePerWorker))
 }
 
 /// Whether a plain retry and all simultaneous copies ran the handler, which leaves nothing to diagnose.
@@ -64,13 +66,13 @@ struct Diagnosis<'a> {
     observations: &'a Observations,
     /// The pattern in which extra repeats of a completed request ran the handler again, such as once per worker. `None`
     /// if that is not known.
-    repeats: Option<Repeats>,
+    repeats: Option<RepeatPattern>,
 }
 
 impl Diagnosis<'_> {
     fn cause(&self, check: Check, defect: Defect) -> Cause {
         // If each worker has its own key store, any check can get a duplicate by reaching a second worker.
-        if defect == Defect::Duplicate && self.repeats == Some(Repeats::OneRunsPerWorker) {
+        if defect == Defect::Duplicate && self.repeats == Some(RepeatPattern::OncePerWorker) {
             return Cause::SeparateStores;
         }
         if let Some(source) = self.underlying_check(check, defect)
@@ -81,7 +83,7 @@ impl Diagnosis<'_> {
 
         let suggested = self.suggested_cause(check, defect);
         // A service that locks the key during its work does not ignore it. It only fails to keep it afterwards.
-        if suggested == Cause::KeyIgnored && self.repeats == Some(Repeats::AllRunUnlessLocked) {
+        if suggested == Cause::KeyIgnored && self.repeats == Some(RepeatPattern::AllRunUnlessLocked) {
             return Cause::LockedButNotStored;
         }
         if !self.is_plausible(suggested, check, defect) {

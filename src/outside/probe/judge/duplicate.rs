@@ -13,7 +13,7 @@
 //!
 //! `self.comparison` says whether two results are the `Same`, `Different` or `Unclear`. It disregards the parts of a
 //! response that change on a retry, such as the name of the server. It has learned those parts from the probe's very
-//! first request and its retries.
+//! first request and its retries. The answer is `Unclear` if the remaining parts do not identify an order.
 
 use super::{Defect, Judge, RuleResult, fail};
 use crate::evidence;
@@ -69,7 +69,7 @@ impl Judge<'_> {
         // The comparison reads text word by word. It can call "Created order 7" and "We already have order 7"
         // `Different`, only because the 7 has moved from the third word to the fifth. So believe it only in two cases:
         // an id field differs, or the texts line up, as "Created order 7" and "Created order 8" do.
-        let id_field_differs = one.names_other_object(other);
+        let id_field_differs = one.has_different_object_id(other);
         let texts_line_up = one.evidence.same_wording(&other.evidence);
         (id_field_differs || texts_line_up) && self.comparison.relation(one, other) == Relation::Different
     }

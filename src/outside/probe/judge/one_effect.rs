@@ -19,6 +19,7 @@ impl Judge<'_> {
         // Any success that is not marked as a replay may have run the handler, so those must all have one result.
         let mut unmarked = self.trial.successes().filter(|reply| !reply.is_marked_replay);
         let Some(original) = unmarked.next() else { return Err(unknown(NEEDS_COUNT)) };
+        // An unreadable response, such as a body that cannot be decoded, proves nothing.
         let has_one_result =
             original.is_readable() && unmarked.all(|reply| self.proves_same_operation(reply, original));
         if !has_one_result || self.trial.exchanges.iter().any(|exchange| self.may_hide_effect(exchange)) {

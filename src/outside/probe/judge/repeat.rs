@@ -4,8 +4,8 @@
 //! |---|---|
 //! | `later_retry` | retries after a change, such as a restart of the service. |
 //! | `reordered_json` | retries with `{"b": 2, "a": 1}` for `{"a": 1, "b": 2}`. |
-//! | `second_instance` | retries at another instance of the service. |
 //! | `concurrent` | sends *copies* of it at the same moment, and then retries. |
+//! | `second_instance` | retries at another instance of the service. Later, it sends copies to both instances. |
 //! | `disconnect` | hangs up in the middle of the body or after it, and then retries. |
 //!
 //! One such experiment is a *trial*, and `self.trial` has its requests. `self.effects` is their number of effects, as
@@ -14,8 +14,8 @@
 //! The last retry must get a *final answer*: either the result, "201, order 7", or the service's usual refusal, "409,
 //! already done". If it still gets "409, in progress", the key is *stuck*.
 //!
-//! A check may have several trials. Each is judged separately, and the user sees only the most severe finding. A pass
-//! is thus shown only if every trial passed, so its message speaks for the whole check.
+//! A check may have several trials. Each is judged separately, and the user sees only the most severe finding. If every
+//! trial passes, the user sees the message of the first trial.
 //!
 //! A rule such as `ensure_no_duplicate` returns its finding as `Err`, so that `?` skips the later rules. The user sees
 //! a finding in the same way whether it is `Ok` or `Err`.
@@ -35,23 +35,28 @@ impl Judge<'_> {
     }
 
     fn ensure_retry_was_recognised(&self, occasion: &str) -> RuleResult {
-        self.require_first_success()?;
+        self.ensure_first_succeeded()?;
         self.ensure_no_duplicate()?;
         self.ensure_retry_got_final_answer(occasion)?;
         self.ensure_one_effect_is_proven()?;
 
         // The retry should get the order's id. But some services answer every retry with a bare `{"ok": true}`,
         // whatever the occasion. So require the id only if the ordinary retries of the `replay` check got an id.
-        let mut replay_trials = self.observations.trials_of(Check::Replay).iter();
-        let plain_retry_has_id = replay_trials.all(|trial| Judge { trial, ..*self }.ensure_retry_has_id().is_ok());
-        if plain_retry_has_id {
+        if self.ordinary_retries_have_id() {
             self.ensure_retry_has_id()?;
         }
         Ok(())
     }
 
+    fn ordinary_retries_have_id(&self) -> bool {
+        self.observations.trials_of(Check::Replay).iter().all(|trial| {
+            let replay_judge = Judge { trial, ..*self };
+            replay_judge.ensure_retry_has_id().is_ok()
+        })
+    }
+
     pub(super) fn reordered_json(&self) -> RuleResult<Finding> {
-        self.require_first_success()?;
+        self.ensure_first_succeeded()?;
         self.ensure_no_duplicate()?;
         let retry = self.trial.last();
         if retry.is_refused() && !self.retry_got_final_answer() {
@@ -84,6 +89,7 @@ impl Judge<'_> {
         }
 
         self.ensure_retry_was_recognised("at the second instance")?;
+        // This is the first trial, so its message is shown if the rounds of copies pass too. It must cover them all.
         Ok(pass("1 effect for a retry and for simultaneous copies across both instances"))
     }
 
@@ -92,7 +98,7 @@ impl Judge<'_> {
         self.ensure_no_duplicate().map_err(|finding| self.blame_freed_key_if_one_copy_ran(finding))?;
         let Some(original) = self.observations.results(self.trial).next() else {
             // No request got a result, so the service did not even accept the order.
-            return Err(self.new_operation_failed_finding());
+            return Ok(self.new_operation_failed_finding());
         };
         if !self.retry_got_final_answer() {
             return Ok(self.stuck_key_finding());
@@ -147,7 +153,11 @@ impl Judge<'_> {
     }
 
     pub(super) fn disconnect(&self) -> RuleResult<Finding> {
-        if self.trial.first().role == Role::Truncated { self.truncated_request() } else { self.hang_up() }
+        if self.trial.first().role == Role::Truncated {
+            self.truncated_request()
+        } else {
+            self.retry_after_disconnect()
+        }
     }
 
     /// Judges a request that was cut off in the middle of its body, and its complete retry.
@@ -158,9 +168,9 @@ impl Judge<'_> {
             return Ok(warn(format!("1 effect, but from an incomplete body; the full retry got {status}")));
         }
 
-        // The rules for a hang-up apply too. If they find a defect, such as a stuck key, the incomplete body is to
-        // blame. `with_cause` leaves a finding without a defect as it is.
-        let (Ok(finding) | Err(finding)) = self.hang_up();
+        // The rules for any disconnect apply too. If they find a defect, such as a stuck key, the incomplete body is
+        // to blame. `with_cause` leaves a finding without a defect as it is.
+        let (Ok(finding) | Err(finding)) = self.retry_after_disconnect();
         Ok(finding.with_cause(Cause::IncompleteBody))
     }
 
@@ -173,12 +183,12 @@ impl Judge<'_> {
             Some(0) => false,
             // One of the two requests had an effect. It was the truncated request if the count rose before the retry.
             // The same follows if the retry wrote nothing, because it failed or got a replay.
-            Some(_) => self.trial.first().raised_count() || retry.success().is_none() || got_replayed_success,
+            Some(_) => self.trial.first().has_raised_count() || retry.success().is_none() || got_replayed_success,
         }
     }
 
-    /// Judges a request whose response the probe did not wait for, and its retry.
-    fn hang_up(&self) -> RuleResult<Finding> {
+    /// Judges the retry after any disconnect, whether the first request was truncated or sent in full.
+    fn retry_after_disconnect(&self) -> RuleResult<Finding> {
         self.ensure_no_duplicate()?;
         self.ensure_new_keys_are_accepted()?;
         if !self.retry_got_final_answer() {
@@ -186,6 +196,7 @@ impl Judge<'_> {
         }
 
         let retry = self.trial.last();
+        let was_sent_in_full = self.trial.first().role != Role::Truncated;
         let has_marked_replay = self.trial.exchanges.iter().any(Exchange::is_marked_replay);
         Ok(match self.effects {
             // The service refuses the retry as "already done", but nothing was done.
@@ -196,7 +207,7 @@ impl Judge<'_> {
             }
             // The first request was sent in full, so both it and the retry may have run. The probe never saw the first
             // response, so only a count or a header such as `Idempotent-Replayed` could rule that out.
-            None if !has_marked_replay && self.trial.first().role != Role::Truncated => warn(DUPLICATES_UNTESTED),
+            None if was_sent_in_full && !has_marked_replay => warn(DUPLICATES_UNTESTED),
             _ => pass("1 effect after each hang-up, and the key was not stuck"),
         })
     }

@@ -18,7 +18,7 @@ use crate::probe::trial::Exchange;
 
 impl Judge<'_> {
     pub(super) fn replay(&self) -> RuleResult<Finding> {
-        let original = self.require_first_success()?;
+        let original = self.ensure_first_succeeded()?;
         self.ensure_no_duplicate()?;
         // "409, already done" is a final answer, but "409, in progress" is not. The string argument goes into a message
         // such as "the retry of a completed request got 500".
@@ -39,9 +39,10 @@ impl Judge<'_> {
     fn refused_retry(&self, refusal: &Reply, original: &Reply) -> Finding {
         let status = refusal.describe_status();
         let has_original_body = refusal.has_same_content(original);
-        let has_original_id = refusal.names_same_object(original);
+        let has_original_id = refusal.has_same_object_id(original);
 
-        // The `changed-body` check sends another payload under a used key. Some services refuse both in the same words.
+        // The `changed-body` check sends another payload under a used key. Some services refuse that request and an
+        // identical retry in the same words.
         let resembles_payload_conflict = !has_original_body && self.resembles_changed_body_refusal(refusal);
         let changed_body_note = if resembles_payload_conflict { ", exactly as a changed payload does" } else { "" };
 
@@ -100,8 +101,8 @@ impl Judge<'_> {
     fn cause_shown_by_retries(&self) -> Option<Cause> {
         let retries = &self.trial.exchanges[1..];
         let first_retry = retries.first()?;
-        // The service recognised every retry, as a header such as `Idempotent-Replayed` or a refusal shows. So it must
-        // have run the handler regardless.
+        // The service recognised every retry, as a header such as `Idempotent-Replayed` or a refusal shows. Yet there
+        // is a duplicate, so the service must have run the handler regardless.
         if retries.iter().all(Exchange::is_marked_replay) {
             return Some(Cause::HandlerRunsOnReplay);
         }
@@ -119,11 +120,12 @@ impl Judge<'_> {
             return Some(if is_key_kept { Cause::HandlerRunsOnReplay } else { Cause::ReplayDeletesKey });
         }
 
-        // A response such as `{"ok": true}` does not show a replay, but an unchanged count does. A later retry then
-        // made the duplicate. The count may lag, though, so believe it only if the first retry got no new id.
+        // An unchanged count shows that the first retry was replayed, even if its response is only `{"ok": true}`.
+        // A later retry then made the duplicate. The count may lag, though, so believe the count only if the first
+        // retry got no new id.
         let original = self.trial.first().success()?;
         let had_no_effect = self.effects.is_some() && first_retry.count_increase == Some(0);
-        if had_no_effect && !reply.names_other_object(original) {
+        if had_no_effect && !reply.has_different_object_id(original) {
             return Some(Cause::ReplayDeletesKey);
         }
         None
@@ -131,6 +133,6 @@ impl Judge<'_> {
 
     fn has_replay_mark_or_first_id(&self, retry: &Exchange) -> bool {
         let results = retry.success().zip(self.trial.first().success());
-        retry.is_marked_replay() || results.is_some_and(|(reply, original)| reply.names_same_object(original))
+        retry.is_marked_replay() || results.is_some_and(|(reply, original)| reply.has_same_object_id(original))
     }
 }

@@ -22,7 +22,8 @@ impl Judge<'_> {
             return Ok(());
         }
 
-        let first_with_id = self.observations.results(self.trial).find(|result| result.names_object());
+        // The rule also fails if no result of the trial has an id.
+        let first_with_id = self.observations.results(self.trial).find(|result| result.has_object_id());
         let retry_has_id = first_with_id.is_some_and(|original| retry.has_same_kind_of_id_as(original));
         if !retry_has_id {
             return Err(fail(Defect::OtherResult, "1 effect, but the retry's response lost the id of the result"));
@@ -49,6 +50,8 @@ impl Judge<'_> {
         Err(warn(format!("1 effect, but the retry {deviation}")))
     }
 
+    /// Call this before judging a retry that may have been refused.
+    ///
     /// A refused retry says nothing about the key if the service refuses the payload under any key.
     pub(super) fn ensure_new_keys_are_accepted(&self) -> RuleResult {
         if !self.observations.accepts_new_operations() {

@@ -54,19 +54,20 @@ impl Judge<'_> {
     /// Detects a service that recognises repeats by their payload, and ignores the key.
     ///
     /// An earlier check may have ordered with this payload already. Such a service then answers both new keys with that
-    /// earlier order. The probe sees a count that has stopped rising, and two responses with the same id.
+    /// earlier order. The probe sees a count that has stopped rising, and two responses with the same id. The probe
+    /// regards such a count as unreliable, which is why `self.effects` is `None` in this case.
     fn both_got_earlier_order(&self, original: &Reply, reply: &Reply) -> bool {
         // A 202 (Accepted) only says that the work was queued, so its effect may be yet to come.
         if reply.status == Some(202) {
             return false;
         }
-        self.observations.counting == Counting::StoppedRising && reply.names_same_object(original)
+        self.observations.counting == Counting::StoppedRising && reply.has_same_object_id(original)
     }
 
     /// The check sends two payloads under one key, and expects the second to be refused with 422.
     pub(super) fn changed_body(&self, control: Option<&Trial>) -> RuleResult<Finding> {
         let second = self.trial.last();
-        let original = self.require_first_success()?;
+        let original = self.ensure_first_succeeded()?;
         let option_in_messages = "--other-data";
         let handling = self.handling_of_second(original, option_in_messages, control)?;
         if handling == Handling::Executed {
@@ -76,7 +77,8 @@ impl Judge<'_> {
         if handling == Handling::Replayed
             && let Some(reply) = second.success()
         {
-            // A second `PUT /orders/ID` may update the order, which changes the response but adds no row.
+            // A second `PUT /orders/ID` may update the order, which changes the response but adds no row. Ignore the
+            // fields that change even in a replay, such as the name of the server.
             let may_be_update = self.observations.has_unique_paths
                 && !reply.is_marked_replay
                 && !self.comparison.is_equal_ignoring_retry_changes(reply, original);
@@ -99,7 +101,7 @@ impl Judge<'_> {
     /// `part` and `option` are for the messages, such as "user" and "--other-user".
     pub(super) fn scope(&self, part: &str, option: &str, control: Option<&Trial>) -> RuleResult<Finding> {
         let status = self.trial.last().describe_status();
-        let original = self.require_first_success()?;
+        let original = self.ensure_first_succeeded()?;
         let reveals_id = self.trial.last().reply().is_some_and(|reply| self.proves_same_operation(reply, original));
         Ok(match self.handling_of_second(original, option, control)? {
             Handling::Replayed => fail(Defect::WrongReplay, format!("another {part} got the first {part}'s response")),

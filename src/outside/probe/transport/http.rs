@@ -119,8 +119,8 @@ async fn write(stream: &mut Box<dyn Stream>, bytes: &[u8]) -> Instant {
 /// Opens a connection. A simultaneous copy gets a second try if its first try hangs.
 ///
 /// The copies can fill the server's listen backlog. A copy that does not fit would wait a whole second for TCP to try
-/// again. But the connected copies wait only for the time `patience`, and are then sent without it, which lets the
-/// backlog drain. So shortly after that time, the late copy connects afresh.
+/// again. But the connected copies wait only for the time `patience`, and are then sent without the late copy. That
+/// drains the backlog. So after 1.5 times `patience`, the late copy connects afresh.
 async fn connect(client: &Client, delivery: &Delivery) -> Result<Box<dyn Stream>, ClientError> {
     if let Delivery::Together { patience, .. } = delivery
         && let Ok(connected) = timeout(*patience * 3 / 2, client.connect()).await

@@ -115,7 +115,8 @@ impl Transport {
 /// The HTTP request of `base`, with `message` as its body. Only the call under test keeps the idempotency key.
 fn http_request(base: &Request, message: client::Request) -> hyper::Request<String> {
     let mut http = base.http.clone();
-    let is_call_under_test = message.tool.as_deref() == base.framing.tool();
+    let tool_under_test = base.framing.tool();
+    let is_call_under_test = message.tool.as_deref() == tool_under_test;
     if !is_call_under_test && let Some(key_header) = &base.key_header {
         http.headers_mut().remove(key_header);
     }
@@ -142,7 +143,8 @@ impl Channel for SideChannel<'_> {
 
         let status = response.status().as_u16();
         let message = find_response(response.headers(), response.body());
-        // An error page in JSON also has an `error` member, but it is not a JSON-RPC response.
+        // `find_response` also accepts an ordinary error page such as `{"error": "forbidden"}`. So after an error
+        // status, require the `jsonrpc` member.
         let message = message.filter(|message| message.json["jsonrpc"].is_string() || response.status().is_success());
         let message = message.ok_or(TransportError::Status { method, status })?;
         let (head, _body) = response.into_parts();

@@ -1,7 +1,7 @@
 //! An MCP server that runs as a child process, with several requests in flight on its standard input.
 //!
 //! Each message is one line. A request registers its JSON-RPC id as *pending*, and a background task hands it the line
-//! of the server's output that has the same id. Only [`Server`] holds a strong sender, so dropping it closes the input.
+//! of the server's output that has the same id.
 //!
 //! Sending takes two steps, so that several requests can leave at once. [`Server::prepare`] builds an [`Outgoing`]
 //! message, and [`Outgoing::send`] later writes it and waits for the response.
@@ -30,7 +30,8 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Dropping it stops the server.
 pub(super) struct Server {
-    // Fields are dropped in order, and the end of its input tells the server to exit.
+    /// All other senders are weak, so dropping this field closes the server's input, which tells the server to exit.
+    /// Fields are dropped in order, so this field must come before `_process`.
     input: Sender<String>,
     pending: Arc<PendingRequests>,
     _process: GracefulExit,
@@ -82,6 +83,7 @@ async fn dispatch(mut lines: Receiver<Line>, input: WeakSender<String>, pending:
                 continue;
             }
         };
+        // `route` gives the message back if no request is waiting for it.
         if let Some(unclaimed) = pending.route(message)
             && unclaimed.is_request()
         {

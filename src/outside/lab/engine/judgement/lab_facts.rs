@@ -84,7 +84,7 @@ impl State {
             has_unmatched_request: self.has_unmatched_request(),
             has_skipped_write: self.has_skipped_write(),
             has_repeated_put_with_query: self.has_repeated_put_with_query(),
-            count_delay: run.diagnostics.count_delay,
+            harmful_count_delay: run.diagnostics.harmful_count_delay,
             key_places: run.key_places.clone(),
             repeated_ids: run.attempts.repeated_ids.clone(),
             key_refusal: run.key_refusal,

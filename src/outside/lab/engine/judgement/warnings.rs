@@ -73,7 +73,7 @@ impl State {
         if let Some(violation) = judgement.violation {
             warnings.push(format!("Failed --at-most-once: {}.", violation.reason()));
         }
-        if let Some(delay) = judgement.count_delay {
+        if let Some(delay) = judgement.harmful_count_delay {
             let delay = SimDuration::ms(u64::try_from(delay.as_millis()).unwrap_or(u64::MAX)).human();
             warnings.push(format!("Counting delayed a response by {delay}, and the client stopped waiting for it."));
         }

@@ -7,7 +7,7 @@
 //! 3. The meter counts again, and passes the response on.
 //!
 //! The client may cancel during step 1. Its cancellation would then overtake the call, and name a request that the
-//! server does not know yet. So a cancellation waits until step 2 begins.
+//! server does not know yet. So a cancellation waits until the call is sent.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -27,7 +27,7 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long to wait for the response to a cancelled call. Many servers finish such a call anyway, and their response is
 /// evidence of its effect.
 const CANCELLED_TIMEOUT: Duration = Duration::from_secs(10);
-/// The longest that a cancellation waits for step 2 to begin.
+/// The longest that a cancellation waits for the call to be sent.
 const UNSENT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Once the run is ending, a cancelled call gets only this much longer.
 const END_OF_RUN_GRACE: Duration = Duration::from_secs(1);
@@ -38,7 +38,7 @@ pub(super) struct TrackedCall {
     engine: Engine,
     client_request_id: Value,
     /// The engine's id for the call. Set when the engine accepts the call.
-    pub(super) ticket: Arc<OnceLock<Ticket>>,
+    pub(super) ticket_slot: Arc<OnceLock<Ticket>>,
     is_cancelled: watch::Sender<bool>,
     was_delivered: AtomicBool,
     /// Read-locked by each delivery until it is sent. A cancellation waits for them all by taking the write lock.
@@ -50,7 +50,7 @@ impl TrackedCall {
         Self {
             engine,
             client_request_id,
-            ticket: Arc::default(),
+            ticket_slot: Arc::default(),
             is_cancelled: watch::Sender::default(),
             was_delivered: AtomicBool::default(),
             unsent_deliveries: Arc::default(),
@@ -59,7 +59,7 @@ impl TrackedCall {
 
     /// Records the client's cancellation, and waits until it may be forwarded to the server.
     pub(super) async fn cancel(&self) {
-        if let Some(ticket) = self.ticket.get() {
+        if let Some(ticket) = self.ticket_slot.get() {
             self.engine.cancel(*ticket);
         }
         self.is_cancelled.send_replace(true);
@@ -106,29 +106,39 @@ impl Delivery {
         if self.is_cancellable { self.call.client_request_id.clone() } else { pending::fresh_id() }
     }
 
-    /// Takes all three steps. `dispatch` identifies this delivery to the engine. The server's response goes to
-    /// `responses`, unless a fault replaces it. It is `None` if the server gave no usable one.
+    /// Makes the delivery. `dispatch` identifies this delivery to the engine. The server's response goes to
+    /// `response_sender`, unless a fault replaces that response.
     pub(super) async fn run<R>(
         self,
         meter: Arc<Meter>,
         dispatch: Dispatch,
         unsent_request: impl Future<Output = Exchange<R>>,
-        responses: mpsc::UnboundedSender<Option<R>>,
+        response_sender: mpsc::UnboundedSender<ServerResponse<R>>,
     ) {
         // Nothing is sent until the meter awaits this future, between its two counts.
         let exchange = self.send(unsent_request);
-        meter.deliver(dispatch, exchange, |response| _ = responses.send(response)).await;
+        meter.deliver(dispatch, exchange, |response| _ = response_sender.send(response)).await;
     }
 
-    async fn send<R>(self, unsent_request: impl Future<Output = Exchange<R>>) -> (evidence::Response, Option<R>) {
-        // Step 2 begins: the request is first polled right below, with no `await` in between.
+    async fn send<R>(
+        self,
+        unsent_request: impl Future<Output = Exchange<R>>,
+    ) -> (evidence::Response, ServerResponse<R>) {
+        // A cancellation may now proceed: the request is first polled right below, with no `await` in between.
         drop(self.unsent_guard);
         let Exchange { evidence, response } = tokio::select! {
             result = timeout(RESPONSE_TIMEOUT, unsent_request) => result.unwrap_or(Exchange::unanswered()),
             () = self.call.cancellation_timeout(), if self.is_cancellable => Exchange::unanswered(),
         };
-        (evidence, response)
+        (evidence, response.map_or(ServerResponse::Missing, ServerResponse::Usable))
     }
+}
+
+/// What a delivery hands to the code that replies to the client.
+pub(super) enum ServerResponse<R> {
+    Usable(R),
+    /// The server gave no usable response, for example because the call timed out.
+    Missing,
 }
 
 /// The result of one delivery. `R` is the transport's type for a response.

@@ -94,7 +94,7 @@ pub(in crate::lab::proxy) async fn handle(
         };
     }
 
-    interceptor.watch_for_cancellation(request_id_scope(&request.head), &message).await;
+    interceptor.inspect_passing_message(request_id_scope(&request.head), &message).await;
     let reply = proxy.forwarder.pass_through(&request.head, Full::new(request.body)).await?;
     if message.json["method"] == "initialize" {
         // The new session must not be refused, even if it has the id of one that `--lost session` has ended.

@@ -134,7 +134,7 @@ impl StdioProxy {
 
     async fn on_client_message(self: &Arc<Self>, message: Message) {
         if !message.tool().is_some_and(|tool| self.should_intercept(tool)) {
-            self.interceptor.watch_for_cancellation(request_id_scope(), &message).await;
+            self.interceptor.inspect_passing_message(request_id_scope(), &message).await;
             self.send_to_server(message.text).await;
         } else if self.interceptor.engine.inspect(|simulator, _| simulator.waiting()) >= CALLS_MAX {
             self.send_to_client(too_many_calls(message.id()).to_string()).await;

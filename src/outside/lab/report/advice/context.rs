@@ -45,6 +45,7 @@ pub(in crate::lab::report) struct Context<'a> {
     /// The headers and fields in which a retry without an idempotency key repeated an ID, such as `X-Request-Id`.
     pub(super) repeated_ids: Vec<KeyPlace>,
     has_stopped_at_injected_error: bool,
+    /// The factor by which `--time-scale` multiplies a fault's delays.
     pub(super) time_scale: f64,
     /// Why the run tested less than its fault promises, for example because the fault only hit a login.
     pub(super) shortfall: Option<Shortfall>,

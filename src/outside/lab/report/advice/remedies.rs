@@ -152,9 +152,8 @@ impl Context<'_> {
         let limit = SimDuration::ms(if half_ms >= 1_000 { half_ms - half_ms % 1_000 } else { half_ms.max(1) }).human();
         let shorten = format!("make the client give up within {limit} in the test, for example with a shorter timeout");
 
-        // `--time-scale 1` gives the delay its full length. But the same command may also test an outage, which would
-        // get its full length too. Most clients give up during such a long outage, and giving up fails the test unless
-        // the user passed `--at-most-once`.
+        // Suggest `--time-scale 1` only under `--at-most-once`, which allows a client to give up. That scale gives
+        // every fault its full length, including an outage, and most clients give up during a long outage.
         if self.options.at_most_once && self.time_scale < 1.0 {
             format!("Use --time-scale 1, so that the delay has its full length. Or {shorten}.")
         } else {
@@ -222,6 +221,7 @@ impl Context<'_> {
     /// lab does not know. With a vendor's contract, the lab does know the name, so there is no hint.
     pub(super) fn repeated_id_hint(&self, problem: Problem) -> Option<String> {
         let place = self.repeated_ids.first()?;
+        // The two problems with task names arise only if the requests have no idempotency key.
         let lacks_key = matches!(problem, Problem::NoKey | Problem::SameTaskName | Problem::NewTaskName)
             || (problem == Problem::KeylessApi && self.options.has_default_contract);
         let is_already_key_option =

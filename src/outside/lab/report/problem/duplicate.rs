@@ -7,10 +7,14 @@
 //! | No idempotency keys | `NoKey` |
 //! | The keys `a` and `b` | `NewKey` |
 //! | The key `a` both times | `KeyIgnored` |
+//! | The key `a`, and arrived together | `KeyNotLocked` |
+//! | The key `a`, and the first failed after its effect | `KeyReleased` |
+//! | No idempotency keys, but the task name 7 both times | `SameTaskName` |
+//!
+//! A *task name* is the value of a field that the user has chosen to identify tasks, such as `order_id`.
 //!
 //! `live` has the run's write requests (*calls*) and effects (*charges*), and `judgement` has the lab's conclusions. A
-//! *task name* is the value of the field that `--key` selects, such as an order number. A *mock* is a service that the
-//! lab plays itself, unlike a real one behind its proxy.
+//! *mock* is a service that the lab plays itself, unlike a real one behind its proxy.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +29,8 @@ use crate::lab::engine::{Judgement, RepeatedEffect};
 
 impl Problem {
     pub(super) fn of_duplicate(judgement: &Judgement, live: &Live, options: &Options) -> Self {
-        // Without a retry or a fault, the extra effect is probably a request such as `POST /login`.
+        // If no task was sent twice and there was no fault, the extra effect probably comes from another kind of
+        // request, such as `POST /login`.
         let is_fault_free = live.faulted_calls().next().is_none();
         if judgement.has_several_request_kinds && !judgement.has_resent_task && is_fault_free {
             return Self::SeveralRequestKinds;
@@ -39,7 +44,7 @@ impl Problem {
             Some(effects) => Self::of_known_request_pair(effects, judgement, live, options),
             None => Self::of_unknown_request_pair(judgement, live),
         };
-        let could_key_help = !matches!(problem, Self::KeylessApi | Self::CopiedToKeylessApi | Self::ExtraEffects);
+        let could_key_help = !matches!(problem, Self::KeylessApi | Self::CopiedToKeylessApi | Self::UnexplainedEffects);
         // For example, the key is in the body, and the service reads only a header.
         let is_key_misplaced = judgement.key_places.misplacement(judgement.protocol).is_some();
         if could_key_help && is_key_misplaced { Self::MisplacedKey } else { problem }
@@ -59,12 +64,13 @@ impl Problem {
             return Self::CallerChanged;
         }
 
-        // Task names are compared only if both requests have one, and no idempotency key.
+        // This is `Some` only if both requests have a task name, and neither has an idempotency key.
         if let Some(name_comparison) = name_comparison {
             return match name_comparison {
-                // A request with a new name may still be a retry, for example if it followed a failure.
+                // A new name looks like a new task. But if any request followed a failure or repeated a task, the
+                // client may have renamed a retry.
                 NameComparison::Different if judgement.may_have_retry => Self::NewTaskName,
-                NameComparison::Different => Self::ExtraEffects,
+                NameComparison::Different => Self::UnexplainedEffects,
                 // A real service may use the task name as its key.
                 NameComparison::Same if were_simultaneous && !is_mock(live) => Self::KeyNotLocked,
                 NameComparison::Same => Self::SameTaskName,
@@ -104,10 +110,14 @@ impl Problem {
     /// Explains a duplicate if the events do not show which task took effect twice. A cause then has to hold for every
     /// request that had an effect.
     fn of_unknown_request_pair(judgement: &Judgement, live: &Live) -> Self {
-        // With `has_task_names_but_no_keys`, the keys in `live` are really task names. They prove nothing about how the
-        // service treats idempotency keys.
-        if !judgement.may_have_retry || judgement.assessment.has_task_names_but_no_keys {
-            return Self::ExtraEffects;
+        // No request repeated a task or followed a failure, so there is no retry to blame.
+        if !judgement.may_have_retry {
+            return Self::UnexplainedEffects;
+        }
+        // If a request has no idempotency key, `live` stores its task name in that place. The rules below would then
+        // mistake the order number 7 for an idempotency key.
+        if judgement.assessment.has_task_names_but_no_keys {
+            return Self::UnexplainedEffects;
         }
         if is_keyless_mock(live) {
             return Self::KeylessApi;
@@ -118,7 +128,7 @@ impl Problem {
         let distinct_key_count = live.keys();
         let has_each_call_own_key = distinct_key_count == live.calls_keyed();
         if key_by_call.len() < 2 {
-            Self::ExtraEffects
+            Self::UnexplainedEffects
         } else if key_by_call.values().all(Option::is_none) {
             Self::NoKey
         } else if are_all_keyed && has_each_call_own_key {
@@ -126,7 +136,7 @@ impl Problem {
         } else if are_all_keyed && distinct_key_count == 1 {
             Self::KeyIgnored
         } else {
-            Self::ExtraEffects
+            Self::UnexplainedEffects
         }
     }
 }

@@ -2,6 +2,11 @@
 //!
 //! For example, the run's result says "2 charges", and the engine's [`Judgement`] has the evidence: the retry had a new
 //! key. This file combines the two in a [`RunSummary`], and adds the advice to pin the key.
+//!
+//! The finished summary is judged in one of two ways, and must be ready for both:
+//!
+//! - As a *single run*, it must have any outcome that its scenario file expects. Even a duplicate can then pass.
+//! - As a *table row*, it is one of the runs that `--faults` makes, one per fault. The expected outcome is ignored.
 
 use retryscope_core::model::Text;
 use retryscope_core::trace::Report;
@@ -18,12 +23,13 @@ use crate::lab::report::suite::SuiteResult;
 impl RunSummary {
     /// Adds the evidence of the engine's current run to its result.
     pub fn new(engine: &Engine, result: LabResult) -> Self {
-        // `result` has the client's report only as text, so the `Report` value must come from the engine. The engine
-        // may also have a report that arrived after `result` was made. Such a late report does not count.
-        let latest_report = engine.inspect(|live, _| live.report_so_far()).map(|(_, report)| report);
-        let report = if result.report.is_some() { latest_report } else { None };
+        // The client may have reported a status, such as "completed". `result` has that status only as text, so fetch
+        // the typed value from the engine. Ignore a status that reached the engine only after `result` was made.
+        let latest_status = engine.inspect(|live, _| live.report_so_far()).map(|(_, status)| status);
+        let has_reported_in_time = result.report.is_some();
+        let client_status = if has_reported_in_time { latest_status } else { None };
 
-        let mut summary = Self { is_strict: engine.options().strict, ..Self::without_evidence(result, report) };
+        let mut summary = Self { is_strict: engine.options().strict, ..Self::without_evidence(result, client_status) };
         if let Some(judgement) = engine.judgement() {
             summary.copy_evidence(&judgement);
             if engine.options().at_most_once {
@@ -66,7 +72,8 @@ impl RunSummary {
 
     fn copy_evidence(&mut self, judgement: &Judgement) {
         let Judgement { assessment, shortfall, .. } = judgement;
-        // For the tasks and for the effects, this says whether they were observed or only inferred.
+        // Record whether two things were observed or only inferred: the identity of each request's task, and the
+        // number of effects.
         self.evidence = Some(Sources { tasks: assessment.identity, effects: assessment.effects });
         self.doubts = assessment.doubts.iter().copied().collect();
         self.untested_tasks.clone_from(&judgement.untested_tasks);
@@ -83,31 +90,35 @@ impl RunSummary {
     fn add_advice(&mut self, engine: &Engine, judgement: &Judgement, context: &Context<'_>) {
         // An error in the lab or the real service has its own message, and needs no advice.
         let has_lab_error = self.result.trouble.is_some();
-        // A scenario file can state an expected outcome, such as a duplicate. Prepare the advice regardless of that.
-        if self.failure_ignoring_expected_outcome().is_some() && !has_lab_error {
+        // Even a duplicate that the scenario expects fails as a table row, and then needs advice.
+        let fails_as_table_row = self.failure_ignoring_expected_outcome().is_some();
+        if fails_as_table_row && !has_lab_error {
             let problem = engine.inspect(|live, _| Problem::of(self, judgement, live, engine.options()));
             self.advice = problem.map(|problem| problem.advice(context));
         }
     }
 
-    /// A client that reports "unknown" after a lost request can pass, as with `--at-most-once`. But so could a client
-    /// that never works. So such a pass gets a note, until a run without a fault shows that the client can complete.
+    /// Adds a note to a run that passes although its client did not report "completed".
+    ///
+    /// For example, `--at-most-once` lets a client give up after a lost request, and report "unknown". A client that
+    /// never works would pass too. The note stays until a run without a fault has tested the client.
     fn note_unchecked_completion(&mut self, engine: &Engine, context: &Context<'_>) {
-        // A run that fails anyway needs no note. But there are two ways to judge a run, and the caller chooses later:
-        //
-        // - `--faults` makes a table with one run per fault, and ignores the scenario's expected outcome.
-        // - A single run must have the scenario's expected outcome, if there is one.
+        // A run that fails either way needs no note.
         let setup = engine.setup();
-        let passes_as_table_row = self.failure_ignoring_expected_outcome().is_none();
-        let may_pass = passes_as_table_row || self.failure(setup.scenario.expect.as_ref()).is_none();
-        // If a test suite drives the lab, the suite's result replaces the result of this run.
-        let is_test_suite = engine.suite().is_active();
-        if may_pass && !is_test_suite {
-            self.result.notes.push(Text::new(COMPLETION_UNCHECKED));
-            // This is shown if the run without a fault fails too, and has no advice of its own.
-            let fallback_advice = Problem::Shortfall(Shortfall::FailsWithoutFault).advice(context);
-            self.unchecked_completion = Some(UncheckedCompletion { fallback_advice });
+        let fails_as_table_row = self.failure_ignoring_expected_outcome().is_some();
+        let fails_as_single_run = || self.failure(setup.scenario.expect.as_ref()).is_some();
+        if fails_as_table_row && fails_as_single_run() {
+            return;
         }
+        // If a test suite drives the lab, the suite's result replaces the result of this run.
+        if engine.suite().is_active() {
+            return;
+        }
+
+        self.result.notes.push(Text::new(COMPLETION_UNCHECKED));
+        // This advice is shown if the run without a fault fails, and has no advice of its own.
+        let fallback_advice = Problem::Shortfall(Shortfall::FailsWithoutFault).advice(context);
+        self.unchecked_completion = Some(UncheckedCompletion { fallback_advice });
     }
 }
 

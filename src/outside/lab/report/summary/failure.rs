@@ -7,7 +7,7 @@
 //! |---|---|
 //! | A scenario's `expect` | The outcome must match, even if it is a duplicate. |
 //! | `--at-most-once` | A task may have no effect, but the client's report must be true. |
-//! | `--strict` | An untested task, a delay that provoked no retry, or a false report of failure also fails the run. |
+//! | `--strict` | A task that no fault touched, a delay that provoked no retry, or a false report of failure also fails the run. |
 //!
 //! For example, a request is lost, and the client reports "unknown" without resending. That fails by default, and
 //! passes with `--at-most-once`.
@@ -50,7 +50,7 @@ impl RunSummary {
         // `passes_at_most_once` is `None` if the user did not give that option.
         let is_excused_by_at_most_once = self.passes_at_most_once.unwrap_or(false);
         // `result.failure` demands the scenario's `expect`, or else exactly one effect per task. `--at-most-once` can
-        // excuse a run from the second demand, but never from the first.
+        // excuse a missing effect, but not a mismatch with `expect`.
         let must_check_result = scenario_expect.is_some() || !is_excused_by_at_most_once;
         if must_check_result && let Some(failure) = self.result.failure(scenario_expect) {
             return Some(failure);

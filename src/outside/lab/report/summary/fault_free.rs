@@ -25,7 +25,8 @@ impl Engine {
     /// The fault is aimed at the first request that had an effect in `fault_free`. The current run must also have as
     /// many effects as `fault_free`, unless the user has stated a number with `--expect`.
     pub fn compare_with(&self, fault_free: &RunSummary) {
-        // A test suite resets the lab, so its last count says nothing about the next test.
+        // If the client is a test suite, it resets the lab between tests. `fault_free` then covers only the last test,
+        // and says nothing about the next test.
         if fault_free.suite.is_some() {
             return;
         }
@@ -34,7 +35,7 @@ impl Engine {
 
         let LabResult { charges: effects, verdict, cut_off: was_stopped_by_lab, .. } = fault_free.result;
         let has_passed =
-            verdict == Some(Verdict::ExactlyOnce) && !was_stopped_by_lab && !fault_free.may_have_missed_write();
+            verdict == Some(Verdict::ExactlyOnce) && !was_stopped_by_lab && !fault_free.fault_may_have_missed_write();
         // Only the count of a run that passed shows how many effects the client intends.
         self.expect_unless_stated(if has_passed {
             Expectation::FaultFree(effects)

@@ -20,6 +20,8 @@ impl RunSummary {
     /// 3. Facts about the requests, such as where the idempotency key was.
     /// 4. A failure under `--strict`.
     /// 5. The result of the run, and the advice if the run failed.
+    ///
+    /// `scenario_expect` is the outcome that a scenario file expects. It is not `--expect`, a number of effects.
     pub fn text(&self, scenario_expect: Option<&Expect>) -> String {
         let mut text = self.suite.as_ref().map(SuiteResult::line).unwrap_or_default();
         text.extend(self.evidence_text().map(|evidence| format!("Evidence: {evidence}.\n")));
@@ -73,7 +75,7 @@ impl RunSummary {
             if let Some(defect) = self.request_facts.retry_defect() {
                 return defect.kind().label();
             }
-            if self.may_have_missed_write() {
+            if self.fault_may_have_missed_write() {
                 return "untested";
             }
         }

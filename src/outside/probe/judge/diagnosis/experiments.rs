@@ -16,20 +16,21 @@ use crate::probe::reply::Reply;
 use crate::probe::trial::{Exchange, Role, Trial};
 
 /// How the service treated the repeats in the diagnosis trial. The table has examples of the order IDs that they get,
-/// after the first request has got order 1.
+/// after the first request has got order 1. A `*` marks a repeat that ran, and so made a new order. An ID without a `*`
+/// is a replay.
 ///
-/// | Variant              | Copies   | Retries | Explanation                                                |
-/// |----------------------|----------|---------|------------------------------------------------------------|
-/// | `NoneRuns`           | 1, 1     | 1, 1, 1 | The service recognises every repeat.                       |
-/// | `OneRunsPerWorker`   | 2, 1     | 2, 1, 2 | Each worker has its own key store.                         |
-/// | `FewRunThenStop`     | 2, 2     | 2, 2, 2 | A new result replaces the first. At most one retry runs.   |
-/// | `SomeKeepRunning`    | 1, 1     | 2, 2, 3 | Several retries run, as when each replay deletes the key.  |
-/// | `AllRunUnlessLocked` | 2, a 409 | 3, 4, 5 | The key is locked during a request, but not kept after it. |
-/// | `AllRun`             | 2, 3     | 4, 5, 6 | The service ignores the key.                               |
+/// | Variant              | Copies    | Retries    | Explanation                                                |
+/// |----------------------|-----------|------------|------------------------------------------------------------|
+/// | `NoneRuns`           | 1, 1      | 1, 1, 1    | The service recognises every repeat.                       |
+/// | `OncePerWorker`      | 2*, 1     | 2, 1, 2    | Each worker has its own key store.                         |
+/// | `FewRunThenStop`     | 2*, 2     | 2, 2, 2    | A new result replaces the first. At most one retry runs.   |
+/// | `SomeKeepRunning`    | 1, 1      | 2*, 2, 3*  | Several retries run, as when each replay deletes the key.  |
+/// | `AllRunUnlessLocked` | 2*, a 409 | 3*, 4*, 5* | The key is locked during a request, but not kept after it. |
+/// | `AllRun`             | 2*, 3*    | 4*, 5*, 6* | The service ignores the key.                               |
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Repeats {
+pub(super) enum RepeatPattern {
     NoneRuns,
-    OneRunsPerWorker,
+    OncePerWorker,
     FewRunThenStop,
     SomeKeepRunning,
     AllRunUnlessLocked,
@@ -37,7 +38,7 @@ pub(super) enum Repeats {
 }
 
 /// `None` if the diagnosis trial is missing, or cannot show which repeats ran.
-pub(super) fn classify_repeats(observations: &Observations) -> Option<Repeats> {
+pub(super) fn classify_repeats(observations: &Observations) -> Option<RepeatPattern> {
     let trial = observations.diagnosis.as_ref()?;
     let retries_sent = trial.with_role(Role::Retry).count() as u64;
     if trial.problem.is_some() || retries_sent == 0 {
@@ -56,21 +57,25 @@ pub(super) fn classify_repeats(observations: &Observations) -> Option<Repeats> {
     let copies_that_ran = handler_runs(trial, observations, |exchange| exchange.role == Role::Copy);
     let retries_that_ran = handler_runs(trial, observations, |exchange| exchange.role == Role::Retry);
     let repeats = if copies_that_ran == 0 && retries_that_ran == 0 {
-        Repeats::NoneRuns
+        RepeatPattern::NoneRuns
     } else if retries_that_ran == 0 {
         // Only copies ran. They either replaced the stored result, or reached workers that did not know the key yet.
-        if no_repeat_got_first_result(trial, &comparison) { Repeats::FewRunThenStop } else { Repeats::OneRunsPerWorker }
+        if no_repeat_got_first_result(trial, &comparison) {
+            RepeatPattern::FewRunThenStop
+        } else {
+            RepeatPattern::OncePerWorker
+        }
     } else if retries_that_ran < retries_sent && replays_older_result(trial, &comparison) {
         // The results 1, 2, 1 show that two stored results exist at once.
-        Repeats::OneRunsPerWorker
+        RepeatPattern::OncePerWorker
     } else if retries_that_ran == 1 {
-        Repeats::FewRunThenStop
+        RepeatPattern::FewRunThenStop
     } else if retries_that_ran < retries_sent {
-        Repeats::SomeKeepRunning
+        RepeatPattern::SomeKeepRunning
     } else if trial.with_role(Role::Copy).any(|copy| copy.is_refused_with(409)) {
-        Repeats::AllRunUnlessLocked
+        RepeatPattern::AllRunUnlessLocked
     } else {
-        Repeats::AllRun
+        RepeatPattern::AllRun
     };
     Some(repeats)
 }
@@ -152,7 +157,8 @@ fn are_probably_different(comparison: &Comparison, one: &Reply, other: &Reply) -
     }
 }
 
-/// The cause of a duplicate among simultaneous copies:
+/// Explains a duplicate among simultaneous copies. `race` is the ordinary trial that found the duplicate, before the
+/// extra trials were made. The possible causes are:
 ///
 /// - `ClaimNotAtomic`: two copies both found the key free.
 /// - `RefusalFreesOrOverwritesKey`: refusing one copy freed the key for the next.
@@ -166,6 +172,8 @@ pub(super) fn race_cause(race: &Trial, observations: &Observations) -> Cause {
     proven_cause.unwrap_or(Cause::ClaimOrRefusal)
 }
 
+/// The cause of the race's duplicate, according to one staggered trial.
+///
 /// `None` if the requests did not overlap as planned, for example because the handler is too fast.
 fn staggered_cause(trial: &Trial, observations: &Observations) -> Option<Cause> {
     let [original, first_copy, second_copy] = trial.exchanges.as_slice() else { return None };
@@ -182,10 +190,14 @@ fn staggered_cause(trial: &Trial, observations: &Observations) -> Option<Cause> 
         return None;
     }
     if was_turned_away(second_copy) {
-        // The key was still taken after the first refusal, so that refusal did not free it. But the original request
-        // stores the key again when it ends. So this is proof only if the original was still running.
-        let original_was_running = second_copy.ended < original.ended;
-        return original_was_running.then_some(Cause::ClaimNotAtomic);
+        // The original request stores the key when it ends. A copy would then be refused even if the key had been
+        // freed in between, so a late refusal proves nothing.
+        if second_copy.ended >= original.ended {
+            return None;
+        }
+        // Both copies were refused while the original ran, so a refusal does not free the key. That leaves a
+        // non-atomic claim as the cause of the duplicate in the earlier race.
+        return Some(Cause::ClaimNotAtomic);
     }
     // The key was held for the first copy. If the second copy ran, the refusal in between has freed the key.
     has_duplicate.then_some(Cause::RefusalFreesOrOverwritesKey)

@@ -7,17 +7,18 @@
 //! For example, a retry after a restart makes a duplicate, which suggests keys that are held in memory. But if ordinary
 //! repeats run again too, the restart is not to blame.
 //!
-//! The rules below mention these patterns of [`Repeats`]:
+//! The repeats show one [`RepeatPattern`]:
 //!
 //! | Pattern | Order IDs | Meaning |
 //! |---|---|---|
 //! | `NoneRuns` | 1, 1, 1, 1 | The service recognises every repeat. |
-//! | `OneRunsPerWorker` | 1, 2, 1, 2 | The service has several worker processes, and each knows only its own keys. |
+//! | `OncePerWorker` | 1, 2, 1, 2 | The service has several worker processes, and each knows only its own keys. |
 //! | `FewRunThenStop` | 1, 2, 2, 2 | An early repeat runs, and the later ones are recognised. |
 //! | `SomeKeepRunning` | 1, 1, 2, 2, 3 | Some repeats are recognised, but others keep running. |
+//! | `AllRun`, `AllRunUnlessLocked` | 1, 2, 3, 4 | Every repeat runs, unless it meets a lock. |
 
 use super::Diagnosis;
-use super::experiments::Repeats;
+use super::experiments::RepeatPattern;
 use crate::probe::Check;
 use crate::probe::judge::{Cause, Defect};
 use crate::probe::trial::Exchange;
@@ -58,16 +59,17 @@ impl Diagnosis<'_> {
     /// `changed-body` starts its first trial with the usual payload, say a book. Its second trial sends the other
     /// payload, say a lamp, under a new key. Returns whether the lamp got the id of the book's order.
     fn replays_despite_new_key_and_payload(&self) -> bool {
-        let [book, lamp, ..] = self.observations.trials_of(Check::ChangedBody) else { return false };
-        let results = book.first().success().zip(lamp.first().success());
-        results.is_some_and(|(original, fresh)| fresh.names_same_object(original))
+        let [book_trial, lamp_trial, ..] = self.observations.trials_of(Check::ChangedBody) else { return false };
+        let results = book_trial.first().success().zip(lamp_trial.first().success());
+        results.is_some_and(|(original, fresh)| fresh.has_same_object_id(original))
     }
 }
 
-impl Repeats {
+impl RepeatPattern {
     fn rule_out(self, cause: Cause, defect: Defect) -> bool {
         match cause {
-            // If the key were ignored, every repeat would run.
+            // If the key were ignored, every repeat would run. `OncePerWorker` needs no rule here, because the caller
+            // has already blamed such a duplicate on separate key stores.
             Cause::KeyIgnored => matches!(self, Self::NoneRuns | Self::FewRunThenStop | Self::SomeKeepRunning),
             // If a replay deleted the key, the next repeat would run and store it again. So every second one would run.
             Cause::ReplayDeletesKey => self != Self::SomeKeepRunning,
@@ -85,7 +87,7 @@ impl Repeats {
             | Cause::RawFingerprint
             | Cause::LocalKeys
             | Cause::RefusalFreesOrOverwritesKey => {
-                let workers_recognise_repeats = matches!(self, Self::NoneRuns | Self::OneRunsPerWorker);
+                let workers_recognise_repeats = matches!(self, Self::NoneRuns | Self::OncePerWorker);
                 defect == Defect::Duplicate && !workers_recognise_repeats
             }
             _ => false,

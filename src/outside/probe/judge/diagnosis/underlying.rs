@@ -3,6 +3,17 @@
 //! For example, a service that ignores keys makes a duplicate in nearly every check. All of those are traced to
 //! `replay`, which sends a *plain* retry: a completed request, unchanged. The duplicate is the *defect*, and ignoring
 //! keys is its *cause*.
+//!
+//! | Check | Sends |
+//! |---|---|
+//! | `concurrent` | Simultaneous copies of a request |
+//! | `disconnect` | A request on which the probe hangs up, and a retry |
+//! | `second-instance` | A retry at another instance of the service, and then simultaneous copies to both instances |
+//! | `new-key` | The same body under two keys |
+//! | `changed-body` | Two different bodies under one key |
+//! | `reordered-json` | A retry with the same JSON members in another order |
+//! | `retention` | A retry after a long wait |
+//! | `history` | Interleaved retries and hang-ups under several keys |
 
 use super::Diagnosis;
 use crate::probe::Check;
@@ -22,23 +33,25 @@ impl Diagnosis<'_> {
             (Check::Disconnect | Check::SecondInstance, Defect::Duplicate) if self.failed_on_overlap(check) => {
                 self.first_to_find(defect, &[Check::Concurrent])
             }
-            // `new-key` found that an equal body is replayed under a new key, so the service finds repeats by body.
-            // That also explains why a different body runs again under the old key.
+            // In `new-key`, the second key wrongly got a replay. So the service recognises a repeat by its body, and
+            // not by its key. These two checks alter the body, so such a service runs their second request too.
             (Check::ChangedBody | Check::ReorderedJson, Defect::Duplicate)
                 if self.found_defect(Check::NewKey, Defect::WrongReplay) =>
             {
                 Some(Check::NewKey)
             }
-            // If even reordered JSON runs again, the bytes of the body are a part of the key.
+            // If even reordered JSON runs again, the service looks requests up by the key together with the exact
+            // bytes of the body. Any changed body then runs again too.
             (Check::ChangedBody, Defect::Duplicate) => self.first_to_find(defect, &[Check::ReorderedJson]),
             (Check::History, _) => self.simpler_check_explaining_history(defect),
             _ => None,
         }
     }
 
-    /// `history` interleaves the retries and hang-ups of several keys. A simpler check may have found the same mistake.
+    /// A simpler check that found the same mistake as `history`.
     fn simpler_check_explaining_history(&self, defect: Defect) -> Option<Check> {
         let (simpler_check, matching_cause) = match self.suggested_cause(Check::History, defect) {
+            // A key that seems to have been pushed out by other keys may simply have expired.
             Cause::KeysEvicted => (Check::Retention, Cause::ShortRetention),
             // For example, a 409 to one retry releases the key that the first request still holds.
             Cause::RefusalFreesOrOverwritesKey => (Check::Concurrent, Cause::RefusalFreesOrOverwritesKey),

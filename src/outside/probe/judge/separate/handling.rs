@@ -46,7 +46,7 @@ impl Judge<'_> {
                 control.first().describe_status()
             )));
         };
-        let Some(reply) = second.success() else { return self.handling_of_unsuccessful_second(option) };
+        let Some(second_reply) = second.success() else { return self.handling_of_unsuccessful_second(option) };
 
         if self.count_shows_second_effect() {
             return Ok(Handling::Executed);
@@ -61,10 +61,10 @@ impl Judge<'_> {
 
         // Only the responses are left. Equal ones show a replay, unless the control got the same, as with a service
         // that always says `{"ok": true}`.
-        let are_readable = reply.is_readable() && control_reply.is_readable();
-        if are_readable && reply.has_same_content(original) && !control_reply.has_same_content(original) {
+        let are_readable = second_reply.is_readable() && control_reply.is_readable();
+        if are_readable && second_reply.has_same_content(original) && !control_reply.has_same_content(original) {
             Ok(Handling::Replayed)
-        } else if are_readable && self.is_new_result(reply, original, control_reply) {
+        } else if are_readable && self.is_new_result(second_reply, original, control_reply) {
             Ok(Handling::Executed)
         } else {
             Err(unknown(format!("the response could be a replay or a new result; pass a --count that covers {option}")))
@@ -93,11 +93,14 @@ impl Judge<'_> {
             return false;
         }
 
-        // A new effect disproves a replay, unless the `replay` check has shown that this service writes on a retry too.
+        // A second effect normally disproves a replay. But a faulty service may write even when it replays.
+        !self.count_shows_second_effect() || self.writes_on_ordinary_retry()
+    }
+
+    /// Whether the unchanged retries of the `replay` check had effects.
+    fn writes_on_ordinary_retry(&self) -> bool {
         let replay_trials = self.observations.trials_of(Check::Replay);
-        let writes_on_replay =
-            replay_trials.iter().filter_map(|trial| self.observations.effects(trial)).any(|effects| effects > 1);
-        !self.count_shows_second_effect() || writes_on_replay
+        replay_trials.iter().filter_map(|trial| self.observations.effects(trial)).any(|effects| effects > 1)
     }
 
     /// What became of a second request that got an error or no response.

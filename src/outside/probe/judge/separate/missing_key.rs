@@ -2,6 +2,7 @@
 //!
 //! The probe orders a book without a key. If that succeeds and the user has passed `--other-data`, say an order for a
 //! lamp, it sends that without a key too. A faulty service stores both under the key "", and so loses the lamp.
+//! If that service still has the key "" from an earlier run of the probe, even the book gets a replay.
 //!
 //! | The book gets | The lamp gets | Effects | Finding |
 //! |---|---|---|---|
@@ -53,11 +54,10 @@ impl Judge<'_> {
 
     /// Both the book and the lamp were sent, and both should be carried out.
     ///
-    /// `control` sends the lamp again under a new key, to show whether it is valid at all. `Err` is a finding too, so
-    /// that `?` can return it early.
+    /// `control` sends the lamp again under a new key, to show whether it is valid at all. The probe always sends a
+    /// control after the lamp, so `None` is not expected. `Err` is a finding too, so that `?` can return it early.
     pub(in crate::probe::judge) fn two_missing_keys(&self, control: Option<&Trial>) -> RuleResult<Finding> {
-        // Do not require an effect of the book yet. A faulty service may still have the key "" from an earlier run of
-        // the probe. Even the book then gets a replay, and the rules below must still find the lost lamp.
+        // The book must get a success. It need not have an effect, because that success may be a replay.
         let book_reply = self.trial.first().success().ok_or_else(|| self.new_operation_failed_finding())?;
         let lamp = self.trial.last();
         if self.counted_more_than(2) {
@@ -76,7 +76,9 @@ impl Judge<'_> {
             )));
         }
 
-        Ok(match self.handling_of_second(book_reply, "--other-data", control)? {
+        // This returns early if the evidence is unclear, or if the lamp got an error and still took effect.
+        let lamp_handling = self.handling_of_second(book_reply, "--other-data", control)?;
+        Ok(match lamp_handling {
             Handling::Executed if self.effects == Some(0) => unknown(SUCCESS_NOT_COUNTED),
             Handling::Executed => pass(BOTH_KEYLESS_RAN),
             Handling::Replayed => self.judge_apparent_replay(book_reply),
@@ -93,8 +95,9 @@ impl Judge<'_> {
         //    recognises repeats by their payload replays that order.
         let lamp_has_own_order =
             lamp.success().is_some_and(|reply| self.comparison.relation(reply, book_reply) == Relation::Different);
-        // 2. The count rose after the lamp's request, so the lamp was carried out.
-        let lamp_had_effect = lamp.raised_count();
+        // 2. The count rose after the lamp's request, so the lamp was carried out. The missing effect is then the
+        //    book's, for example because the book got a replay.
+        let lamp_had_effect = lamp.has_raised_count();
         if lamp_has_own_order || lamp_had_effect {
             return match self.effects {
                 None => pass("a key is optional: two requests without one got their own results"),

@@ -58,6 +58,7 @@ impl HeldCall {
                 if !had_early_event {
                     return self.reply_at_once(result);
                 }
+                // The call has ended, but an early event is already queued on the stream.
                 Some(result)
             }
             _ = stream_headers.changed() => None,
@@ -86,10 +87,10 @@ impl HeldCall {
         // A fault may deliver the call several times, and each delivery gets its own signal.
         let new_disconnect_signal = connection.disconnect_signal_factory();
         let call = Arc::clone(&self);
-        let exchange = move |id| Arc::clone(&call).exchange(id, new_disconnect_signal(), early.clone());
+        let deliver_once = move |id| Arc::clone(&call).exchange(id, new_disconnect_signal(), early.clone());
         let head = &self.request.head;
         let result =
-            self.proxy.interceptor.intercept(request_id_scope(head), &self.message, &head.headers, exchange).await;
+            self.proxy.interceptor.intercept(request_id_scope(head), &self.message, &head.headers, deliver_once).await;
         // The client has stayed until the end, so there is no disconnect to relay.
         connection.complete();
 
@@ -157,6 +158,7 @@ impl HeldCall {
         if id == self.message.id() {
             return self.proxy.forwarder.send(&head, &self.request.body, disconnect).await;
         }
+        // The fresh id changes the body, so headers such as `Content-Length` no longer fit.
         remove_body_headers(&mut head.headers);
         self.proxy.forwarder.send(&head, &self.message.with_id(id).into(), disconnect).await
     }

@@ -41,7 +41,7 @@ pub(super) struct FinalResponse {
 pub(super) struct EarlyEvents {
     /// The server's response headers. They are set at the first event, which starts the client's stream.
     pub(super) headers: watch::Sender<Option<HeaderMap>>,
-    /// Weak, so that a late delivery does not keep the client's stream open.
+    /// Weak, so that a request that a fault has delayed does not keep the client's stream open.
     pub(super) events: WeakSender<io::Result<Bytes>>,
 }
 
@@ -112,6 +112,7 @@ pub(super) async fn read_stream(
                 unsent.extend(reader.remainder());
                 break None;
             }
+            // The connection broke in the middle of the stream.
             Err(ClientError::NoResponse) => {
                 unsent.extend(reader.remainder());
                 return Ok(broken_off(head, unsent.into(), reset().into()));
@@ -122,7 +123,7 @@ pub(super) async fn read_stream(
         let message = Message::parse(event.data.clone());
         if event.is_message() && message.is_response() {
             if message.id() == client_id {
-                // Pass the event on unchanged. If a chunk ended between its final CR and LF, this adds the LF.
+                // Pass the event on unchanged.
                 unsent.extend(event.into_final_bytes());
             } else {
                 unsent.extend(sse::encode("message", &message.with_id(client_id)));
