@@ -13,7 +13,7 @@
 //! |---|---|---|---|---|
 //! | `payload.stable` | ignored | kept | kept | kept |
 //! | `payload.essential` | ignored | ignored | kept | kept |
-//! | `outline.content` | ignored, except `card_token` | kept | ignored | kept |
+//! | `outline.without_clock_readings` | ignored, except `card_token` | kept | ignored | kept |
 //! | `outline.without_run_ids` | ignored, except `card_token` | kept | ignored | ignored |
 //!
 //! The last two fingerprints also cover the route. They keep `card_token`, because a job that runs again reuses its
@@ -36,7 +36,7 @@ pub struct Identity {
     pub(super) key: Option<Fingerprint>,
     pub(super) name: Option<TaskName>,
     pub(super) payload: Fingerprints,
-    /// The `outline` fingerprints of the table above, and also `outline.shape`, a hash of the payload's field names.
+    /// The `outline` fingerprints of the table above, and also a hash of the payload's field names.
     pub(super) outline: Outline,
     /// Whether the user has declared this request a write, as with `lab --match "POST /orders"`.
     pub(super) is_declared_write: bool,
@@ -89,7 +89,7 @@ impl Identity {
     /// The endpoint and the names of the payload's fields. Requests of one kind are assumed to all write, or all only
     /// read.
     pub(crate) fn kind(&self) -> Fingerprint {
-        Fingerprint::of((self.endpoint, self.outline.shape))
+        Fingerprint::of((self.endpoint, self.outline.field_names))
     }
 
     pub(crate) const fn is_declared_write(&self) -> bool {
@@ -132,7 +132,8 @@ impl Identity {
     /// Whether the payloads differ at most in volatile fields, and in either free text or clock readings.
     pub(crate) fn resembles(&self, other: &Self) -> bool {
         let is_equal_without_free_text = self.payload.essential == other.payload.essential;
-        let is_equal_without_clock_readings = self.outline.content == other.outline.content;
+        let is_equal_without_clock_readings =
+            self.outline.without_clock_readings == other.outline.without_clock_readings;
         is_equal_without_free_text || is_equal_without_clock_readings
     }
 
@@ -157,7 +158,7 @@ impl Identity {
 
     /// A value that stays the same if a job runs again, and sends this request with a new key and the new time.
     pub(super) fn rerun_fingerprint(&self) -> Fingerprint {
-        self.fingerprint_with_caller_and_name(self.outline.content)
+        self.fingerprint_with_caller_and_name(self.outline.without_clock_readings)
     }
 
     /// Like [`Identity::rerun_fingerprint`], and also ignores the UUIDs in fields such as `run_id`.

@@ -162,7 +162,7 @@ impl Ledger {
     pub(crate) const fn expect(&mut self, expectation: Option<Expectation>) {
         self.expectation = expectation;
         // Under `--expect 2`, two equal orders may be intended, so an equal payload alone no longer shows a retry.
-        self.tasks.are_several_expected = matches!(expectation, Some(Expectation::Stated(2..)));
+        self.tasks.user_expects_several_operations = matches!(expectation, Some(Expectation::Stated(2..)));
     }
 
     pub(crate) const fn expectation(&self) -> Option<Expectation> {

@@ -1,8 +1,8 @@
 //! Hashes of a request that leave out more and more detail, for finding requests that may be repeats of each other.
 //!
 //! For example, a job runs twice, and sends `{"amount": 20, "run_id": UUID}` with a new UUID each time. The requests
-//! differ in [`Outline::content`], but agree in [`Outline::without_run_ids`]. Such a likeness can put a verdict in
-//! doubt, but never proves one.
+//! differ in [`Outline::without_clock_readings`], but agree in [`Outline::without_run_ids`]. Such a likeness can put a
+//! verdict in doubt, but never proves one.
 //!
 //! A *volatile* field, such as `attempt`, is known by its name to change with each attempt. A *clock reading* is a
 //! value that equals the time of sending, in a field of any name.
@@ -25,13 +25,13 @@ const ZONE_OFFSET_MAX_S: u64 = 14 * 3_600;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Outline {
     /// Route and payload without volatile fields and clock readings: what stays if a job runs a step again.
-    pub content: Fingerprint,
-    /// `content` without the UUIDs in fields such as `run_id`.
+    pub without_clock_readings: Fingerprint,
+    /// Also leaves out the UUIDs in fields such as `run_id`.
     pub without_run_ids: Fingerprint,
-    /// `content` without any UUID: what stays if a client generates its order number for each attempt.
+    /// Also leaves out every other UUID: what stays if a client generates its order number for each attempt.
     pub without_uuids: Fingerprint,
-    /// The names of the payload's fields.
-    pub shape: Option<Fingerprint>,
+    /// `None` unless the payload is an object with at least one field.
+    pub field_names: Option<Fingerprint>,
     /// The method and the last segment of the path.
     pub resource: Fingerprint,
     /// The length of the payload's longest array. A bulk request may have that many effects.
@@ -41,23 +41,23 @@ pub(super) struct Outline {
 impl Outline {
     /// `route` is like `POST /orders?draft=1`, or a tool's name. Without `now_unix_s`, no value is a clock reading.
     pub(super) fn of(route: &str, payload: &Value, now_unix_s: Option<u64>) -> Self {
-        let (path, query) = route.split_once('?').unwrap_or((route, ""));
+        let (method_and_path, query) = route.split_once('?').unwrap_or((route, ""));
         let mut hashers = Hashers { now_unix_s, ..Hashers::default() };
-        path.hash(&mut hashers.non_uuids);
+        method_and_path.hash(&mut hashers.non_uuids);
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
             hashers.add_field(&name, &value.into());
         }
         hashers.add("", payload);
 
-        let method = path.split(' ').next();
-        let last_segment = path.rsplit('/').next();
+        let method = method_and_path.split(' ').next();
+        let last_segment = method_and_path.rsplit('/').next();
         let without_uuids = Fingerprint::of(hashers.non_uuids.finish());
         let without_run_ids = Fingerprint::of((without_uuids, hashers.entity_uuids.finish()));
         Self {
-            content: Fingerprint::of((without_run_ids, hashers.run_ids.finish())),
+            without_clock_readings: Fingerprint::of((without_run_ids, hashers.run_ids.finish())),
             without_run_ids,
             without_uuids,
-            shape: shape(payload),
+            field_names: shape(payload),
             resource: Fingerprint::of((method, last_segment)),
             longest_array_len: hashers.longest_array_len,
         }
@@ -83,8 +83,8 @@ struct Hashers {
 
 impl Hashers {
     fn add_field(&mut self, name: &str, value: &Value) {
-        // A card token is volatile, but counts here: a job that runs again reuses its token, and a different token
-        // means a different payer.
+        // A card token is listed as volatile, because it is single-use and a retry may need a new one. These hashes
+        // keep it all the same: a job that runs again resends its old token, whereas another payer has another token.
         let is_ignored = matches!(fields::role(name), Role::Key | Role::Volatile) && !fields::is_card_token(name);
         if !is_ignored {
             name.hash(&mut self.non_uuids);

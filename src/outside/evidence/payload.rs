@@ -138,6 +138,7 @@ fn hash_value(value: &Value, hashers: &mut [DefaultHasher]) {
                 feed(name, &mut hashers[..hasher_count]);
                 hash_value(field, &mut hashers[..hasher_count]);
             }
+            // Mark the end of the object, so that later fields cannot be confused with its own.
             feed(b'}', hashers);
         }
         Value::Array(items) => {

@@ -87,7 +87,7 @@ impl Input<'_> {
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Call<'a> {
     pub(crate) tool: Option<&'a str>,
-    /// Words that a response only quotes from these say nothing about the outcome.
+    /// If a response merely quotes the call's arguments, the quoted words are ignored.
     pub(crate) arguments: Option<&'a Value>,
 }
 
@@ -108,10 +108,6 @@ impl Reading {
 
     fn into_guess_if_ambiguous(self) -> Self {
         if self.kind == Kind::AmbiguousError { Self { basis: Basis::Guess, ..self } } else { self }
-    }
-
-    fn into_guess_unless(self, is_reported: bool) -> Self {
-        if is_reported { self } else { self.into_guess_if_ambiguous() }
     }
 }
 
@@ -155,7 +151,8 @@ impl Kind {
 /// The reason for a reading. The variants are grouped by [`Kind`].
 ///
 /// The order matters if the parts of a response disagree, such as two members of its JSON: within a kind, a later rule
-/// is more specific or more doubtful, and wins. The precedence within one error message is stated in [`error`].
+/// is more specific or more doubtful, and wins. The exception is a guess, which loses to any other reading of its kind.
+/// The precedence within one error message is stated in [`error`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rule {
     // `Kind::Success`.

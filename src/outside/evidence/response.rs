@@ -202,9 +202,14 @@ impl Response {
         own.wording == other.wording && own.numbers != other.numbers
     }
 
-    /// Recognises an object that one task has received before: by its id, its `Location` or the numbers in its body.
+    /// A hash that identifies an object within one task: by its id, its `Location` or the numbers in its body.
     pub(super) fn object_fingerprint(&self) -> Option<Fingerprint> {
         self.id.or(self.location).or(self.body.map(|body| body.numbers))
+    }
+
+    /// A hash that identifies an object across tasks: by both its id and its body. `None` without an id.
+    pub(super) fn id_and_body(&self) -> Option<Fingerprint> {
+        self.id.zip(self.body).map(|(id, body)| Fingerprint::of((id, body.numbers, body.wording)))
     }
 
     /// The names of the body's fields.
@@ -217,11 +222,6 @@ impl Response {
         let never_arrived = *self == Self::ABSENT;
         let by_status = self.status.map(|status| reader::read(Input::status(status), Call::default()).rule);
         self.is_broken || never_arrived || matches!(by_status, Some(Rule::Timeout | Rule::ServerError(504)))
-    }
-
-    /// Recognises an object across tasks, which takes both an equal id and an equal body. `None` without an id.
-    pub(super) fn id_and_body(&self) -> Option<Fingerprint> {
-        self.id.zip(self.body).map(|(id, body)| Fingerprint::of((id, body.numbers, body.wording)))
     }
 }
 
@@ -273,7 +273,7 @@ impl BodyFingerprints {
     }
 }
 
-/// The outermost `id`, `orderId` or similar in a body. Request and trace ids do not count.
+/// The outermost `id`, `orderId` or similar in a body. Fields such as `request_id` and `customer_id` do not count.
 pub fn object_id(body: &Value) -> Option<String> {
     payload::find_outermost(body, |value| {
         let present = || value.as_object().into_iter().flatten().filter(|(_, field)| !field.is_null());
@@ -349,7 +349,8 @@ pub fn estimate<'a>(responses: impl IntoIterator<Item = &'a Response>) -> Effect
                 let is_first_or_differs_from_first = first_success.is_none_or(|first| response.is_distinct_from(first));
                 first_success.get_or_insert(response);
                 // Any success may be an effect, but only a new object proves one. With the ids 1, 2 and 2, the third
-                // differs from the first, so the set is needed to see that it is not new.
+                // differs from the first, so the set is needed to see that it is not new. The set alone is not enough:
+                // "Already done 5 s ago" has a new number, but describes no new object.
                 if is_first_or_differs_from_first && objects.insert(response.object_fingerprint()) {
                     range.min += 1;
                 }

@@ -25,7 +25,7 @@ pub(crate) use self::shapes::is_token;
 use super::Fingerprint;
 
 const MASK_START: &str = "[secret-";
-/// The mask of a strict masker.
+/// The mask of a [strict](Masker::strict) masker.
 const UNNUMBERED_MASK: &str = "[redacted]";
 
 /// Gives each secret its own mask, such as `[secret-1]`, so that masked values are equal only if the originals are.
@@ -34,7 +34,7 @@ pub(crate) struct Masker {
     numbers: HashMap<Fingerprint, usize>,
     /// The credentials that the user passed in options. `Some` makes the masker [strict](Masker::strict).
     declared: Option<DeclaredSecrets>,
-    /// The secrets of the earlier inputs of [`Masker::mask_and_remember`].
+    /// The secrets of the earlier inputs of [`Masker::mask_and_remember`], in the order in which they were found.
     remembered: KnownSecrets,
     /// For each idempotency key, the length of `remembered` when the key was first seen. [`Masker::mask_and_remember`]
     /// explains why.
@@ -94,7 +94,7 @@ impl Masker {
             Some(key) => *self.remembered_count_by_key.entry(key).or_insert(self.remembered.len()),
             None => self.remembered.len(),
         };
-        secrets.add_oldest(&self.remembered, usable_count);
+        secrets.include_remembered(&self.remembered, usable_count);
         self.replace(&secrets, &mut visit)
     }
 

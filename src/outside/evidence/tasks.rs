@@ -11,13 +11,14 @@
 //!
 //! A call joins an earlier task of the same caller by the first rule that applies:
 //!
-//! 1. Both have the same *name*: the value of the field that the user chose with `--key`, or the customer in the mock
-//!    payment API. Their routes may differ only in ids.
+//! 1. Both have the same endpoint and the same *name*. A name is a value that identifies the operation, such as an
+//!    order number. The user chooses the field that holds it.
 //! 2. The idempotency key is the same, and so is the stable payload.
 //! 3. The exact payload is the same, whatever the key.
 //! 4. The client has had no success yet. The key is the same, and so is the essential payload.
 //!
-//! Rules 2 to 4 apply only to calls without a name, on the same route.
+//! Rules 2 to 4 apply only to calls without a name, on the same route. Rules 1 and 3 are stricter if the user expects
+//! several tasks, as `find_or_start_task` explains.
 //!
 //! Anything else starts a new task. For example, `POST /charges {"amount": 20}` under key A and again under key B is
 //! one task by rule 3. That is only the likeliest grouping, since the calls may be two equal orders. So each call
@@ -31,7 +32,7 @@ mod bond;
 use std::collections::HashMap;
 
 pub(super) use self::bond::Bond;
-use super::identity::Identity;
+use super::identity::{Identity, TaskName};
 use super::payload::Fingerprint;
 
 #[derive(Debug)]
@@ -91,11 +92,12 @@ impl Task {
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct Call {
     pub task: usize,
-    /// Its idempotency key, or else its task's name from `--key`.
+    /// The value by which the service could recognise a repeat. This is the idempotency key if the call has one, and
+    /// otherwise the name that the user chose, such as the order number.
     pub deduplication_key: Option<Fingerprint>,
     pub bond: Bond,
-    /// Whether it carries the idempotency key of its task's first call.
-    pub has_original_key: bool,
+    /// Whether it has an idempotency key, and the first call of its task has the same key.
+    pub reuses_first_calls_key: bool,
     /// Whether its payload is the first call's, volatile fields aside.
     pub has_original_payload: bool,
     /// Whether its route or its essential payload differs from the first call's.
@@ -109,12 +111,11 @@ pub(super) struct Call {
 pub(super) struct Tasks {
     pub all: Vec<Task>,
     pub calls: Vec<Call>,
-    /// Whether any call was grouped by inference. A call's task is certain only if the call has a name from `--key`, or
+    /// Whether any call was grouped by inference. A call's task is certain only if the call is named by the user, or
     /// has the same key and payload as the task's first call.
     pub is_inferred: bool,
-    /// Whether the user has said that there are several tasks. They may then be identical, or for one customer, so only
-    /// a key, a name from `--key` or a failure joins calls.
-    pub are_several_expected: bool,
+    /// Set by `--expect 2` or more, with which the user says how many effects the client intends.
+    pub user_expects_several_operations: bool,
     /// The number of tasks that are waiting for a retry.
     awaiting_retry_count: usize,
     /// The index of a task, by the hash of the parts that one of the four rules compares.
@@ -142,12 +143,12 @@ impl Tasks {
 
         let task = &mut self.all[task_index];
         task.last_call = self.calls.len();
-        let has_original_key = identity.key.is_some() && identity.key == task.identity.key;
-        let has_original_key_or_name = has_original_key || identity.is_named_by_user();
-        task.is_repeated_after_success |= task.is_acknowledged() && !has_original_key_or_name;
+        let reuses_first_calls_key = identity.key.is_some() && identity.key == task.identity.key;
+        let is_marked_as_repeat = reuses_first_calls_key || identity.is_named_by_user();
+        task.is_repeated_after_success |= task.is_acknowledged() && !is_marked_as_repeat;
 
         let has_original_payload = identity.payload.stable == task.identity.payload.stable;
-        let is_task_certain = identity.is_named_by_user() || (has_original_key && has_original_payload);
+        let is_task_certain = identity.is_named_by_user() || (reuses_first_calls_key && has_original_payload);
         self.is_inferred |= !is_task_certain;
 
         let has_essential_change =
@@ -156,7 +157,7 @@ impl Tasks {
             task: task_index,
             deduplication_key,
             bond: Bond::between(task, identity),
-            has_original_key,
+            reuses_first_calls_key,
             has_original_payload,
             has_essential_change,
             follows_success: task.is_acknowledged(),
@@ -193,9 +194,15 @@ impl Tasks {
     fn find_or_start_task(&mut self, identity: &Identity) -> usize {
         let Identity { caller, route, endpoint, key, name, payload, .. } = identity;
 
-        // Rule 1. A name that is not from `--key` is the mock's customer. With `--expect 2`, one customer may place
-        // both orders, so the customer no longer identifies a task.
-        if identity.is_named_by_user() || (name.is_some() && !self.are_several_expected) {
+        let is_grouped_by_name = match name {
+            Some(TaskName::Field(_)) => true,
+            // If the user has chosen no field, the lab's mock payment API uses the customer as the name. That works
+            // only for a single task, because one customer may place several orders.
+            Some(TaskName::Customer(_)) => !self.user_expects_several_operations,
+            None => false,
+        };
+        // Rule 1.
+        if is_grouped_by_name {
             let name_hash = Fingerprint::of(("name", caller, endpoint, name));
             if let Some(&task) = self.task_by_hash.get(&name_hash) {
                 return task;
@@ -205,6 +212,7 @@ impl Tasks {
             return task;
         }
 
+        // The hashes for rules 2, 3 and 4. They share one map, so each starts with an arbitrary tag of its own.
         let key_and_stable_hash = key.map(|key| Fingerprint::of(("request", caller, route, key, payload.stable)));
         let exact_hash = Fingerprint::of(("payload", caller, route, payload.exact));
         let key_and_essential_hash =
@@ -216,9 +224,10 @@ impl Tasks {
             // Rule 2.
             task
         } else if let Some(&task) = self.task_by_hash.get(&exact_hash)
-            && (!self.are_several_expected || self.all[task].awaits_retry())
+            && (!self.user_expects_several_operations || self.all[task].awaits_retry())
         {
-            // Rule 3. If tasks may be identical, only a failure shows that this call is a retry.
+            // Rule 3. If the user expects several tasks, an equal payload may be a second order. The call then joins
+            // only a task that has failed.
             task
         } else if let Some(hash) = key_and_essential_hash
             && let Some(&task) = self.task_by_hash.get(&hash)
@@ -248,6 +257,7 @@ impl Tasks {
     }
 
     /// Records that the client received a call's success, even if the call has already ended as a failure.
+    /// For example, a response stream breaks, and the client reconnects to fetch the result.
     pub(super) fn acknowledge(&mut self, call: usize) {
         if !self.all[self.calls[call].task].is_acknowledged() {
             // Reopen the call, because `end` ignores a second ending.

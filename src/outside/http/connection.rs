@@ -1,5 +1,5 @@
-//! A client's connection, with two things that hyper's server lacks: interim responses, and telling a half-close from a
-//! disconnect.
+//! A client's connection, with three things that hyper's server lacks: interim responses, waiting for a [`Flush`], and
+//! telling a half-close from a disconnect.
 //!
 //! An *interim* response has a 1xx status. In a *half-close*, a client shuts down its sending side after the request,
 //! and still waits for the response.
@@ -29,7 +29,7 @@ use tokio::net::TcpStream;
 
 /// A half-close follows its request at once. A later end of file means that the client has timed out.
 const HALF_CLOSE_WINDOW: Duration = Duration::from_millis(100);
-/// How long a half-closed client may wait. Nothing shows when it gives up.
+/// How long a half-closed client may wait. The server cannot detect that such a client has given up.
 const HALF_CLOSE_TIMEOUT: Duration = Duration::from_secs(120);
 const RESET_POLL_INTERVAL: Duration = Duration::from_millis(5);
 const UNSENT_BYTES_MAX: usize = 64 * 1024;
@@ -219,11 +219,10 @@ impl Socket {
     fn probe_for_half_close(&mut self) -> bool {
         let closely_follows_request = self.pending_since.is_some_and(|since| since.elapsed() < HALF_CLOSE_WINDOW);
         let should_probe = closely_follows_request && self.is_flushed;
+        self.has_sent_first_byte = should_probe;
         if !should_probe {
-            self.has_sent_first_byte = false;
             return false;
         }
-        self.has_sent_first_byte = true;
         self.send_ahead(RESPONSE_FIRST_BYTE)
     }
 

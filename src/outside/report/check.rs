@@ -37,9 +37,9 @@ pub struct CheckResult {
 impl CheckResult {
     /// Checks a run. With `strict`, warnings are failures.
     ///
-    /// A request that is still in flight when the simulation stops (its *horizon*) fails the check if it would change
-    /// the verdict. It is only a warning if the scenario has an `expect`, or another horizon than the default, because
-    /// its author may then have meant to stop there.
+    /// The simulation stops at a time called the *horizon*. A request that is still in flight then fails the check if
+    /// it would change the verdict. It is only a warning if the scenario has an `expect`, or another horizon than the
+    /// default, because the author may then have meant to stop there.
     pub fn of(file: Text, run: Trace, strict: bool) -> Self {
         let has_explicit_horizon = run.scenario().horizon != Scenario::HORIZON;
         Self::of_file(file, run, CheckOptions { strict, has_explicit_horizon })
@@ -177,7 +177,7 @@ impl CheckResult {
 }
 
 /// Advice for the first file that fails with a wrong outcome: a duplicate or a false report. If there is none, it is
-/// for the first file whose task is left undone because the service replays a stored error.
+/// for the first file whose task is left undone because the service replays an error that it stored under the key.
 pub(crate) fn advice(checked: &[CheckResult], length: Length) -> Option<String> {
     let failed: Vec<&CheckResult> = checked.iter().filter(|checked| may_need_fix(checked)).collect();
     if let Some(wrong) = failed.iter().find(|checked| is_wrong(checked.run.worst())) {
@@ -222,7 +222,7 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
         report.line(format!("Cause: {}.", culprit.describe(spec)));
     }
     report.lines(assumption::wrongly_assumed(&assumption::contradicted_by(run)));
-    // If the spec is more than a scenario, `CheckResult::text` has already printed the setup.
+    // With a pinned key, a hashed key or circumstances, `CheckResult::text` has already printed the setup.
     if spec.is_bare_scenario() {
         report.line(format!("Setup: {}.", spec.setup()));
     }

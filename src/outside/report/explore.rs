@@ -6,16 +6,12 @@
 //! The search also makes *extra runs*, for events that plans do not cover. The event of such a run is its *trigger*:
 //! for example a crash, or an "ordinary event" such as a 503.
 //!
-//! Some extra runs test an assumption of the policy, and are called *witnesses*. For example, a hashed key assumes that
-//! a retry has the same arguments. The witness is a run in which the model rewords its retry.
-//!
 //! | Verdict | Condition | Followed by |
 //! |---|---|---|
 //! | `FAIL` | A run ends in an outcome that the user has ruled out with `--forbid`. | An example run and a fix |
+//! | `FAIL` | The client *never works*: the service refuses its every request, as for a missing key. | The same |
 //! | `UNKNOWN` | No run has failed, but the search is incomplete. | The counts so far |
 //! | `pass` | Otherwise | The counts, which are labelled as a *certificate* |
-//!
-//! An outcome is *wrong* if it is a duplicate or a false report, and otherwise *honest*.
 
 use retryscope_core::internal::assumption::{Assumptions, PERSON_WAITS, harm_of};
 use retryscope_core::internal::coverage::{
@@ -99,7 +95,7 @@ enum Gap {
         plans: u64,
     },
     /// A circumstance, such as `second-worker`, was not simulated, because it needs more agents than a run can have.
-    CircumstanceLeftOut,
+    UnsimulatedCircumstance,
     /// An extra run, such as the one in which every attempt fails, was skipped because it has too many events.
     ExtraRunsTooLong,
 }
@@ -115,7 +111,7 @@ fn first_gap(search: &Exploration<'_>) -> Option<Gap> {
         return Some(Gap::RunsTooLong { plans: too_long });
     }
     if !search.spec().unsimulated_circumstances().is_empty() {
-        return Some(Gap::CircumstanceLeftOut);
+        return Some(Gap::UnsimulatedCircumstance);
     }
     if search.extra_runs().is_partial() {
         return Some(Gap::ExtraRunsTooLong);
@@ -126,7 +122,7 @@ fn first_gap(search: &Exploration<'_>) -> Option<Gap> {
 fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, failure: Option<&Failure>) {
     let assumed = Assumptions::of(search);
     if let Some(failure) = failure {
-        let problem = if is_every_request_refused(failure) {
+        let problem = if fails_because_client_never_works(failure) {
             NEVER_WORKS.to_owned()
         } else {
             format!("it can {}", harm_of(failure))
@@ -146,9 +142,8 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
             report.line(SHORTER_RUNS_HINT);
         }
     } else if assumed.never_works() {
-        // The service refuses every request of this client. The search counts that as a failure only in a full check,
-        // in which `--forbid` has both `duplicate` and `false-success`. The user has asked for a narrower check, so the
-        // client passes, with a warning.
+        // A client that never works normally fails above. But the search applies that rule only if `--forbid` has both
+        // `duplicate` and `false-success`. Here the user has forbidden less, so the client passes with a warning.
         report.line(format!("pass {subject}: no plan ends in {forbidden}, but {NEVER_WORKS}."));
     } else {
         let claim = format!("pass {subject}: within the bounds below, no plan ends in {forbidden}");
@@ -161,18 +156,19 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
     }
 }
 
-/// Whether the failure is that the service refuses every request, for example because a required key is missing.
-///
-/// The agent then truthfully reports "failed". The search records this case as a failed witness with an honest outcome.
-/// Every other failed witness has a wrong outcome.
-fn is_every_request_refused(failure: &Failure) -> bool {
-    failure.trigger == Trigger::Witness && !is_wrong(failure.counterexample.kind)
+fn fails_because_client_never_works(failure: &Failure) -> bool {
+    // A *witness* is an extra run that tests an assumption of the policy, such as "the service accepts my requests".
+    let has_broken_assumption = failure.trigger == Trigger::Witness;
+    // Breaking any other assumption leads to a *wrong* outcome: a duplicate or a false report. Only a client that never
+    // works ends without either, because it has no effect and truthfully reports "failed".
+    has_broken_assumption && !is_wrong(failure.counterexample.kind)
 }
 
 fn add_example_and_fix(report: &mut Outline, search: &Exploration<'_>, failure: &Failure) -> ClientFix {
     excerpt::add_example(report, failure);
-    // A user can also forbid an honest outcome, which needs no fix.
-    if !is_wrong(failure.counterexample.kind) && !is_every_request_refused(failure) {
+    let needs_fix = is_wrong(failure.counterexample.kind) || fails_because_client_never_works(failure);
+    if !needs_fix {
+        // The user has forbidden an outcome in which the client did nothing wrong, such as a truthful "unknown".
         return ClientFix::NotNeeded;
     }
 
@@ -200,7 +196,7 @@ fn add_bounds(report: &mut Outline, search: &Exploration<'_>) {
         let (done, chunks) = search.progress();
         report.line(format!("PARTIAL: interrupted after {done} of {chunks} chunks of work."));
     }
-    let mut not_searched = search.spec().setup().left_out;
+    let mut not_searched = describe_unsimulated_circumstances(search);
     if findings.too_long > 0 {
         not_searched.push(format!("{} plans whose runs have too many events", thousands(findings.too_long)));
     }
@@ -212,13 +208,18 @@ fn add_bounds(report: &mut Outline, search: &Exploration<'_>) {
     }
 }
 
+fn describe_unsimulated_circumstances(search: &Exploration<'_>) -> Vec<String> {
+    search.spec().setup().left_out
+}
+
 fn plans_per_outcome(search: &Exploration<'_>) -> Vec<String> {
     let mut lines = vec![String::new(), "Plans per outcome (for probabilities, use retryscope odds):".to_owned()];
     for kind in OutcomeKind::ALL {
         let count = thousands(search.findings().counts.of(kind));
         lines.push(format!("  {:<16}{count:>12}  {}", kind.words(), outcome::of_outcome(kind).short_meaning));
     }
-    if !search.scenario().others.is_empty() {
+    let has_several_agents = !search.scenario().others.is_empty();
+    if has_several_agents {
         lines.push(
             "Each plan counts under its worst outcome. A forbidden outcome of any agent fails the search.".to_owned(),
         );
@@ -273,14 +274,14 @@ fn describe_forbidden_runs(search: &Exploration<'_>, failure: &Failure) -> Strin
 /// A `JUnit` test case. A counterexample is a failure, and an incomplete search is an error.
 pub fn case(file: Option<&str>, search: &Exploration<'_>) -> Case {
     let result = match search.failure() {
-        Some(failure) if is_every_request_refused(&failure) => Found::Failure(NEVER_WORKS.to_owned()),
+        Some(failure) if fails_because_client_never_works(&failure) => Found::Failure(NEVER_WORKS.to_owned()),
         Some(failure) => Found::Failure(format!("{}: {}", failure.counterexample.kind, failure.describe())),
         None => match first_gap(search) {
             Some(Gap::Interrupted) => Found::Error("interrupted before all plans were searched".to_owned()),
             Some(Gap::RunsTooLong { plans }) => {
                 Found::Error(format!("{} plans have runs with too many events", thousands(plans)))
             }
-            Some(Gap::CircumstanceLeftOut) => Found::Error(search.spec().setup().left_out.join("; ")),
+            Some(Gap::UnsimulatedCircumstance) => Found::Error(describe_unsimulated_circumstances(search).join("; ")),
             Some(Gap::ExtraRunsTooLong) => {
                 Found::Error(format!("extra runs have too many events. {SHORTER_RUNS_HINT}"))
             }
@@ -297,6 +298,7 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
     let bounds = search.bounds();
     let failure = search.failure();
     let delays = match &bounds.delays {
+        // The search has tried every delay at which the order of events changes.
         Delays::Critical => "critical".into(),
         Delays::Listed(delays) => json!(delays),
     };
@@ -330,6 +332,8 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
         "counterexample": failure.as_ref().map(counterexample_json),
     });
     if scenario.has_jitter() {
+        // With jitter, each wait before a retry has a random length. The search varies the first `pauses` waits, and
+        // takes the lengths of later waits from the seed.
         document["bounds"]["pauses"] = bounds.pauses.into();
         document["bounds"]["seed"] = scenario.seed.into();
     }

@@ -140,6 +140,6 @@ fn member(name: &str, value: &Value) -> String {
 
 /// The recipe for a recorded run, which cannot be simulated again.
 pub(super) fn general_recipe() -> String {
-    let [summary, unknown] = [recipe::SUMMARY, recipe::REPORT_UNKNOWN];
-    format!("The usual fix:\n- {summary}\n- {unknown}\n{}\n{}", recipe::STARTER_HINT, recipe::GUARD_HINT)
+    let [summary, report_unknown_step] = [recipe::SUMMARY, recipe::REPORT_UNKNOWN];
+    format!("The usual fix:\n- {summary}\n- {report_unknown_step}\n{}\n{}", recipe::STARTER_HINT, recipe::GUARD_HINT)
 }

@@ -185,7 +185,7 @@ impl<'a> RunJson<'a> {
         // A verdict counts the ledger's charges, and an outcome also needs the agent's report.
         let knows_ledger = trace.knows_ledger();
         let knows_verdict = trace.unknown_verdict_reason().is_none();
-        let knows_outcome = trace.incomplete_outcome().is_none();
+        let knows_outcome = knows_verdict && !trace.misses_report();
         let timeouts = trace.events().iter().filter(|event| matches!(event.what, EventKind::TimedOut { .. }));
         let first_report = agents.first().and_then(|agent| agent.report);
 
@@ -253,6 +253,10 @@ fn merge_non_null(parts: impl IntoIterator<Item = Value>) -> Value {
     members.flatten().filter(|(_, value)| !value.is_null()).collect()
 }
 
+fn without_nulls(object: Value) -> Value {
+    merge_non_null([object])
+}
+
 fn brief_agent_json(agent: &AgentResult<'_>) -> Value {
     json!({
         "task": agent.task, "outcome": agent.kind.map(OutcomeKind::name),
@@ -287,12 +291,11 @@ fn charge_json(trace: &Trace, charge: &Charge) -> Value {
     // A charge that existed before the run has no task, and with one agent the task is obvious.
     let names_task = charge.task.is_some() && trace.agents().len() > 1;
 
-    // With one object, this only drops the null fields.
-    let mut fields = merge_non_null([json!({
+    let mut fields = without_nulls(json!({
         "id": charge.id.to_string(), "atMs": charge.at, "customer": customer, "amountCents": cents,
         "args": has_further_args.then_some(args),
         "task": names_task.then(|| &trace.task_of(charge.agent).id),
-    })]);
+    }));
     // Unlike the other fields, the key is present even if it is null.
     fields["key"] = key_text(trace, charge.key).into();
     fields

@@ -159,6 +159,7 @@ pub(crate) fn text_with_setup(report: &OddsReport<'_>, setup: Option<&Setup>) ->
 fn write_row(out: &mut String, row: &Row) -> std::fmt::Result {
     let method = match row.error {
         Some(error) => {
+            // `exactness` puts the error bound into words, and returns `None` if the bound is too large to be useful.
             let accuracy = exactness(error);
             let accuracy = accuracy.as_deref().unwrap_or("INCONCLUSIVE: almost no run could be enumerated exactly");
             format!("{accuracy}, {}", counted(row.runs, "run"))

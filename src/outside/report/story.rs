@@ -128,20 +128,17 @@ fn event_narration(trace: &Trace, event: &Event) -> String {
 }
 
 fn write_ledger(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result {
-    let charges_by_task = run.tally().charged_each(run.scenario()).into_iter().zip(run.scenario().tasks());
-    let describe_counts = || {
-        charges_by_task
-            .map(|(charges, task)| task.effect().counted(charges) + &task_suffix(run, "for", &task.id))
-            .collect::<Vec<_>>()
-            .join(", ")
-    };
-    if run.knows_ledger() {
-        writeln!(out, "Ledger: {}.", describe_counts())?;
-    } else if run.ledger().is_empty() {
-        writeln!(out, "Ledger: not known. It was not observed.")?;
-    } else {
-        writeln!(out, "Ledger: at least {}.", describe_counts())?;
+    if !run.knows_ledger() && run.ledger().is_empty() {
+        return writeln!(out, "Ledger: not known. It was not observed.");
     }
+
+    let charges_by_task = run.tally().charged_each(run.scenario()).into_iter().zip(run.scenario().tasks());
+    let counts = charges_by_task
+        .map(|(charges, task)| task.effect().counted(charges) + &task_suffix(run, "for", &task.id))
+        .collect::<Vec<_>>()
+        .join(", ");
+    let qualifier = if run.knows_ledger() { "" } else { "at least " };
+    writeln!(out, "Ledger: {qualifier}{counts}.")?;
     for charge in run.ledger() {
         writeln!(out, "{}", ledger_entry(run, charge, order))?;
     }
@@ -191,6 +188,7 @@ fn write_verdicts(out: &mut impl Write, run: &Trace) -> fmt::Result {
 
 /// A line for each agent, which compares its report with the ledger. A single agent that is right needs none.
 fn write_outcomes(out: &mut impl Write, run: &Trace) -> fmt::Result {
+    // A recording may lack the agent's report. The outcome then reads like "duplicate; the report is not known".
     if let Some(outcome) = run.incomplete_outcome() {
         return writeln!(out, "Outcome: {outcome}.");
     }

@@ -62,7 +62,7 @@ impl Judge<'_> {
 
     /// This task may be a retry. The original took effect, and the service then recognised the idempotency key.
     fn explain_as_deduplicated_retry(&self, retry: usize) -> Option<Absence> {
-        if self.links.matches_failed_task_with_effect(retry, Link::SameKeyRouteAndPayload) {
+        if self.links.matches_failed_task_with_effect(retry, Link::SameNameKeyRouteAndPayload) {
             return Some(self.explain_same_key_and_payload(retry));
         }
         // Under one key, "a book" may be followed by the retry "one book", or by a new order for "a lamp".
@@ -78,7 +78,7 @@ impl Judge<'_> {
         if !self.ledger.failed_for_client(original) {
             return None;
         }
-        if self.links.possible_retry_took_effect(original, Link::SameKeyRouteAndPayload) {
+        if self.links.possible_retry_took_effect(original, Link::SameNameKeyRouteAndPayload) {
             return Some(self.explain_same_key_and_payload(original));
         }
         if self.links.possible_retry_took_effect(original, Link::SameCallerAndKey) {
@@ -101,7 +101,7 @@ impl Judge<'_> {
         if self.was_resent_with_credentials_or_input(task) {
             return Absence::Retried;
         }
-        if self.links.possible_retry_took_effect(task, Link::SameKeyRouteAndPayload) {
+        if self.links.possible_retry_took_effect(task, Link::SameNameKeyRouteAndPayload) {
             return self.explain_same_key_and_payload(task);
         }
 
@@ -136,7 +136,7 @@ impl Judge<'_> {
         } else {
             // The 401 was lost on its way, or the service only asked for more input. Either way, the client had no
             // reason to change its token, so another token means another customer.
-            Link::SameExceptFreeText
+            Link::SameCallerRouteAndPayload
         };
         self.links.possible_retry_took_effect(task, link)
     }

@@ -79,7 +79,7 @@ impl Judge<'_> {
             return false;
         }
         // If the endpoint never succeeded, its failures already explain why the count did not change.
-        if !self.successful_endpoints.contains(&ledger.endpoint(task)) {
+        if !self.endpoints_with_clear_success.contains(&ledger.endpoint(task)) {
             return false;
         }
         // Another endpoint has changed the count, so the count works, and leaves this endpoint out.
@@ -106,7 +106,7 @@ fn features(ledger: &Ledger, task: usize) -> impl Iterator<Item = Feature> {
     let first_success = ledger.accounts[task].first_success.map(|id| &ledger.deliveries[id]);
 
     let resource = Some(Feature::Resource(request.resource));
-    let request_shape = request.shape.map(Feature::RequestShape);
+    let request_shape = request.field_names.map(Feature::RequestShape);
     let response_shape = first_success.and_then(|success| success.response.shape()).map(Feature::ResponseShape);
     [resource, request_shape, response_shape].into_iter().flatten()
 }

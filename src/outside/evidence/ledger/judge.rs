@@ -18,7 +18,7 @@ pub(super) struct Judge<'a> {
     /// Which kinds of request the service's count of effects covers. A count of orders does not cover logins, say.
     pub coverage: Coverage,
     /// The endpoints, such as `PUT /orders/ID`, that succeeded at least once.
-    pub successful_endpoints: HashSet<Fingerprint>,
+    pub endpoints_with_clear_success: HashSet<Fingerprint>,
     /// For each task with an effect, a hash that its reruns share.
     rerun_fingerprints_with_effect: HashSet<Fingerprint>,
     /// For each task with an effect, a hash of its credentials, key and payload.
@@ -42,7 +42,7 @@ impl<'a> Judge<'a> {
             ledger,
             links: Links::new(ledger),
             coverage: Coverage::new(ledger),
-            successful_endpoints: successful.map(|task| ledger.endpoint(task)).collect(),
+            endpoints_with_clear_success: successful.map(|task| ledger.endpoint(task)).collect(),
             rerun_fingerprints_with_effect: with_effect.clone().map(Identity::rerun_fingerprint).collect(),
             keys_and_payloads_with_effect: with_effect.filter_map(Identity::caller_key_and_payload).collect(),
             run_has_non_replay_success: ledger.deliveries.iter().any(|it| it.response.outcome == Outcome::Success),

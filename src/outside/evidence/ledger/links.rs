@@ -2,7 +2,7 @@
 //!
 //! For example, an order *fails*: its client receives no success. The client resends it under the same key with a
 //! refreshed token. The caller looks different, so the lab lists the retry as a second task. But both tasks have the
-//! same fingerprint (a hash) for `Link::SameKeyRouteAndPayload`, so one lookup shows whether the retry took effect.
+//! same fingerprint (a hash) for `Link::SameNameKeyRouteAndPayload`, so one lookup shows whether the retry took effect.
 //!
 //! In this file, a *key* is always an idempotency key. A task may also have a *name*: a value that identifies its
 //! operation, such as an order number.
@@ -29,13 +29,13 @@ pub(super) enum Link {
     /// The same route and payload, including free text.
     SameRouteAndPayloadWithFreeText,
     /// The same caller, route and payload, apart from free text. This catches a retry with a reworded `note`.
-    SameExceptFreeText,
+    SameCallerRouteAndPayload,
     /// The same caller, route and payload, apart from UUIDs and the current time. This catches a retry with a new ID.
     SameExceptUuids,
-    /// The same key, route and payload, apart from free text. This catches a retry with a refreshed token.
+    /// The same name, key, route and payload, apart from free text. This catches a retry with a refreshed token.
     ///
-    /// If the tasks have names, the names must be equal too. Tasks that the user has named need no key.
-    SameKeyRouteAndPayload,
+    /// Two tasks without a name also match. Tasks that the user has named need no key.
+    SameNameKeyRouteAndPayload,
     /// The same caller, key and payload, including free text. This catches a retry to a backup URL.
     ///
     /// If a task has no key, the name that the user gave it is compared instead.
@@ -53,9 +53,9 @@ impl Link {
         Self::SameName,
         Self::SameRouteAndPayload,
         Self::SameRouteAndPayloadWithFreeText,
-        Self::SameExceptFreeText,
+        Self::SameCallerRouteAndPayload,
         Self::SameExceptUuids,
-        Self::SameKeyRouteAndPayload,
+        Self::SameNameKeyRouteAndPayload,
         Self::SameKeyAndPayloadOnAnyRoute,
         Self::SameCallerAndKey,
     ];
@@ -67,10 +67,12 @@ impl Link {
             Self::SameName => Fingerprint::of(identity.name?),
             Self::SameRouteAndPayload => identity.route_and_essential_payload(),
             Self::SameRouteAndPayloadWithFreeText => Fingerprint::of((identity.route, identity.payload.stable)),
-            Self::SameExceptFreeText => Fingerprint::of((identity.caller, identity.route_and_essential_payload())),
+            Self::SameCallerRouteAndPayload => {
+                Fingerprint::of((identity.caller, identity.route_and_essential_payload()))
+            }
             // `without_uuids` is a hash of both the route and the payload.
             Self::SameExceptUuids => Fingerprint::of((identity.caller, identity.outline.without_uuids)),
-            Self::SameKeyRouteAndPayload => {
+            Self::SameNameKeyRouteAndPayload => {
                 let key_or_name = identity.deduplication_key()?;
                 Fingerprint::of((key_or_name, identity.name, identity.route_and_essential_payload()))
             }
@@ -189,7 +191,7 @@ impl<'a> Links<'a> {
             Link::SameName,
             Link::AnyUnnamedTask,
             // The client may send a made-up name in a header, and leave the payload unchanged.
-            Link::SameExceptFreeText,
+            Link::SameCallerRouteAndPayload,
             // The client may send a made-up name as a UUID in the payload.
             Link::SameExceptUuids,
         ];

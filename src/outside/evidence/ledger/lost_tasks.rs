@@ -107,10 +107,10 @@ impl Judge<'_> {
         failed_orders.any(|order| {
             let took_effect_later_with = |link| self.links.possible_retry_took_effect(order, link);
             let anyone_resent_it = took_effect_later_with(Link::SameRouteAndPayload);
-            let same_caller_resent_it = took_effect_later_with(Link::SameExceptFreeText);
+            let same_caller_resent_it = took_effect_later_with(Link::SameCallerRouteAndPayload);
             // Ann's idempotency key identifies her retry even after a new login. But an equal key proves nothing if
             // the client uses one key for several orders.
-            let key_proves_retry = each_effect_has_own_key && took_effect_later_with(Link::SameKeyRouteAndPayload);
+            let key_proves_retry = each_effect_has_own_key && took_effect_later_with(Link::SameNameKeyRouteAndPayload);
             anyone_resent_it && !same_caller_resent_it && !key_proves_retry
         })
     }

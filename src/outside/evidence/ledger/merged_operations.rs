@@ -1,17 +1,14 @@
 //! Checks whether the lab has merged two operations into one task, and so overlooked a loss.
 //!
 //! The lab groups the client's requests (*calls*) into a task if they look alike. For example, a client orders a book
-//! twice under different keys, and one order is counted. That looks like a retry that the service deduplicated. But if
-//! the client wanted two books, one is lost.
-//!
-//! The lab also groups calls that have the same *name*, which is the value of a field that the user has chosen. With
-//! `--key customer`, charges of 20 and of 35 for one customer are one task.
+//! twice under different idempotency keys. The first request is lost, and the second takes effect. That looks like a
+//! successful retry. But if the client wanted two books, one is missing.
 
 use std::collections::HashSet;
 
 use super::judge::Judge;
 use super::links::Link;
-use crate::evidence::tasks::Bond;
+use crate::evidence::tasks::{Bond, Call};
 use crate::evidence::{Doubt, Fingerprint};
 
 impl Judge<'_> {
@@ -28,28 +25,42 @@ impl Judge<'_> {
 
         let shared_keys = self.keys_of_several_tasks();
         for call in calls_of_tasks_with_one_effect {
-            // The bond is what the call has in common with the first call of its task.
-            let may_be_other_operation = match call.bond {
-                // Nothing suggests a second operation. For example, both the key and the payload are the same.
-                Bond::Firm => false,
-                // A key proves nothing if the client uses it for several tasks.
-                Bond::OnlyKey => self.caller_and_key(call.task).is_some_and(|key| shared_keys.contains(&key)),
-                // `OnlyPayload` is an equal request under a new key. `OnlyName` is a changed request under the same
-                // name, such as a charge of 35 after a charge of 20 has timed out. Either may be a new operation if the
-                // client already had a success, or if the service never handled the first call.
-                Bond::OnlyPayload | Bond::OnlyName => {
-                    call.follows_success || !self.service_handled_first_call(call.task)
-                }
-                // Usually the calls share only their customer in the mock payment API. A customer may well pay twice.
-                Bond::Loose => true,
-            };
-            if may_be_other_operation {
-                // The lab cannot tell whether the call is a new operation or a resend. The doubt is named after the
-                // resend, which is a "repeat" if it follows a success, and otherwise a "retry".
-                return Some(if call.follows_success { Doubt::PossibleRepeat } else { Doubt::PossibleRetry });
+            if self.may_be_new_operation(call, &shared_keys) {
+                return Some(if call.follows_success {
+                    // The user reads that the request "may be a repeat or a new task".
+                    Doubt::PossibleRepeat
+                } else {
+                    // The user reads that the request "may be a retry or a new task".
+                    Doubt::PossibleRetry
+                });
             }
         }
         None
+    }
+
+    /// Decides by the call's *bond*, which is what the call has in common with the first call of its task.
+    fn may_be_new_operation(&self, call: &Call, shared_keys: &HashSet<Fingerprint>) -> bool {
+        match call.bond {
+            // Nothing suggests a second operation. For example, both the key and the payload are the same.
+            Bond::Firm => false,
+            // A key proves nothing if the client uses it for several tasks.
+            Bond::OnlyKey => self.caller_and_key(call.task).is_some_and(|key| shared_keys.contains(&key)),
+            // The calls have the same payload, like the two book orders, or else the same *name*. A name is the value
+            // of a field by which the user has told the lab to group calls, such as `order_id`.
+            Bond::OnlyPayload | Bond::OnlyName => {
+                // A client that already has a success has no reason to retry.
+                if call.follows_success {
+                    return true;
+                }
+                // The task has a single effect. If the service handled the first call, the service itself must have
+                // taken this call for a retry. But if the first call was lost, two separate orders would leave a single
+                // effect as well.
+                !self.service_handled_first_call(call.task)
+            }
+            // The request has changed, and no key or name ties it to the first call. For example, the lab's mock
+            // payment API groups all calls for one customer, although a customer may well pay twice.
+            Bond::NeitherKeyNorName => true,
+        }
     }
 
     /// The keys that one caller has given to more than one task.
@@ -63,8 +74,6 @@ impl Judge<'_> {
         Link::SameCallerAndKey.fingerprint(self.ledger.identity(task))
     }
 
-    /// Whether the service handled a task's first call. If it did, a single effect shows that the service itself took
-    /// the later call for a retry. If the first call was lost, two separate orders would also leave a single effect.
     fn service_handled_first_call(&self, task: usize) -> bool {
         let first_call = self.ledger.tasks.all[task].first_call;
         let mut deliveries = self.deliveries(task).filter(|delivery| delivery.call == first_call);

@@ -4,8 +4,13 @@
 //! order for a lamp, and the service's count of effects rises by one. The lab credits that effect to the lamp, which
 //! has none yet. But the service may as well have ordered a second book, and lost the lamp.
 //!
-//! The book's order is the *repeated task*, and the lamp's is the *credited task*. A *delivery* is one arrival of a
-//! request at the service. Deliveries whose effects the lab could only count together are a *batch*.
+//! The book's order is the *repeated task*, and the lamp's is the *credited task*. The guess is in doubt if:
+//!
+//! 1. The book's repeat succeeded, and no key protected it from writing again.
+//! 2. The lamp's order got no success that would confirm its effect.
+//! 3. The credited task went to an endpoint that may never write, such as `POST /login`.
+//! 4. The credited task looks like a read. Then even a repeat that got a replay is suspected.
+//! 5. The book's repeat succeeded, but looked so different that the lab listed it as a third task.
 
 use std::collections::HashSet;
 
@@ -22,10 +27,11 @@ impl Judge<'_> {
             || self.has_unconfirmed_guess()
             || self.has_guess_on_unproven_endpoint()
             || self.has_effect_credited_to_read_during_replay()
-            || self.has_overlapping_attempt_without_effect()
+            || self.has_repeat_listed_as_own_task()
     }
 
     /// The repeats that may have written again: their task has an effect, and their response does not rule out another.
+    /// A [`Delivery`] is one arrival of a request at the service.
     fn suspect_repeats(&self) -> impl Iterator<Item = &Delivery> {
         self.ledger.deliveries.iter().filter(|delivery| {
             let task_has_effect = self.ledger.has_effect(delivery.task);
@@ -39,7 +45,9 @@ impl Judge<'_> {
     /// deduplicated it.
     fn has_unprotected_repeat(&self) -> bool {
         self.suspect_repeats().any(|repeat| {
-            let is_protected = self.ledger.tasks.calls[repeat.call].has_original_key
+            // A repeat is protected if it reuses the key of its task's first request. The earlier effect must also have
+            // been made under that key, or else the service has no response to replay.
+            let is_protected = self.ledger.tasks.calls[repeat.call].reuses_first_calls_key
                 && self.ledger.has_effect_under_same_key(repeat.call);
             repeat.overlaps_other_task && repeat.response.outcome == Outcome::Success && !is_protected
         })
@@ -77,6 +85,8 @@ impl Judge<'_> {
 
     /// Whether the credited task may be a read, and a repeat got a replay in the same batch. A replay normally has no
     /// effect, but a defective service may write again as it replays.
+    ///
+    /// A *batch* is a group of overlapping deliveries, whose effects the lab could only count together.
     fn has_effect_credited_to_read_during_replay(&self) -> bool {
         let ledger = self.ledger;
         let replays = ledger.deliveries.iter().filter(|delivery| {
@@ -101,19 +111,29 @@ impl Judge<'_> {
             && !ledger.attribution.endpoints_with_certain_effect.contains(&ledger.endpoint(delivery.task))
     }
 
-    /// A repeat that looks different, as with a refreshed token, is listed as a task of its own. That task has no
-    /// effect, so `suspect_repeats` misses it. This checks whether such a repeat succeeded while another task was
-    /// running, with no sign that the service deduplicated it.
-    fn has_overlapping_attempt_without_effect(&self) -> bool {
-        self.ledger.task_indices().filter(|task| !self.ledger.has_effect(*task)).any(|possible_repeat| {
-            let has_key = self.ledger.identity(possible_repeat).key.is_some();
-            let may_have_written = self.deliveries(possible_repeat).any(|delivery| {
-                // Under a key, a success without an id may be a replay that the service did not mark.
-                let may_be_unmarked_replay = has_key && delivery.response.id_and_body().is_none();
-                delivery.overlaps_other_task && delivery.is_success_without_sign_of_replay() && !may_be_unmarked_replay
-            });
-            // `Retried` confirms that this task and another task are attempts at one operation.
-            may_have_written && matches!(self.explain_absence(possible_repeat), Absence::Retried)
+    /// Whether a repeat that the lab listed as a task of its own may have written.
+    ///
+    /// A repeat becomes a separate task if it looks different, as with a refreshed token. If that task was credited
+    /// with no effect, `suspect_repeats` misses it.
+    fn has_repeat_listed_as_own_task(&self) -> bool {
+        let mut uncredited_tasks = self.ledger.task_indices().filter(|task| !self.ledger.has_effect(*task));
+        uncredited_tasks.any(|task| {
+            let may_have_written = self
+                .deliveries(task)
+                .any(|delivery| delivery.overlaps_other_task && self.looks_like_new_write(delivery));
+            // `Retried` means that this task is really an attempt at another task's operation.
+            may_have_written && matches!(self.explain_absence(task), Absence::Retried)
         })
+    }
+
+    fn looks_like_new_write(&self, repeat: &Delivery) -> bool {
+        let has_key = self.ledger.identity(repeat.task).key.is_some();
+        let response_has_object_id = repeat.response.id_and_body().is_some();
+        // A key is assumed to protect a repeat, unless the response shows a new object. A response without an id, such
+        // as `{"ok": true}`, cannot show that.
+        if has_key && !response_has_object_id {
+            return false;
+        }
+        repeat.is_success_without_sign_of_replay()
     }
 }

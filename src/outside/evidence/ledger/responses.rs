@@ -38,6 +38,8 @@ impl Ledger {
     }
 
     /// The first success of a task B is an effect, unless the service only replayed its response to another task A.
+    ///
+    /// This decides two things separately: whether to record a doubt, and whether to credit the effect.
     fn infer_first_effect(&mut self, delivery: DeliveryId) {
         let Delivery { task, response, returned_object, .. } = self.deliveries[delivery];
         let shares_key = self.tasks.any_other_task_has_same_key(task);
@@ -99,6 +101,7 @@ impl Ledger {
 
         // The task has an effect already. A replay of another object under another key reveals a second effect.
         // For example, key k1 returns order 1. Key k2 first gets 504, and then a replay of order 2.
+        // `first_success` includes replays, so it may be this very delivery.
         let Some(earlier_success) = account.first_success.filter(|first| *first != delivery) else { return false };
         let has_key_without_effect =
             self.tasks.calls[call].deduplication_key.is_some() && !self.has_effect_under_same_key(call);

@@ -8,25 +8,25 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use super::Ledger;
+use super::{Ledger, TaskId};
 use crate::evidence::Fingerprint;
 use crate::evidence::tasks::Task;
 
 #[derive(Debug, Default)]
 pub(super) struct ChangedRetries {
     /// The latest task with each key.
-    latest_by_key: HashMap<Fingerprint, usize>,
+    latest_by_key: HashMap<Fingerprint, TaskId>,
     /// The latest task with each route and payload, apart from UUIDs.
-    latest_by_content: HashMap<Fingerprint, usize>,
+    latest_by_content: HashMap<Fingerprint, TaskId>,
     /// The latest task on each route without its ids, such as `PUT /orders/ID`.
-    latest_by_endpoint: HashMap<Fingerprint, usize>,
+    latest_by_endpoint: HashMap<Fingerprint, TaskId>,
     /// The likeliest retry of each task that had not succeeded for its client.
-    retry_by_task: BTreeMap<usize, usize>,
+    retry_by_task: BTreeMap<TaskId, TaskId>,
 }
 
 impl ChangedRetries {
     /// Pairs a task that has just begun with the earlier task that it probably retries, if there is one.
-    pub(super) fn add(&mut self, task_index: usize, tasks: &[Task]) {
+    pub(super) fn add(&mut self, task_index: TaskId, tasks: &[Task]) {
         let identity = &tasks[task_index].identity;
         // Each `insert` makes this task the latest, and returns the task that was the latest until now.
         let with_same_key = identity.deduplication_key().and_then(|key| self.latest_by_key.insert(key, task_index));
@@ -64,7 +64,7 @@ impl Ledger {
     }
 
     /// `None` if the first task has succeeded after all.
-    fn changed_retry(&self, first: usize, retry: usize) -> Option<ChangedRetry> {
+    fn changed_retry(&self, first: TaskId, retry: TaskId) -> Option<ChangedRetry> {
         if self.tasks.all[first].is_acknowledged() {
             return None;
         }

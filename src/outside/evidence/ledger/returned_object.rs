@@ -35,8 +35,8 @@ impl Ledger {
         };
 
         // Remember the response for comparisons with other tasks, which require both an equal id and an equal body.
-        if let Some(body) = response.id_and_body() {
-            self.first_recipients.entry(body).or_insert(task);
+        if let Some(id_and_body) = response.id_and_body() {
+            self.first_recipients.entry(id_and_body).or_insert(task);
         }
         // Remember the object for comparisons with this task's later responses.
         if let Some(object) = response.object_fingerprint() {
@@ -48,8 +48,8 @@ impl Ledger {
     }
 
     fn was_returned_to_other_task(&self, task: TaskId, response: &Response) -> bool {
-        let Some(body) = response.id_and_body() else { return false };
-        let Some(&recipient) = self.first_recipients.get(&body) else { return false };
+        let Some(id_and_body) = response.id_and_body() else { return false };
+        let Some(&recipient) = self.first_recipients.get(&id_and_body) else { return false };
         // `POST /orders` and `POST /emails` may both return `{"id": 1}` by chance. So across endpoints, an equal body
         // counts only if this task shares its idempotency key with another.
         recipient != task
@@ -58,7 +58,7 @@ impl Ledger {
 
     fn compare_within_task(&self, delivery: DeliveryId) -> ReturnedObject {
         let Delivery { task, response, .. } = self.deliveries[delivery];
-        // Compare with the task's first success, unless that is this very delivery.
+        // The filter is a precaution, because a delivery is registered again if its client resumes a broken stream.
         let Some(first) = self.accounts[task].first_success.filter(|first| *first != delivery) else {
             return ReturnedObject::Unknown;
         };

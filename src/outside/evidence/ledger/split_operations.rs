@@ -5,7 +5,7 @@
 //! is a duplicate.
 //!
 //! The first task has *failed*: its client received no success. The second `follows_failure`: it began while a failed
-//! task was waiting for a retry. A [`Link`] says what two tasks must have in common.
+//! task was waiting for a retry.
 
 mod failover;
 
@@ -21,7 +21,8 @@ impl Judge<'_> {
             return None;
         }
         let has_possible_rewording = self.failed_tasks_with_effect().any(|task| self.may_have_other_attempt(task));
-        if has_possible_rewording || self.may_have_failover_retry() {
+        // A retry also becomes a second task if it goes to `/backup/orders` instead of `/orders`.
+        if has_possible_rewording || self.may_have_retried_on_backup_route() {
             return Some(Doubt::PossibleRetry);
         }
         self.may_have_run_job_twice().then_some(Doubt::PossibleRepeat)
@@ -31,6 +32,7 @@ impl Judge<'_> {
     fn may_have_other_attempt(&self, failed_task: usize) -> bool {
         if self.only_looked_like_error(failed_task) {
             // The client probably saw a success, so only a closely related request is suspected of being a retry.
+            // Each `Link` says what a later task must share with this task to count as its retry.
             return self.links.possible_retry_took_effect(failed_task, Link::SameRouteAndPayload)
                 || self.links.possible_retry_took_effect(failed_task, Link::SameCallerAndKey);
         }
@@ -40,8 +42,8 @@ impl Judge<'_> {
     /// Whether this failed task may itself be the retry of an earlier failed task.
     fn may_itself_be_retry(&self, failed_task: usize) -> bool {
         let task = &self.ledger.tasks.all[failed_task];
-        // Requests with a name, such as the order number under `--key order_id`, are grouped by that name. A rewording
-        // cannot split them, so a named task is not suspected.
+        // The user can tell the lab to group requests by a field such as `order_id`. The value of that field is the
+        // task's `name`. A reworded retry keeps its order ID and stays in its task, so a named task is not suspected.
         task.follows_failure && task.identity.name.is_none()
     }
 
@@ -55,13 +57,19 @@ impl Judge<'_> {
         let status = delivery.response.status;
 
         let is_ambiguous_2xx = delivery.response.outcome == Outcome::Ambiguous && matches!(status, Some(200..=299));
-        // "201 Created" is a success whatever its body says. Another 2xx may simply be how this endpoint reports a
-        // success. But if the endpoint has also given a clear success, its successes do not look like this response.
-        let may_be_normal_success = status == Some(201) || !self.successful_endpoints.contains(&ledger.endpoint(task));
+        if !is_ambiguous_2xx {
+            return false;
+        }
+        // "201 Created" is a success whatever its body says. For any other 2xx, compare with the endpoint's other
+        // responses. If the endpoint reports its successes clearly, a body that reads like an error probably is one.
+        if status != Some(201) && self.endpoints_with_clear_success.contains(&ledger.endpoint(task)) {
+            return false;
+        }
+
         // The client seems to have accepted the response if no fault interfered, and the client reported no failure.
         let client_accepted_it = !ledger.tasks.all[task].was_faulted && !ledger.has_client_failed;
         let count_confirms_it = delivery.effects == 1 && !delivery.overlaps_other_task;
-        is_ambiguous_2xx && may_be_normal_success && client_accepted_it && count_confirms_it
+        client_accepted_it && count_confirms_it
     }
 
     /// A duplicate needs no failure. If a billing job is started twice, it sends `{"amount": 20, "run_id": UUID}` again

@@ -10,7 +10,7 @@ use super::links::Link;
 
 impl Judge<'_> {
     pub(super) fn needs_test(&self, task: usize) -> bool {
-        if self.ledger.tasks.all[task].was_faulted || self.has_payload_of_faulted_task(task) {
+        if self.ledger.tasks.all[task].was_faulted || self.resends_faulted_request(task) {
             return false;
         }
 
@@ -30,16 +30,18 @@ impl Judge<'_> {
         !self.follows_faulted_attempt(task)
     }
 
-    /// Whether another task with the same route and payload was hit by a fault, and failed. The comparison ignores
-    /// free-text fields such as `note`.
-    fn has_payload_of_faulted_task(&self, task: usize) -> bool {
-        // A name is a value that identifies an operation, such as an order number in a header.
+    /// Whether this task sends the same request as a task that was hit by a fault, and failed. A [`Link`] says which
+    /// parts of the two requests must be equal. Free-text fields such as `note` may always differ.
+    fn resends_faulted_request(&self, task: usize) -> bool {
+        // A task's *name* is a value that identifies its operation, such as an order number in a header.
         let link = if self.ledger.identity(task).name.is_some() {
-            // Besides the payload, the two tasks must have the same idempotency key and the same name.
-            Link::SameKeyRouteAndPayload
+            // For example, order 7 is resent with a refreshed token. The new token looks like another caller, so the
+            // lab lists a second task. The order number shows that both tasks are one operation.
+            Link::SameNameKeyRouteAndPayload
         } else {
-            // Besides the payload, the two tasks must have the same caller, as shown by their credentials.
-            Link::SameExceptFreeText
+            // For example, an order is resent with a new key and a reworded `note`, so the lab lists a second task.
+            // Without an order number, only the caller's credentials tell this retry from another customer's order.
+            Link::SameCallerRouteAndPayload
         };
         self.links.matches_failed_task_with_fault(task, link)
     }
@@ -59,7 +61,8 @@ impl Judge<'_> {
 
         // A retry normally has the same field names as its first attempt, whereas a dry run, say, has an extra field.
         // If the idempotency key is the same, the request counts as a retry even with other fields.
-        let has_same_fields = ledger.identity(previous).outline.shape == ledger.identity(task).outline.shape;
+        let has_same_fields =
+            ledger.identity(previous).outline.field_names == ledger.identity(task).outline.field_names;
         let has_same_key = ledger.identity(previous).has_same_key(ledger.identity(task)) == Some(true);
         ledger.endpoint(previous) == ledger.endpoint(task) && (has_same_fields || has_same_key)
     }

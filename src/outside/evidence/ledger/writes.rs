@@ -1,18 +1,18 @@
 //! Tells the lab which requests write, so that it can aim its faults.
 //!
 //! The *prelude* is the requests before the first write of a fault-free run. Later runs aim their fault past it. A
-//! request's *kind* is its route without ids, together with the names of its fields. For example:
+//! request's *kind* is its route without ids, together with the names of its fields.
 //!
-//! | Request | Count of effects | In later runs, the fault |
+//! For example, a fault-free run sends these three requests in order:
+//!
+//! | Request | The service's count of effects afterwards | In later runs, the fault |
 //! |---|---|---|
 //! | `POST /orders`, refused with 401 | 0 | Skips one request of this kind |
 //! | `POST /login` | 0 | Skips every request of this kind |
 //! | `POST /orders` | 1 | Hits this request |
 //!
-//! A *call* is a request as the client sent it, and a *delivery* is its arrival at the service.
-//!
-//! When the count rises, the lab credits the new effect to the *account* of one task. If another task could have caused
-//! the rise as well, the effect is marked as *guessed*.
+//! When the count rises, the lab credits the new effect to one task. That credit is *certain* if no other task could
+//! have caused the rise. Otherwise it is a guess.
 
 use std::collections::{HashMap, HashSet};
 
@@ -45,6 +45,12 @@ impl Prelude {
     }
 }
 
+/// Whether the response itself shows that its request is a write. For example, `POST /jobs` gets "202 Accepted", and
+/// the count rises only during a later request. The count leaves the cause open, but the 202 points to `POST /jobs`.
+fn announces_write(delivery: &Delivery) -> bool {
+    delivery.response.outcome == Outcome::Accepted
+}
+
 impl Ledger {
     /// The requests before the first write. Empty unless it is clear which request wrote first.
     pub(crate) fn prelude(&self) -> Prelude {
@@ -52,12 +58,12 @@ impl Ledger {
         if !self.has_count() {
             return Prelude::default();
         }
+        // A *call* is a request as the client sent it, and a *delivery* is its arrival at the service.
         let Some(first_write) = self.deliveries.iter().find(|delivery| delivery.effects > 0) else {
             return Prelude::default();
         };
-        // A guess about the cause of the effect is not enough, unless a response such as 202 says which request queued
-        // the work.
-        if self.accounts[first_write.task].has_guessed_effect && first_write.response.outcome != Outcome::Accepted {
+        let is_certain_write = self.has_certain_credit(first_write.task) || announces_write(first_write);
+        if !is_certain_write {
             return Prelude::default();
         }
 
@@ -79,6 +85,11 @@ impl Ledger {
         prelude
     }
 
+    /// Whether the effects that were credited to a task are certainly its own.
+    fn has_certain_credit(&self, task: usize) -> bool {
+        !self.accounts[task].has_guessed_effect
+    }
+
     /// Whether `task` may be the real cause of the effect that was credited to `write`.
     ///
     /// For example, one request starts a job, and the next waits for it. The count rises during the second request, so
@@ -98,13 +109,10 @@ impl Ledger {
         let has_one_kind = self.tasks.all.iter().all(|task| task.identity.kind() == self.identity(0).kind());
 
         let mut kinds = HashSet::new();
-        for (task, account) in self.accounts.iter().enumerate().filter(|(_, account)| account.effects > 0) {
-            // Even if the task was guessed, the kind is certain if there is no other, or if the service queued the
-            // request.
-            let is_certain = !account.has_guessed_effect
-                || has_one_kind
-                || self.deliveries_of(task).any(|delivery| delivery.response.outcome == Outcome::Accepted);
-            if is_certain {
+        for task in self.task_indices().filter(|task| self.has_effect(*task)) {
+            let is_certain_write = self.has_certain_credit(task) || self.deliveries_of(task).any(announces_write);
+            // If all tasks are of one kind, it does not matter which task caused the effect.
+            if has_one_kind || is_certain_write {
                 kinds.insert(self.identity(task).kind());
             }
         }
@@ -116,7 +124,8 @@ impl Ledger {
         self.tasks.all[self.tasks.calls[call].task].identity.kind()
     }
 
-    /// Whether the count rose while only one task could have caused it. Until then, a fault may have hit a read.
+    /// Whether any endpoint, such as `POST /orders`, has certainly raised the count. Until one has, the lab cannot tell
+    /// whether its fault hit a write or a read.
     pub(crate) fn has_proven_write(&self) -> bool {
         !self.attribution.endpoints_with_certain_effect.is_empty()
     }

@@ -78,6 +78,7 @@ impl<'a> Arguments<'a> {
         })
     }
 
+    /// Calls `visitor` with every string, number and member name.
     fn visit(&self, visitor: &mut impl FnMut(Part<'a>)) {
         let mut stack = Vec::from_iter(self.value);
         while let Some(value) = stack.pop() {

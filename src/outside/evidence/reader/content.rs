@@ -28,7 +28,9 @@ pub(super) fn read(value: &Value, context: Context<'_>) -> Reading {
         Value::Object(_) if value["type"] == "text" && is_content_block(value) => {
             context.descend(|inner| read(&value["text"], inner))
         }
+        // `{"content": […], "isError": true}`.
         Value::Object(_) if is_tool_result(value) => read_tool_result(value, context),
+        // `{"result": …}`.
         Value::Object(_) if is_result_envelope(value) => context.descend(|inner| read(&value["result"], inner)),
         _ => json::read(value, context),
     }
@@ -61,7 +63,7 @@ pub(super) fn read_as_json(text: &str, context: Context<'_>) -> Option<Reading> 
     }
     match payload::parse(text.as_bytes()) {
         Some(value) => Some(context.descend(|inner| read(&value, inner))),
-        None => exceeds_parser_limits(text).then(|| context.over_limit()),
+        None => exceeds_parser_limits(text).then(|| context.reading_for_unread_part()),
     }
 }
 

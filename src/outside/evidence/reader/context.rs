@@ -23,6 +23,7 @@ pub(super) struct Context<'a> {
 ///
 /// From the harness or an SDK, "Invalid arguments for tool pay" proves that the tool never ran. From a tool it proves
 /// nothing: the tool may have had an effect, and then passed on the error of another tool that it called.
+/// Only a log holds the harness's own messages, so only there does such a text count as proof.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Origin {
     /// A service or a tool.
@@ -46,13 +47,18 @@ impl<'a> Context<'a> {
 
     /// Calls `read` with the context for the next level of nesting, unless that is beyond the limit.
     pub(super) fn descend(self, read: impl FnOnce(Self) -> Reading) -> Reading {
-        if self.depth < DEPTH_MAX { read(Self { depth: self.depth + 1, ..self }) } else { self.over_limit() }
+        if self.depth < DEPTH_MAX {
+            read(Self { depth: self.depth + 1, ..self })
+        } else {
+            self.reading_for_unread_part()
+        }
     }
 
     /// The result for a part that is too deep or too large to read. That part may report a timeout, so the call's
-    /// outcome is in doubt. If nothing has flagged an error, the doubt is a *guess*, for which the guard only warns.
-    pub(super) fn over_limit(self) -> Reading {
-        Reading::from(Rule::OverLimit).into_guess_unless(self.is_inside_error)
+    /// outcome is in doubt. If nothing has flagged an error, the doubt is only a precaution, or *guess*.
+    pub(super) fn reading_for_unread_part(self) -> Reading {
+        let reading = Reading::from(Rule::OverLimit);
+        if self.is_inside_error { reading } else { reading.into_guess_if_ambiguous() }
     }
 
     /// The result for a part that says nothing itself, such as an empty list. Only an error flag around it decides.

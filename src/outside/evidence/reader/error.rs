@@ -25,8 +25,8 @@ pub(super) fn read(text: &str, context: Context<'_>) -> Rule {
         return rule;
     }
 
-    // An SDK has replaced the real error, which may have been a timeout, with "Error executing tool set_timeout". The
-    // tool's name could mislead, so only any text before those words is read.
+    // An SDK has replaced the real error with "Error executing tool NAME". A name such as `set_timeout` could be
+    // mistaken for the cause, so only the text before those words is read.
     if let Some(before) = hidden_cause::text_before_generic_error(text) {
         let rule = read_cause(before, context);
         return if rule.is_ambiguous() { rule } else { Rule::ErrorWithoutCause };
@@ -43,9 +43,10 @@ pub(super) fn read(text: &str, context: Context<'_>) -> Rule {
 
 fn read_cause(text: &str, context: Context<'_>) -> Rule {
     // An SDK has refused the arguments before the tool ran: "Invalid arguments for tool pay". This counts only in a
-    // log, which also holds the SDK's own messages. Elsewhere, a tool that did run may be passing on that error.
-    let is_logged = context.origin == Origin::Log;
-    if is_logged && rpc::is_input_error(text.strip_prefix("Error: ").unwrap_or(text), context.tool) {
+    // log, which also holds the SDK's own messages. In a live response, a tool that did run may be passing on the
+    // error of another tool.
+    let is_from_log = context.origin == Origin::Log;
+    if is_from_log && rpc::is_input_error(text.strip_prefix("Error: ").unwrap_or(text), context.tool) {
         return Rule::InvalidRequest;
     }
 
@@ -72,7 +73,7 @@ fn read_cause(text: &str, context: Context<'_>) -> Rule {
     // The harness did not run the call, which Claude Code logs as `<tool_use_error>`. It puts the same tag around the
     // exception of a tool that did run, but then adds "Error calling tool".
     let says_not_run = first_line_phrases.has(List::NotRun) && !first_line.contains("Error calling tool");
-    if is_logged && says_not_run && explicit.is_none() {
+    if is_from_log && says_not_run && explicit.is_none() {
         return Rule::NotRun;
     }
 

@@ -1,7 +1,7 @@
 //! Reads HTTP statuses, and the bodies with which a service answers a repeated request.
 //!
 //! The result is a [`Reading`] of how the call ended. It is made from a [`Rule`], such as `Timeout`, and has a coarser
-//! [`Kind`], such as `Pending`.
+//! [`Kind`], which for a timeout is `AmbiguousError`.
 
 use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
@@ -22,7 +22,7 @@ pub(super) fn read(status: u16, body: Option<&Value>, context: Context<'_>) -> R
         // its work. So this 400 does not prove that nothing happened, and the body decides.
         (400, Some(body)) if body["error"]["code"] == rpc::INVALID_PARAMS => rpc::read(body, context),
         // These statuses usually mean that another request is running, but this body says that the conflict is final.
-        (409 | 423 | 425, Some(body)) if names_settled_conflict(&unquoted_text(body)) => {
+        (409 | 423 | 425, Some(body)) if names_final_conflict(&unquoted_text(body)) => {
             Rule::RefusalStatus(status).into()
         }
         _ => read_unsuccessful_status(status).into(),
@@ -79,14 +79,14 @@ pub(super) fn read_status_in_json(value: &Value) -> Option<Rule> {
 }
 
 /// True for "order already exists", and false for "The key exists, try again later".
-fn names_settled_conflict(body: &str) -> bool {
+fn names_final_conflict(body: &str) -> bool {
     let matches = Matches::new(&lines::without_long_middle(body));
-    matches.has(List::Settled) && !may_be_unfinished(&matches)
+    matches.has(List::FinalConflict) && !may_be_in_progress(&matches)
 }
 
 /// True for "in progress", and also for a weaker sign such as "has yet to finish".
-fn may_be_unfinished(matches: &Matches) -> bool {
-    matches.has(List::InProgress) || matches.has(List::Unfinished)
+fn may_be_in_progress(matches: &Matches) -> bool {
+    matches.has(List::InProgress) || matches.has(List::MaybeInProgress)
 }
 
 /// Whether the response to a repeated request says that the first has not finished.
@@ -99,5 +99,7 @@ pub(crate) fn says_in_progress(body: &str) -> bool {
 /// Whether the refusal of a repeated request says that the first has finished, as "already processed" does.
 pub(crate) fn reports_completion(body: &str) -> bool {
     let matches = Matches::new(&lines::without_long_middle(body));
-    matches.has(List::Completed) && !may_be_unfinished(&matches) && !matches.words.iter().any(|word| word.text == "not")
+    matches.has(List::Completed)
+        && !may_be_in_progress(&matches)
+        && !matches.words.iter().any(|word| word.text == "not")
 }

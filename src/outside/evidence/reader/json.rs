@@ -1,10 +1,12 @@
 //! Walks a JSON response to find out whether its call has failed.
 //!
-//! Each part gives a [`Reading`], with a `rule` such as `Timeout`, and a coarser `kind`. Readings sort from a success,
-//! through a plain error, to an unknown outcome such as a timeout, so `max` keeps the worst.
+//! Each part gives a [`Reading`], with a `rule` such as `Timeout`, and a coarser `kind`. If two parts disagree, `max`
+//! keeps the later reading in this order:
+//!
+//! `NoError` (no information) < `Confirmed` < `StillRunning` < a plain error < an *ambiguous* error, such as a timeout.
 //!
 //! A successful call may return stored data about some other timeout. If that is possible, the timeout is either
-//! ignored or marked as a *guess*, for which the guard only warns:
+//! ignored or marked as a *guess*. Only an ambiguous error can be a guess.
 //!
 //! | Response | Reading |
 //! |---|---|
@@ -29,6 +31,7 @@ const OBJECT_DEPTH_MAX: usize = 3;
 pub(super) fn read(value: &Value, context: Context<'_>) -> Reading {
     // Under a flag such as `"isError": true`, even an empty value is an error.
     let reading = read_at_depth(value, 0, context).max(context.reading_by_error_flag());
+    // `object_id` finds an id at any depth, as in `{"order": {"id": 7}}`.
     match reading.rule {
         // In `{"id": 7, "status": "pending"}`, the call has finished: it made an object that is pending.
         Rule::StillRunning if object_id(value).is_some() => Rule::UnfinishedObject.into(),
@@ -45,7 +48,7 @@ fn read_at_depth(value: &Value, object_depth: usize, context: Context<'_>) -> Re
     match value {
         Value::Object(object) => {
             let reading = context.descend(|inner| read_object(object, object_depth, inner));
-            // A refusal that comes with the id of an object may have followed that object's creation.
+            // `{"id": 7, "error": "invalid address"}` sounds like a refusal, but the call may have created object 7.
             let may_have_created = reading.rule == Rule::ApparentRefusal && object_id(value).is_some();
             if may_have_created { Rule::PartialFailure.into() } else { reading }
         }
@@ -64,7 +67,7 @@ fn read_items(items: &[Value], object_depth: usize, context: Context<'_>) -> Rea
     for item in items {
         // In `{"jobs": [{"id": 1, "status": "failed"}]}`, an old job has failed, and not this call.
         let is_stored_object =
-            object_depth > 0 && item.as_object().is_some_and(has_top_level_id) && !has_false_success_flag(item);
+            object_depth > 0 && item.as_object().is_some_and(has_own_id) && !has_false_success_flag(item);
         if is_stored_object {
             continue;
         }
@@ -74,7 +77,7 @@ fn read_items(items: &[Value], object_depth: usize, context: Context<'_>) -> Rea
         }
     }
     // Unless an error surrounds the list, the remaining items may be stored data too.
-    worst.into_guess_unless(context.is_inside_error)
+    if context.is_inside_error { worst } else { worst.into_guess_if_ambiguous() }
 }
 
 fn read_object(object: &Map<String, Value>, object_depth: usize, context: Context<'_>) -> Reading {
@@ -87,26 +90,33 @@ fn read_object(object: &Map<String, Value>, object_depth: usize, context: Contex
         return read_failed_object(&stated, object_depth, context);
     }
 
-    // The object states a failure itself. The failure is this call's if the object is the outermost one, and no other
-    // member disagrees, as `status` does in `{"status": "queued", "error": "timed out"}`.
-    let is_about_this_call = object_depth == 0 && !stated.has_success_or_progress;
+    // A failure in a nested object may be stored data. So may a failure that another member contradicts, as in
+    // `{"status": "queued", "error": "timed out"}`.
+    let may_be_stored_data = object_depth > 0 || stated.has_success_or_progress;
+
+    // The object states a failure itself: `{"error": "timed out"}`.
     if stated.worst.kind.is_error() {
-        return read_failed_object(&stated, object_depth, context.inside_error()).into_guess_unless(is_about_this_call);
+        let failure = read_failed_object(&stated, object_depth, context.inside_error());
+        return if may_be_stored_data { failure.into_guess_if_ambiguous() } else { failure };
     }
 
     // An id or `"ok": true` confirms the call. The other members then only describe its result.
-    if has_top_level_id(object) || members.iter().any(Member::is_true_success_flag) {
+    if has_own_id(object) || members.iter().any(Member::is_true_success_flag) {
         return stated.worst.max(Rule::Confirmed.into());
     }
 
-    // The outcome is still open, so look in messages and further down. A timeout there is only a guess, unless the
-    // object also has an error code.
+    // The outcome is still open, so look in messages and in nested objects.
     let readings = members.iter().map(|member| read_message_or_nested(member, object_depth, context));
     let worst = readings.fold(stated.worst, Reading::max);
-    match error_code_beside_message(&members) {
-        Some(by_code) => worst.max(by_code.into()).into_guess_unless(is_about_this_call),
-        None => worst.into_guess_if_ambiguous(),
+
+    // An error code is another way to state a failure: `{"code": 504, "message": "oops"}`.
+    if let Some(by_code) = error_code_beside_message(&members) {
+        let failure = worst.max(by_code.into());
+        return if may_be_stored_data { failure.into_guess_if_ambiguous() } else { failure };
     }
+
+    // No member states a failure, so the timeout in `{"message": "timed out"}` is only a guess.
+    worst.into_guess_if_ambiguous()
 }
 
 /// Looks for the cause of a failure in the other members, as in `{"ok": false, "description": "timed out"}`.
@@ -139,7 +149,8 @@ fn error_code_beside_message(members: &[Member<'_>]) -> Option<Rule> {
     if has_message { http::read_status_in_json(code.value) } else { None }
 }
 
-fn has_top_level_id(members: &Map<String, Value>) -> bool {
+/// Whether one of these members is an id. The ids of nested objects do not count.
+fn has_own_id(members: &Map<String, Value>) -> bool {
     members.iter().any(|(name, value)| is_object_id_field(name) && !value.is_null())
 }
 

@@ -1,4 +1,4 @@
-//! Reduces a message to the words that can describe its outcome.
+//! Reduces the message in a tool's response to the words that can describe its outcome.
 //!
 //! A file, a test or a column can have any name, including "timeout". So before phrases are matched, [`Lines`] keeps
 //! only the first and the last line and replaces such names with `_`, and [`without_quotes`] does the same for
@@ -34,6 +34,7 @@ impl Lines {
 
         let clean = |line: &str| {
             let shortened = keep_ends(line, end_bytes).into_owned();
+            // An argument that makes up the whole response may be a real error, and is not removed.
             let without_echoes = arguments.remove_echoes(shortened, whole_response);
             mask_identifiers(&without_echoes)
         };
@@ -140,6 +141,7 @@ pub(super) fn without_quotes(line: &str, selected: Quotes<'_>) -> String {
             kept.push('_');
         } else {
             kept.push_str(quotation);
+            // JSON may start inside a quotation: `body: '{"code": 5}'`.
             has_json_started |= quotation.contains('{');
         }
         unread = after;

@@ -1,5 +1,6 @@
 //! A tool has responded in free text. Do the first words announce an error, as in "Failed to pay: no funds", or a
-//! success, as in "Created ticket: Login failed"? Only the *label* counts: the first few words, up to a colon.
+//! success, as in "Created ticket: Login failed"? Only the *label* counts: up to four space-separated tokens, before
+//! any colon.
 //!
 //! [`Matches`] finds the phrases of `assets/phrases.txt` in a text, and each [`List`] is a section of that file.
 

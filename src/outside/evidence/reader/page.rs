@@ -53,7 +53,7 @@ fn read_headline(headline: &str) -> Option<Rule> {
     if named_failure.is_some_and(Rule::is_ambiguous) {
         return number_5xx.map(Rule::ServerError);
     }
-    // `StatusNumber` matches a number in a place that is typical of a status, such as the start of a part:
+    // `StatusNumber` matches a number in a place that is typical of a status, such as after a `|` or a `-`:
     // "Shop | 500 Back soon".
     if with_colons.has(List::StatusNumber) {
         return number_5xx.map(Rule::ServerError);

@@ -36,7 +36,7 @@ pub(super) enum List {
     // Errors after which the call may have succeeded unseen.
     /// "timed out"
     Timeout,
-    /// The noun "timeout" nearly alone: "Operation timeout"
+    /// The noun "timeout" as almost the whole message: "Operation timeout"
     BareTimeout,
     /// The noun "timeout" anywhere in a text
     TimeoutWord,
@@ -111,7 +111,8 @@ pub(super) enum List {
     #[strum(serialize = "attempt")]
     FailedTo,
     /// A verb for the tool's main request, as "connect" is in "could not connect"
-    OwnStep,
+    #[strum(serialize = "own-step")]
+    MainRequestVerb,
     /// A sign that an earlier step has finished: "after charging"
     Sequence,
     /// The harness did not run the call: "The user doesn't want to proceed"
@@ -122,11 +123,13 @@ pub(super) enum List {
     /// "already processed or in progress"
     EitherState,
     /// A weaker sign than `InProgress`: "try again later"
-    Unfinished,
+    #[strum(serialize = "unfinished")]
+    MaybeInProgress,
     /// "already processed"
     Completed,
-    /// A conflict that is final: "order already exists"
-    Settled,
+    /// "order already exists"
+    #[strum(serialize = "settled")]
+    FinalConflict,
 
     // The names and values of JSON members.
     ErrorMember,
@@ -201,7 +204,7 @@ impl Matches {
     }
 
     /// Whether one clause has a phrase of each list.
-    pub(super) fn share_clause(&self, first: List, second: List) -> bool {
+    pub(super) fn has_both_in_one_clause(&self, first: List, second: List) -> bool {
         let clauses: HashSet<usize> = self.clauses(first).collect();
         self.clauses(second).any(|clause| clauses.contains(&clause))
     }
@@ -275,7 +278,7 @@ impl Phrase {
     }
 }
 
-/// Each phrase with its example.
+/// Each phrase with its example. The data file has headings such as `[timeout]`, and lines of `phrase | example`.
 pub(super) fn entries() -> impl Iterator<Item = (Phrase, &'static str)> {
     let mut list = None;
     DATA.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')).filter_map(move |line| {

@@ -1,9 +1,9 @@
 //! Decides from the JSON-RPC response to MCP's `tools/call` whether the tool ran, and how it ended. A [`Rule`] names
 //! the reason, and converts into a [`Reading`].
 //!
-//! Both official SDKs report invalid input and invalid output alike: as -32602, or as a result with `isError`. The
-//! first comes before the tool runs and the second after it, and only the SDK's wording tells them apart. That wording
-//! proves a rejection, so it is parsed exactly, and not matched as a phrase.
+//! An SDK checks the input before the tool runs, and the output afterwards. Both official SDKs report the two failures
+//! alike: as -32602, or as a result with `isError`. Only the SDK's wording tells them apart. The wording for invalid
+//! input proves a rejection, so it is parsed exactly, and not matched as a phrase.
 
 use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
@@ -54,7 +54,7 @@ fn read_error(error: &Value, context: Context<'_>) -> Reading {
     let by_message = || content::read_text(message, context).max(content::read(&error["data"], context));
     match error["code"].as_i64() {
         Some(URL_ELICITATION_REQUIRED) => Rule::InputRequired.into(),
-        // A running tool asked the client for input, and passed on the answer "Elicitation not supported".
+        // A running tool asked the client for something, such as user input, and passed on the answer "not supported".
         // The tool may have had an effect by then. `ApparentRefusal` allows for that, while `InvalidRequest` would mean
         // that the tool never ran.
         Some(INVALID_REQUEST) if message.ends_with("not supported") => Rule::ApparentRefusal.into(),

@@ -5,11 +5,11 @@
 //!
 //! | Kind | The call | Rules, for example |
 //! |---|---|---|
-//! | `Success` | Shows no sign of an error | `NoError`, `Confirmed` (by an id or a word such as "done") |
-//! | `Pending` | Has not finished | `Accepted`, `StillRunning` |
-//! | `Rejection` | Provably had no effect | `InvalidRequest`, `RefusalStatus` |
-//! | `OrdinaryError` | Failed, perhaps after an effect | `OtherError`, `ApparentRefusal` |
-//! | `AmbiguousError` | May have succeeded unseen | `Timeout`, `Disconnect`, `ServerError` |
+//! | `Success` | Shows no sign of an error | `NoError`, `Confirmed` (by an id or "done"), `UnfinishedObject` |
+//! | `Pending` | Has not finished | `Accepted`, `StillRunning`, `KeyInUse` |
+//! | `Rejection` | Provably had no effect | `InvalidRequest`, `RefusalStatus`, `InputRequired` |
+//! | `OrdinaryError` | Failed, perhaps after an effect | `OtherError`, `ApparentRefusal` (only sounds like a refusal) |
+//! | `AmbiguousError` | May have succeeded unseen | `Timeout`, `Disconnect`, `ServerError`, `Unreadable` |
 
 mod doubts;
 mod limits;
@@ -273,6 +273,7 @@ fn only_the_clients_own_failure_to_connect_is_a_rejection() {
 
 #[test]
 fn a_vague_refusal_of_a_repeat_is_not_mistaken_for_completion_or_progress() {
+    // A service has refused a repeated request. These two functions ask whether the first request has finished.
     for body in ["", "Conflict", "busy", "Anfrage läuft", "not completed", "duplicate request, try again later"] {
         assert!(!reports_completion(body), "{body}");
     }

@@ -7,13 +7,10 @@
 //! | "Error: timed out" | `Error` | A timeout, which is ambiguous |
 //! | "Payment API timed out" | `Neutral` | A timeout, but only as a *guess*: the words may be data |
 //! | "Created ticket: Login timed out" | `Confirmation` | A success |
-//!
-//! Only the first and the last line can show a failure, so a timeout in the middle of a returned log does not count.
+//! | "Still processing" | `Neutral` | The work is still running |
 //!
 //! A [`Rule`] names what was recognised, such as `Timeout`. A [`Reading`] is a rule together with whether it is a
 //! guess. Rules and readings sort from success to ambiguous, so `max` picks the worse.
-//!
-//! [`Matches`] finds the phrases of `assets/phrases.txt` in a text, and each [`List`] is a section of that file.
 
 use super::context::Context;
 use super::lines::{END_BYTES, Lines, Quotes, only_closes_brackets, without_quotes};
@@ -23,8 +20,6 @@ use super::{Reading, Rule, error, explicit_failure, page};
 
 /// A longer sentence is taken for data that the tool returned, and not for the tool's status.
 const STATUS_WORDS_MAX: usize = 8;
-/// How many lines at each end of a result may give the state of a process.
-const STATE_LINES: usize = 3;
 /// How a heading, a comment, or a line of a list, a table or a diff starts.
 const MARKUP: [char; 7] = ['#', '/', '*', '-', '+', '|', '>'];
 
@@ -91,15 +86,21 @@ fn starts_with_timestamp(line: &str) -> bool {
 
 /// Reads a text that is not flagged as an error, and does not open like one.
 fn read_apparent_success(text: &str, lines: &Lines, context: Context<'_>) -> Rule {
+    // Look for a failure only in the first and the last line. A timeout in the middle of a returned log is just data.
     let (first_sentence, after_first_sentence) = lines.first.split_once(". ").unwrap_or((&lines.first, ""));
     let last_line = if ends_with_data(text) { "" } else { &lines.last };
     if let Some(failure) = worst_stated_failure(first_sentence, after_first_sentence, last_line) {
-        // An ambiguous failure is the worst, and so is final. A milder failure may come with a hint at a timeout, as in
-        // "Connection refused. The bank is not responding". `error::read` looks for such hints.
-        return if failure.is_ambiguous() { failure } else { error::read(text, context) };
+        // Nothing else in the text could be worse than an ambiguous failure.
+        if failure.is_ambiguous() {
+            return failure;
+        }
+        // The text is an error after all, so classify it from the start as one. That normally gives `failure` again,
+        // but it also finds a hint at a timeout, as in "Connection refused. The bank is not responding".
+        return error::read(text, context);
     }
 
     // A tool may open with "Still running", or give the state of its process on a line beside that process's output.
+    // `Matches` finds known phrases in a text, and `List::Running` is the list of phrases that mean "still running".
     let opens_with_running_status =
         is_short(first_sentence) && Matches::new(first_sentence).has(List::Running) && !is_checklist(lines);
     if opens_with_running_status || has_running_process(text, context) {
@@ -130,9 +131,11 @@ fn is_indented_or_timestamped(line: &str) -> bool {
 
 /// Whether a line near the start or the end says that the tool's process has not finished.
 fn has_running_process(text: &str, context: Context<'_>) -> bool {
+    const LINES_AT_EACH_END: usize = 3;
+
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());
-    let start: Vec<&str> = lines.by_ref().take(STATE_LINES).collect();
-    let outer_lines = start.into_iter().chain(lines.rev().take(STATE_LINES));
+    let start: Vec<&str> = lines.by_ref().take(LINES_AT_EACH_END).collect();
+    let outer_lines = start.into_iter().chain(lines.rev().take(LINES_AT_EACH_END));
 
     outer_lines.filter(|line| !is_indented_or_timestamped(line) && !line.starts_with(MARKUP)).any(|line| {
         let line = cleaned_lines(line, context).first;
@@ -140,7 +143,8 @@ fn has_running_process(text: &str, context: Context<'_>) -> bool {
         let describes_object = opening(&line) == Opening::Confirmation;
         let statement = if describes_object { before_colon(&line) } else { &line };
         let matches = Matches::new(&without_quotes(statement, Quotes::All));
-        matches.has(List::RunningProcess) && !matches.share_clause(List::RunningProcess, List::Negation)
+        // A negation in the same clause cancels the phrase: "No process is still running".
+        matches.has(List::RunningProcess) && !matches.has_both_in_one_clause(List::RunningProcess, List::Negation)
     })
 }
 

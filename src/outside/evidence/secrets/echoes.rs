@@ -7,8 +7,7 @@ use std::cmp::Reverse;
 use super::{MASK_START, shapes};
 use crate::evidence::Fingerprint;
 
-/// How many secrets are collected from one input, such as a request, and remembered from earlier ones. This keeps the
-/// time linear.
+/// The most secrets that [`KnownSecrets::add`] keeps in a list. This keeps the time linear.
 const SECRETS_MAX: usize = 64;
 /// How many parts of one secret, such as the cookies in a header, are looked for.
 const PARTS_MAX: usize = 8;
@@ -50,7 +49,7 @@ impl KnownSecrets {
 
     /// Adds the first `count` of the remembered secrets to `self`, the secrets of one input. A retry passes the same
     /// `count` as its first attempt, so that both are masked alike even if more secrets were found between them.
-    pub(super) fn add_oldest(&mut self, remembered: &Self, count: usize) {
+    pub(super) fn include_remembered(&mut self, remembered: &Self, count: usize) {
         self.0.extend_from_slice(&remembered.0[..count]);
     }
 

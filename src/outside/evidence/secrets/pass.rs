@@ -26,8 +26,9 @@ use super::names::{self, Secrecy};
 use super::{Masker, UNNUMBERED_MASK, declared, scan, shapes};
 use crate::evidence::{Fingerprint, fields};
 
-/// The limits on the idempotency keys that are recognised where a text quotes them.
+/// Idempotency keys stay readable where a text quotes them. A pass remembers at most this many keys for that purpose.
 const KEYS_MAX: usize = 8;
+/// A longer key is not remembered.
 const KEY_BYTES_MAX: usize = 255;
 
 pub(crate) struct Pass<'a> {
@@ -154,7 +155,7 @@ impl<'a> Pass<'a> {
 
     fn mask_members(&mut self, members: &mut Map<String, Value>, inherited: Secrecy) {
         // A header or a variable may be given as `{"name": "API_TOKEN", "value": "..."}`.
-        let labels = ["name", "key", "Name", "Key"].iter().filter_map(|label| members.get(*label)?.as_str());
+        let labels = ["name", "key", "Name", "Key"].iter().filter_map(|field| members.get(*field)?.as_str());
         let by_label = labels.map(names::secrecy).max().unwrap_or(Secrecy::None);
         // `grant_type` marks an OAuth request. Its member `code` is a secret, because it can be exchanged for a token.
         let is_grant = members.contains_key("grant_type") || members.contains_key("grantType");

@@ -111,24 +111,30 @@ impl<'a> Scanner<'a> {
         let (before, from_word) = self.text.split_at(offset(self.text, word));
         let after = &from_word[word.len()..];
         if (self.is_in_access_path && is_path_token(word)) || is_well_known_token(word) {
+            // `/invite/TOKEN`, or `sk_live_…`.
             Some(word.trim_end_matches('.'))
         } else if word == "-----BEGIN" {
             private_key(after)
         } else if let Some(address) = after.strip_prefix("://") {
+            // `https://ann:PASSWORD@host`.
             login_in_url(address)
         } else if word.starts_with('-') {
+            // `--token TOKEN`.
             self.option_value(word, from_word)
         } else if is_telegram_bot(word) {
+            // `/bot123:TOKEN/sendMessage`.
             Some(until(after.strip_prefix(':')?, |letter| letter == '/' || letter.is_whitespace()))
         } else if word == "Bearer" {
             // The token may be in a quotation of its own, as in the shell's `'Bearer '"abc"`.
             Some(leading_word(after.strip_prefix(' ')?.trim_start_matches(QUOTES)))
         } else if let Some(secret) = named_secret(before, word, after) {
+            // `password=PASSWORD`.
             Some(secret)
         } else if word == "echo" && self.pipes_password {
             // `echo -n PASSWORD | docker login --password-stdin`.
             leading_value(after.trim_start_matches(" -n").trim_start())
         } else if may_be_user_name(before, after) {
+            // `ann:PASSWORD@host`.
             login_without_scheme(word, from_word)
         } else if word.eq_ignore_ascii_case("identified") {
             // MySQL's `IDENTIFIED BY 'password'`.
@@ -165,12 +171,14 @@ fn next_argument(after_option: &str) -> Option<&str> {
 /// Whether the path segment before a slash announces a credential, as `invite` does in `/invite/TOKEN`.
 fn opens_access_path(before_slash: &str, after_slash: &str) -> bool {
     let word = before_slash.rsplit(|letter| !is_word_letter(letter)).next().unwrap_or_default();
-    // Without its host, Slack's webhook is known only by the ids of its team and its bot: `/services/T01/B02/TOKEN`.
-    // These ids have no lower-case letters, so `/B` must come before the first such letter.
-    let uppercase_ids = || until(after_slash, char::is_lowercase);
-    let is_slack = word == "services" && after_slash.starts_with('T') && uppercase_ids().contains("/B");
-    let words = words::split(word);
-    is_slack || words.iter().any(|word| word.contains("hook") || words::list_contains(ACCESS_WORDS, word))
+    is_slack_webhook(word, after_slash)
+        || words::split(word).iter().any(|word| word.contains("hook") || words::list_contains(ACCESS_WORDS, word))
+}
+
+/// Without its host, Slack's webhook is known only by the ids of its team and its bot: `/services/T01/B02/TOKEN`.
+fn is_slack_webhook(segment: &str, after_slash: &str) -> bool {
+    // The ids have no lower-case letters, so `/B` must come before the first such letter.
+    segment == "services" && after_slash.starts_with('T') && until(after_slash, char::is_lowercase).contains("/B")
 }
 
 /// Whether a part of a path looks like a token, and not like a route, a file or an object id.
@@ -194,7 +202,7 @@ fn named_secret<'a>(before: &str, word: &str, after: &'a str) -> Option<&'a str>
         Secrecy::None => None,
         // A name such as `stripe_key` holds a secret only if its value looks generated.
         Secrecy::IfGenerated => {
-            value_after_name(before, until_token_limit(after)).filter(|value| secrecy.covers(value))
+            value_after_name(before, until_token_limit(after)).filter(|value| shapes::is_token(value))
         }
         Secrecy::Always => value_after_name(before, after),
     }

@@ -1,9 +1,8 @@
 //! The lab has grouped a request (a *call*) into an earlier task. How sure is it that the two are one operation? The
 //! same order under the same key is a retry, but under a new key it may be a second order.
 //!
-//! A call may have a *name*, which says which operation it belongs to. The user can select a field as the name, as in
-//! `--key order_id`. In the lab's mock payment API, the customer serves as the name. In the code below, *key* always
-//! means the idempotency key.
+//! The user can choose a *name field*, such as `order_id`, whose value says which operation a call belongs to
+//! (`TaskName::Field`). Without one, the lab's mock payment API groups calls by their customer (`TaskName::Customer`).
 
 use super::Task;
 use crate::evidence::Identity;
@@ -19,12 +18,12 @@ pub(in crate::evidence) enum Bond {
     OnlyKey,
     /// The request is identical, but has a new idempotency key.
     OnlyPayload,
-    /// The field that the user chose with `--key` is the same, but the request has changed. With `--key customer`,
-    /// charges of 20 and of 35 for one customer may be two orders.
+    /// The name field is the same, but the request has changed. If that field is `account`, charges of 20 and of 35 to
+    /// one account may be two orders.
     OnlyName,
-    /// The request has changed, and neither an idempotency key nor a `--key` field ties it to the first call. This
-    /// usually means that the mock payment API has grouped the calls by their customer.
-    Loose,
+    /// The request has changed, and neither an idempotency key nor a name field ties it to the first call. This usually
+    /// means that the calls share only their customer in the mock payment API.
+    NeitherKeyNorName,
 }
 
 /// How a call's idempotency key compares with the first call's.
@@ -59,17 +58,17 @@ impl Bond {
             (Some(TaskName::Field(_)), Key::Absent) if has_only_incidental_changes(call, first) => Self::Firm,
             (Some(TaskName::Field(_)), Key::Absent | Key::New) => Self::OnlyName,
             (Some(TaskName::Customer(_)) | None, Key::Same) => Self::OnlyKey,
-            (Some(TaskName::Customer(_)) | None, Key::Absent | Key::New) => Self::Loose,
+            (Some(TaskName::Customer(_)) | None, Key::Absent | Key::New) => Self::NeitherKeyNorName,
         }
     }
 }
 
 /// Whether two requests differ only in what changes with every attempt.
 fn has_only_incidental_changes(one: &Identity, other: &Identity) -> bool {
-    // The hash `stable` leaves out the fields that are known by name to change, such as `timestamp` and `card_token`.
-    let differs_only_in_volatile_fields = one.route == other.route && one.payload.stable == other.payload.stable;
-    // The hash `content` covers the route and the payload. Besides fields such as `timestamp`, it leaves out any value
-    // that equals the time of sending, whatever its field is called.
-    let differs_only_in_time_of_sending = one.outline.content == other.outline.content;
-    differs_only_in_volatile_fields || differs_only_in_time_of_sending
+    // `stable` is a hash without the fields that are known to change, such as a single-use `card_token`.
+    let differs_only_in_known_fields = one.route == other.route && one.payload.stable == other.payload.stable;
+    // A client may also put the current time in a field of its own, such as `"when": 1772366820`. `stable` does not
+    // know that field. This second hash recognises the time by its value, but does not allow for a new `card_token`.
+    let differs_only_in_time_of_sending = one.outline.without_clock_readings == other.outline.without_clock_readings;
+    differs_only_in_known_fields || differs_only_in_time_of_sending
 }

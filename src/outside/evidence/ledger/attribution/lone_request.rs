@@ -24,7 +24,7 @@ impl Ledger {
             ReturnedObject::New => true,
             ReturnedObject::SameAsEarlier | ReturnedObject::OfOtherTask => false,
             // The response shows nothing, but a retry without its original key probably wrote again.
-            ReturnedObject::Unknown => !self.tasks.calls[call].has_original_key,
+            ReturnedObject::Unknown => !self.tasks.calls[call].reuses_first_calls_key,
         };
         self.has_expect_option() && self.attribution.is_task_alone() && looks_like_second_write
     }

@@ -56,7 +56,7 @@ impl Judge<'_> {
     /// Whether a failed task took effect, and so did a later one that differs only in a `note` or a UUID, say.
     fn slightly_changed_retry_took_effect(&self) -> bool {
         self.failed_tasks_with_effect().any(|task| {
-            self.links.possible_retry_took_effect(task, Link::SameExceptFreeText)
+            self.links.possible_retry_took_effect(task, Link::SameCallerRouteAndPayload)
                 || self.links.possible_retry_took_effect(task, Link::SameExceptUuids)
         })
     }

@@ -37,7 +37,7 @@ impl RetryPattern {
 }
 
 impl Judge<'_> {
-    pub(super) fn may_have_failover_retry(&self) -> bool {
+    pub(super) fn may_have_retried_on_backup_route(&self) -> bool {
         self.has_repeat_with_same_name() || self.has_repeat_between_attempts()
     }
 
@@ -71,7 +71,7 @@ impl Judge<'_> {
 
             // Then remember this task as a possible A. If A's last call kept the original key, the client would keep
             // that key on a backup route too. So B must then have A's key. Otherwise, B may have any key.
-            let kept_its_key = tasks.calls[task.last_call].has_original_key;
+            let kept_its_key = tasks.calls[task.last_call].reuses_first_calls_key;
             last_call_by_pattern.insert(if kept_its_key { same_key } else { any_key }, task.last_call);
         }
         false

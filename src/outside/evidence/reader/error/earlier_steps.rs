@@ -23,20 +23,23 @@ pub(super) fn reports_finished_step(matches: &Matches) -> bool {
 /// Whether an error may be that of a step after the tool's own work, as "could not send the receipt" is for `pay`.
 pub(super) fn blames_later_step(matches: &Matches, tool: Option<&str>) -> bool {
     let Some(tool) = tool else { return false };
-    let tool_words = words::split(&lines::without_long_middle(tool));
     // The error may say so itself: "connection refused after charging the card".
     if matches.has(List::Sequence) {
         return true;
     }
 
-    // Otherwise the words after "could not" or "failed to" name the step. A clause such as "could not connect" is about
+    // The name comes from outside, so limit its length to bound the work.
+    let tool_words = words::split(&lines::without_long_middle(tool));
+
+    // The words after "could not" or "failed to" name the step. A clause such as "could not connect" is about
     // the tool's own step, and is skipped.
-    let mut clauses_to_skip: HashSet<_> = matches.clauses(List::OwnStep).collect();
+    let own_step_clauses: HashSet<_> = matches.clauses(List::MainRequestVerb).collect();
+    let mut read_clauses = HashSet::new();
     for failed_to in matches.ranges(List::FailedTo) {
         let clause = matches.words[failed_to.start].clause;
         // Each clause is read only once, even if it says "could not" several times.
-        let is_new_clause = clauses_to_skip.insert(clause);
-        if !is_new_clause {
+        let is_new_clause = read_clauses.insert(clause);
+        if !is_new_clause || own_step_clauses.contains(&clause) {
             continue;
         }
         let mut step_words = matches.words[failed_to.end..].iter().take_while(|word| word.clause == clause);

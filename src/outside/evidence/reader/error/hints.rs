@@ -18,7 +18,7 @@ use crate::evidence::reader::phrases::{self, List};
 pub(super) fn ambiguous_failure(message: &Message<'_>, explicit: Option<Rule>) -> Option<Rule> {
     match explicit {
         None => first_hint(message),
-        // The last attempt could not connect. But a client that retried may have timed out on an earlier attempt.
+        // The tool passes on (relays) that its last attempt could not connect. An earlier attempt may have timed out.
         Some(Rule::RelayedNotSent) => hints_at_timeout(message).then_some(Rule::Timeout),
         // A 4xx status shows that the failed request was answered, which outweighs any hint.
         Some(_) => None,
@@ -33,7 +33,7 @@ fn first_hint(message: &Message<'_>) -> Option<Rule> {
         Some(Rule::ServerError(status))
     } else if matches.has(List::Aborted) {
         Some(Rule::Aborted)
-    } else if matches.has(List::Network) || matches.share_clause(List::Channel, List::Break) {
+    } else if matches.has(List::Network) || matches.has_both_in_one_clause(List::Channel, List::Break) {
         // `Network` has phrases such as "fetch failed". In "socket lost", "socket" is a `Channel` and "lost" a `Break`.
         Some(Rule::Disconnect)
     } else {
@@ -97,6 +97,7 @@ fn is_amount_or_id(message: &Message<'_>, number: u16, at: usize, phrase: &Range
 
     // In "Error 502", the matched phrase has a word directly before the number, which labels it as a status.
     // In "issue 502", the matched phrase is only "502", so there is no label.
+    // In "Error: 502", the colon starts a new clause, so the word before the number is no label either.
     let starts_clause = matches.starts_clause(at);
     let has_status_label = at != phrase.start && !starts_clause;
     if has_status_label {

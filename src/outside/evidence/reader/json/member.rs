@@ -4,7 +4,8 @@
 //! [`List::ErrorMember`], and `ok` is in [`List::SuccessFlag`].
 //!
 //! The member's value gives a [`Reading`] of how the call ended, which is made from a [`Rule`] such as `Timeout`.
-//! Readings are ordered as success < error < unknown outcome, so `max` keeps the worst.
+//! Readings are ordered as success < still running < plain error < unknown outcome, so `max` keeps the worst.
+//! `is_error()` is true for the last two.
 //!
 //! A [`Context`] carries facts about the enclosing JSON, such as whether it is an error.
 
@@ -23,7 +24,7 @@ pub(super) struct Member<'a> {
 
 impl<'a> Member<'a> {
     pub(super) fn new(name: &'a str, value: &'a Value) -> Self {
-        Self { name, name_matches: Matches::new(&lines::without_long_middle(name)), value }
+        Self { name, name_matches: find_phrases(name), value }
     }
 
     pub(super) fn has_name_in(&self, list: List) -> bool {
@@ -37,6 +38,11 @@ impl<'a> Member<'a> {
     pub(super) fn is_numeric_code(&self) -> bool {
         self.name == "code" && self.value.is_number()
     }
+}
+
+/// A name or a status can have any length, so only its ends are searched. That bounds the work.
+fn find_phrases(text: &str) -> Matches {
+    Matches::new(&lines::without_long_middle(text))
 }
 
 /// The outcome that the members of one object state together.
@@ -91,7 +97,7 @@ fn read_stated_outcome(member: &Member<'_>, context: Context<'_>) -> Option<Read
 
 /// Reads a status such as "unknown", "declined", "queued" or "done".
 fn read_status_word(value: &Value, context: Context<'_>) -> Option<Reading> {
-    let matches = Matches::new(&lines::without_long_middle(value.as_str()?));
+    let matches = find_phrases(value.as_str()?);
     if matches.has(List::UnknownState) {
         Some(read_error_value(value, context).max(Rule::UnknownOutcome.into()))
     } else if matches.has(List::FailedState) {

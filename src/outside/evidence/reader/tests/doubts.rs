@@ -37,7 +37,7 @@ fn no_other_words_cancel_the_mention_of_a_lost_outcome() {
         "Could not pay\nat the bank\ncause: {}",
         "<RpcError of a call:\n\tdetails = {}\n>",
     ];
-    // These arguments only resemble words of the messages.
+    // These arguments only resemble words of the messages. For example, "d o" is a substring of "timed out".
     for arguments in [json!({}), json!({ "timeout_ms": 5, "amount": 500, "note": "d o" })] {
         for (mention, sentence) in mentions.iter().flat_map(|it| sentences.map(|sentence| (it, sentence))) {
             let text = sentence.replace("{}", mention);
@@ -69,6 +69,7 @@ fn a_name_from_the_calls_own_arguments_is_no_mention() {
         ("Invalid amount: 503", json!({ "amount": 503 })),
     ] {
         assert_eq!(read_with_arguments(text, Flagged, &arguments).kind, Kind::OrdinaryError, "{text}");
+        // Without the argument, the same text does count as a mention.
         assert_reports_lost_outcome(text, Flagged, &json!({}));
     }
 }
@@ -125,6 +126,7 @@ fn anything_else_that_reads_like_a_timeout_is_a_guess() {
     ] {
         let reading = read_with_arguments(text, Unflagged, &Value::Null);
         assert!(reading.is_guess(), "{text}: {reading:?}");
+        // With the flag, the same text is no longer a guess.
         assert_reports_lost_outcome(text, Flagged, &Value::Null);
     }
 

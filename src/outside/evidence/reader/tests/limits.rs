@@ -1,6 +1,6 @@
 //! The reader classifies a tool's response. These tests cover its limits on nesting depth and line length, which bound
-//! its time and memory. An error beyond a limit must be read as an unknown outcome, because the unread part may report
-//! a timeout.
+//! its time and memory. An error beyond a limit must be read as *ambiguous* (the call may have succeeded), because
+//! the unread part may report a timeout.
 //!
 //! A *flagged* result is marked as an error, as by MCP's `isError`. `read_flagged` and `read_unflagged` classify a text
 //! as an MCP result, `read_logged` as a result in a log, and `read_http` as an HTTP body.
@@ -9,7 +9,7 @@ use super::super::context::DEPTH_MAX;
 use super::super::error::LINE_BYTES_MAX;
 use super::*;
 
-/// Puts a JSON text into a string, with escapes that grow by a constant at each level instead of doubling.
+/// Puts a JSON text into a string. It writes `\u0022` instead of `\"`, so backslashes do not double at each level.
 fn quote(text: &str) -> String {
     format!("\"{}\"", text.replace('\\', "\\u005c").replace('"', "\\u0022"))
 }
@@ -63,7 +63,7 @@ fn deep_data_in_a_success_is_not_read() {
 }
 
 #[test]
-fn the_middle_of_a_long_error_is_read_or_doubted() {
+fn the_middle_of_a_long_error_is_read_or_makes_it_ambiguous() {
     let around = |middle: &str, bytes: usize| {
         let padding = "so ".repeat(bytes / 2 / "so ".len());
         format!("{padding}{middle} {padding}")

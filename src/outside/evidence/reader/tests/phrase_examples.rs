@@ -6,7 +6,7 @@
 //! ```
 //!
 //! The heading names a [`List`], and each line is `phrase | example`. This example must contain "timed out", and the
-//! reader must classify it as [`Rule::Timeout`].
+//! reader must classify it as [`Rule::Timeout`]. Each rule belongs to a broader [`Kind`], such as `Success`.
 //!
 //! The `read_*` helpers classify an example. `read_flagged` takes it as a result of the tool `pay` with the flag
 //! `"isError": true`, `read_unflagged` as one without, `read_logged` as a result in a log, and `read_http` as a body.
@@ -49,7 +49,7 @@ fn has_expected_reading(list: List, example: &str) -> bool {
     let unflagged = read_unflagged(example);
     let both_are = |rule| flagged == rule && unflagged == rule;
     match list {
-        // Failures that are recognised even without the flag.
+        // --- Failures that are recognised even without the flag ---
         // "The request timed out", or just "Timeout".
         List::Timeout | List::BareTimeout => both_are(Rule::Timeout),
         List::Disconnect => both_are(Rule::Disconnect),
@@ -61,7 +61,7 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         List::Status => matches!(unflagged, Rule::RelayedRefusalStatus(_) | Rule::ServerError(_)),
         List::ErrorOpening => unflagged.kind() == Kind::OrdinaryError,
 
-        // Phrases that classify a flagged error.
+        // --- Phrases that classify a flagged error ---
         // "Keeps timing out" and "statement timeout".
         List::Wait | List::TimeoutWord => flagged == Rule::Timeout,
         List::Aborted => flagged == Rule::Aborted,
@@ -77,44 +77,48 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         List::GenericError => flagged == Rule::ErrorWithoutCause,
         // "Error POSTing to endpoint: no luck" quotes the body of an HTTP error, but leaves out its status.
         List::HttpBodyPrefix => flagged == Rule::ErrorWithoutCause,
-        // With "connect timeout" or "connection refused", the tool passes on (relays) that its request was not sent.
-        List::ConnectTimeout | List::NotConnected => flagged == Rule::RelayedNotSent,
-        // In "could not reach the bank: connection refused", the verb "reach" shows that the step which failed was the
-        // payment itself.
-        List::OwnStep => flagged == Rule::RelayedNotSent,
-        // "Invalid amount" is worded like a refusal, although the tool may have had an effect first.
+        // "Invalid amount". An `ApparentRefusal` sounds like a refusal, but leaves open whether the tool had an effect.
         List::Refusal => flagged == Rule::ApparentRefusal,
-        // Here the connection is refused in a step after the payment: "could not send the receipt" (`FailedTo`), or
-        // "after charging" (`Sequence`). The payment may have been made, so the error must not be read as "not sent".
-        List::FailedTo | List::Sequence => flagged == Rule::ApparentRefusal,
         // Only a log can show that the harness did not run a call.
         List::NotRun => read_logged(example, Flagged) == Rule::NotRun && flagged.kind() == Kind::OrdinaryError,
 
-        // Phrases that cancel another match. "No error found" and "timeout set to 30" are not failures.
+        // --- Phrases that show which step of `pay` could not connect ---
+        // "Connection refused" names no step. The tool is taken to report (relay) that the payment was not sent.
+        List::ConnectTimeout | List::NotConnected => flagged == Rule::RelayedNotSent,
+        // "Could not send the receipt: connection refused" and "connection refused after charging" name a later step.
+        // The payment may have been made by then, so the result must leave the effect open.
+        List::FailedTo | List::Sequence => flagged == Rule::ApparentRefusal,
+        // "Could not reach the bank: connection refused" has the same form. But a general verb such as "reach" or
+        // "connect" names no separate step, so this reads like a plain "connection refused".
+        List::MainRequestVerb => flagged == Rule::RelayedNotSent,
+
+        // --- Phrases that cancel another match ---
+        // "No error found" and "timeout set to 30" are not failures.
         List::Denial | List::Setting => unflagged.kind() == Kind::Success,
         // "Missing required argument: timeout" is not a timeout, and "line 502" is not a status.
         List::Input | List::Position => flagged.kind() == Kind::OrdinaryError,
-        // "Order not placed, the address is wrong" reports no finished step.
+        // "Order placed, the address is wrong" is a `PartialFailure`, because one step has finished. In "Order not
+        // placed, the address is wrong", the "not" cancels that.
         List::Negation => flagged != Rule::PartialFailure && !flagged.is_ambiguous(),
         // "Invalid" normally marks a refusal. But "invalid response" is a failure after the request was handled.
         List::LateFailure => flagged == Rule::OtherError,
 
-        // Success and progress.
+        // --- Success and progress ---
         List::Confirmation => unflagged == Rule::Confirmed,
         // "Still processing", "Process is running" and `{"running":true}`.
         List::Running | List::RunningProcess | List::RunningFlag => unflagged == Rule::StillRunning,
 
-        // Responses to a repeated request, which may say whether the first request has finished.
+        // --- Responses to a repeated request, which may say whether the first request has finished ---
         List::InProgress => says_in_progress(example),
         // "Already processed or in progress" contains "in progress", but must not count as saying so.
         List::EitherState => !says_in_progress(example),
         // "The key exists, but has yet to finish".
-        List::Unfinished => read_http(409, example) == Rule::KeyInUse && !reports_completion(example),
+        List::MaybeInProgress => read_http(409, example) == Rule::KeyInUse && !reports_completion(example),
         List::Completed => reports_completion(example),
         // "Order already exists" is a final conflict, and not a request that is still running.
-        List::Settled => read_http(409, example) == Rule::RefusalStatus(409),
+        List::FinalConflict => read_http(409, example) == Rule::RefusalStatus(409),
 
-        // JSON members.
+        // --- JSON members ---
         // A member such as `code` gives the cause of a failure. In all the examples, that cause is a timeout:
         // `{"ok":false,"code":"ETIMEDOUT"}`.
         List::ErrorDetail => unflagged == Rule::Timeout,

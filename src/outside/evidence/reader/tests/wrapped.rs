@@ -16,7 +16,7 @@ use super::*;
 const PROXY_PREFIX: &str = "mcp-remote: Error POSTing to endpoint: ";
 
 #[test]
-fn a_wrapper_that_states_no_cause_is_read_as_hidden_cause() {
+fn a_wrapper_that_states_no_cause_is_read_as_an_error_without_cause() {
     for message in [
         "",
         "Error executing tool pay",
@@ -42,6 +42,7 @@ fn a_wrapper_with_a_cause_is_read_by_that_cause() {
     for (message, expected) in [
         ("Error executing tool pay: card declined", Kind::OrdinaryError),
         ("Error executing tool pay:\ncard declined", Kind::OrdinaryError),
+        // The text of a Python `KeyError` is only the missing key.
         ("Error calling tool 'pay': 'ada'", Kind::OrdinaryError),
         ("Error POSTing to endpoint (HTTP 401): no", Kind::OrdinaryError),
         ("Error POSTing to endpoint: {\"status\":422}", Kind::OrdinaryError),
@@ -91,7 +92,7 @@ fn a_5xx_status_counts_in_the_title_or_the_first_heading_of_a_quoted_page() {
 }
 
 #[test]
-fn any_other_part_of_a_page_is_content() {
+fn no_other_part_of_a_page_is_read_as_a_server_error() {
     for page in [
         "<html>\n<title>404 Not Found</title>\n<h1>Not Found</h1>\n<h2>502 Bad Gateway</h2>\n</html>",
         "<html>\n<title>Top 500 songs</title>\n<p>502 Bad Gateway</p>\n</html>",
@@ -103,7 +104,7 @@ fn any_other_part_of_a_page_is_content() {
 }
 
 #[test]
-fn an_error_page_is_content_if_it_is_stored_data_or_an_argument() {
+fn an_error_page_is_no_server_error_if_it_is_stored_data_or_an_argument() {
     let page = "<html>\n<title>502 Bad Gateway</title>\n</html>";
     assert_eq!(read_unflagged(&json!({ "id": 7, "data": page }).to_string()).kind(), Kind::Success);
     let arguments = json!({ "oldText": page });
