@@ -37,12 +37,8 @@ pub(super) struct Coverage {
 impl Coverage {
     /// An event log may omit effects. It is not sampled, so it counts as one trace.
     pub(super) const EVENT_LOG: Self = Self { is_complete: false, has_one_trace: true };
-}
-
-impl Default for Coverage {
-    fn default() -> Self {
-        Self { is_complete: false, has_one_trace: true }
-    }
+    /// The same is true of an agent's transcript.
+    pub(super) const TRANSCRIPT: Self = Self::EVENT_LOG;
 }
 
 /// Counts a task's effects, and returns true. If the task only reads, leaves it alone and returns false.

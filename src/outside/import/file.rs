@@ -184,7 +184,7 @@ impl FileSink<'_> {
         let transcripts = &self.contents.transcripts;
         // An *orphan* is a result whose call was not found. The result of a call in an unknown shape is an orphan too,
         // so a sum would count that call twice.
-        transcripts.calls_in_unknown_shape().max(transcripts.standalone_orphan_count())
+        transcripts.unchecked_call_count().max(transcripts.standalone_orphan_count())
     }
 
     fn add_span(&mut self, mut record: SpanRecord, format: Format, line: usize) -> Result<(), ImportError> {
@@ -263,7 +263,7 @@ impl Sink for FileSink<'_> {
 
     /// A JSON member that no reader takes may still hold tool calls. They are counted, so that the user is warned.
     fn skipped_member(&mut self, member: &Value) {
-        self.contents.transcripts.add_skipped(member);
+        self.contents.transcripts.add_non_record(member);
     }
 
     fn kept_span_count(&self) -> usize {

@@ -37,7 +37,8 @@ pub(super) struct Task {
     /// The agent's last message to the user in the turn of the last call.
     pub last_message: Option<Box<str>>,
     pub effect_visibility: EffectVisibility,
-    /// How the effects were counted. `None` if the log does not show any.
+    /// Whether the counted effects were observed, as an `INSERT` is, or inferred from a response such as 201. `None` if
+    /// the log does not show any.
     pub effect_source: Option<Source>,
     /// How many more effects the task may have had. This adds up the uncertain effects of its deliveries, and the calls
     /// that may have arrived without being logged.
@@ -201,7 +202,8 @@ pub(super) fn split_into_tasks<T>(
         call_of(&mut item).set_membership(membership);
 
         // An item that names itself is not in `task_of_item` yet, and starts a new task.
-        let task = task_of_item.get(membership.task).copied().unwrap_or(tasks.len());
+        let first_item = membership.task;
+        let task = task_of_item.get(first_item).copied().unwrap_or(tasks.len());
         if task == tasks.len() {
             tasks.push(Vec::new());
         }

@@ -47,8 +47,8 @@ pub(super) struct ToolUse {
     /// Whether it reads or writes.
     pub access: Access,
     pub payload: Payload,
-    /// Its place in the command line, which decides whether the line's error is its own. `None` unless the tool runs a
-    /// command or code.
+    /// Its place in the command line, which decides whether this write caused the line's error. `None` unless the tool
+    /// runs a command or code.
     pub place_in_command: Option<PlaceInCommand>,
     /// Whether `--write-tool` or `--read-tool` decided its access.
     pub is_declared_read_or_write: bool,
@@ -86,7 +86,7 @@ impl ToolUses {
                 let found = if is_declared_read { WriteList::default() } else { source.find_writes() };
                 limits.extend(found.limits_reached);
                 // Every call has at least one use, so a source without a known write, such as `cargo test`, becomes a
-                // single read.
+                // single read. That read is stored as a `shell::Write` whose `access` is `Read`.
                 let commands = if found.writes.is_empty() { vec![source.as_one_read()] } else { found.writes };
                 commands.into_iter().map(|command| ToolUse::in_source(tool, command, &input, options)).collect()
             }

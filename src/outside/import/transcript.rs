@@ -55,7 +55,7 @@ pub(super) struct Transcripts {
     conversation_by_agent: HashMap<Fingerprint, usize>,
     /// Claude Code repeats earlier lines when it resumes a session.
     seen_lines: HashSet<Fingerprint>,
-    /// The conversation of each line that has a `uuid`.
+    /// The conversation of each line, by its `uuid` alone, because that is how a resumed session refers to the line.
     conversation_by_line: HashMap<Fingerprint, usize>,
     /// The session of a log that names it only on its first line.
     declared_session_id: Option<String>,
@@ -137,16 +137,18 @@ impl Transcripts {
         Stamp {
             line,
             time,
-            // The id includes the time, because unrelated lines can share a `uuid`.
+            // This id helps to recognise a copy of a call, even in another file. It includes the time, because
+            // unrelated lines can share a `uuid`.
             line_id: record["uuid"].as_str().map(|uuid| Fingerprint::of((uuid, time))),
             has_session_id: self.session_id(record).is_some(),
             follows_summary: self.follows_summary,
         }
     }
 
-    /// Counts the tool calls in a part of the file that no reader was given. `member` is `{key: value}`.
-    pub(super) fn add_skipped(&mut self, member: &Value) {
-        self.unread.add_skipped(member);
+    /// Counts the tool calls in a part of the file that no reader was given. `member` is one skipped field, wrapped
+    /// in an object.
+    pub(super) fn add_non_record(&mut self, member: &Value) {
+        self.unread.add_non_record(member);
     }
 
     fn session_id<'a>(&'a self, record: &'a Value) -> Option<&'a str> {

@@ -82,7 +82,7 @@ pub(super) fn warnings(options: &Options, matched: &MatchedValues, has_spans: bo
     for (index, pattern) in selection.calls.iter().enumerate() {
         warn_if_unmatched(OptionValue::Match(index), "--match", &pattern.text());
     }
-    // If there are spans and no pattern matches, their reader already warns "No span matches --effect".
+    // If the log has tracing spans and no `--effect` pattern matches, the import has already warned about that.
     let has_effect_warning = has_spans && !matched.iter().any(|value| matches!(value, OptionValue::Effect(_)));
     if !has_effect_warning {
         for (index, pattern) in selection.effects.iter().enumerate() {

@@ -321,7 +321,7 @@ mod tests {
             (b"\x1b[[A\x1b[[E", &[F(1), F(5)]),
             (b"\x1b[Z\x1b[1;2Z", &[BackTab, BackTab]),
             (b"\x1b[1;5C\x1b[3;5~", &[Right, KeyCode::Delete]),
-            // The extended keys of kitty and xterm, and then a key release
+            // The extended keys of kitty and xterm, and then a key release. 57441 is Shift alone, which gives no key.
             (b"\x1b[113u\x1b[27;5;99~\x1b[27u\x1b[57441u", &[Char('q'), Char('c'), Esc]),
             (b"\x1b[113;1:3u", &[]),
             // Escape and Alt
@@ -347,12 +347,13 @@ mod tests {
     #[test]
     fn other_sequences_produce_no_keys() {
         let sequences: [&[u8]; 27] = [
-            // A mouse report with coordinates that do not exist, in its three forms; the cursor's place.
+            // A mouse report with coordinates that do not exist, in its three forms.
             b"\x1b[<0;0;0M",
             b"\x1b[M   ",
             b"\x1b[Mqqq",
             b"\x1b[32;0;0M",
             b"\x1b[<65;0;5M",
+            // Reports of the cursor's position.
             b"\x1b[0;0R",
             b"\x1b[24;80R",
             // Late replies to what another program asked.
@@ -397,7 +398,7 @@ mod tests {
     }
 
     #[test]
-    fn the_background_is_light_or_not() {
+    fn only_a_light_background_gives_an_event() {
         let events = |bytes: &str| {
             let mut decoder = Decoder::default();
             bytes.bytes().filter_map(|byte| decoder.feed(byte)).collect::<Vec<_>>()
@@ -456,7 +457,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn after_any_bytes_a_key_is_a_key(
+        fn the_decoder_recovers_after_any_bytes(
             bytes in prop::collection::vec(prop_oneof![prop::sample::select(b"\x1b[]OPM<;:~201\x07".to_vec()), any::<u8>()], 0..60),
         ) {
             let mut decoder = Decoder::default();

@@ -1,7 +1,7 @@
 //! The files of saved workshops, in the folder `rooms` of the user's state folder.
 //!
 //! Each lesson has its own file, `PORT-ID.json`, in which the ID is a hash of the lesson's questions and `--short`. So
-//! starting another lesson overwrites nothing. Format 1 had only one file for each port, `PORT.json`.
+//! starting another lesson overwrites nothing. Version 1 of the file format had only `PORT.json`.
 
 use std::fmt;
 use std::fs::{self, File};
@@ -82,7 +82,7 @@ impl Folder {
     }
 
     pub(super) fn file_of(&self, lesson: &LessonOutline) -> StateFile {
-        StateFile { path: self.path.join(format!("{}-{}.json", self.port, lesson.id)) }
+        StateFile { path: self.path.join(format!("{}-{}.json", self.port, lesson.questions_hash)) }
     }
 
     /// This port's files, except those that [`StateFile::set_aside`] has renamed.

@@ -20,10 +20,12 @@ pub(super) enum SavedLesson {
 #[serde(rename_all = "camelCase")]
 pub(super) struct LessonOutline {
     /// A hash of the questions, their options and `--short`. So a host can correct any other text, and resume.
-    pub(super) id: String,
+    #[serde(rename = "id")]
+    pub(super) questions_hash: String,
     pub(super) is_short: bool,
     /// The number of *beats*, the entries of the lesson file. If it or `question_beats` changes, pages have moved.
-    beats: usize,
+    #[serde(rename = "beats")]
+    beat_count: usize,
     /// The indices of the beats that have a question.
     pub(super) question_beats: QuestionBeats,
 }
@@ -37,12 +39,12 @@ impl LessonOutline {
         }
 
         let digest = Sha256::digest(json!([is_short, questions]).to_string());
-        let id = u64::from_be_bytes(digest[..8].try_into().expect("the slice has 8 bytes"));
+        let hash = u64::from_be_bytes(digest[..8].try_into().expect("the slice has 8 bytes"));
 
         Self {
-            id: format!("{id:016x}"),
+            questions_hash: format!("{hash:016x}"),
             is_short,
-            beats: lesson.lesson.beats.len(),
+            beat_count: lesson.lesson.beats.len(),
             question_beats: QuestionBeats::of(lesson),
         }
     }

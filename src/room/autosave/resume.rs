@@ -66,6 +66,7 @@ pub(super) fn resume_newest(
         room.state.lock().signer = key;
     }
 
+    // In a tie, the newer file format wins.
     let newest = candidates.iter().max_by_key(|candidate| (candidate.saved.saved_at, candidate.saved.version));
     if let Some(newest) = newest {
         notice.has_resumed = restore(newest, lesson, room, app).is_ok();
@@ -110,7 +111,9 @@ fn read_folder(folder: &Folder, app: &App, lesson: &LessonOutline, notices: &mut
 /// Each question's beat at the time of saving. `None` if `saved` is from another lesson.
 fn old_question_beats(saved: &SavedWorkshop, app: &App, lesson: &LessonOutline) -> Option<QuestionBeats> {
     match &saved.lesson {
-        SavedLesson::Outline(outline) if outline.id == lesson.id => Some(outline.question_beats.clone()),
+        SavedLesson::Outline(outline) if outline.questions_hash == lesson.questions_hash => {
+            Some(outline.question_beats.clone())
+        }
         SavedLesson::Outline(_) => None,
         // Version 0.1.5 did not save the beats, so they are reconstructed.
         SavedLesson::FirstFormat(hash) => first_format::question_beats(hash, &saved.state, app.lesson_state()),
@@ -122,11 +125,11 @@ fn restore(candidate: &Candidate, lesson: &LessonOutline, room: &Room, app: &mut
     let Candidate { saved, old_beats, .. } = candidate;
     let snapshot = &saved.state;
 
-    // Move the host's page and the votes to their places in the current lesson.
-    let mut checkpoint = snapshot.host.clone();
+    // Move the host's position and the votes to their places in the current lesson.
+    let mut host_position = snapshot.host.clone();
     let has_same_pages = matches!(&saved.lesson, SavedLesson::Outline(outline) if outline == lesson);
     if !has_same_pages {
-        checkpoint.follow_moved_pages(old_beats, app.lesson_state());
+        host_position.follow_moved_pages(old_beats, app.lesson_state());
     }
     let mut votes = Votes::new();
     for (old_round, choices) in &snapshot.votes {
@@ -136,7 +139,7 @@ fn restore(candidate: &Candidate, lesson: &LessonOutline, room: &Room, app: &mut
 
     // Restore the votes first, because `resume_workshop` reopens the quizzes, which count their votes.
     room.state.lock().ballot.restore_votes(&votes, Instant::now());
-    if !resume_workshop(app, &checkpoint) {
+    if !resume_workshop(app, &host_position) {
         room.state.lock().restart_talk_and_forget_devices();
         return Err(Inconsistent);
     }

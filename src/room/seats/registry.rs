@@ -256,9 +256,8 @@ mod tests {
         fn fill(&mut self, ip: IpAddr) -> (usize, Rejection) {
             let before = self.registry.opened_count;
             loop {
-                if let Err(reason) =
-                    self.turn(self.registry.opened_count as DeviceId, ip, Purpose::Open, Duration::ZERO)
-                {
+                let new_device = self.registry.opened_count as DeviceId;
+                if let Err(reason) = self.turn(new_device, ip, Purpose::Open, Duration::ZERO) {
                     return (self.registry.opened_count - before, reason);
                 }
             }
@@ -274,6 +273,7 @@ mod tests {
         room.now += Duration::from_secs(60);
         assert_eq!(room.fill(HALL), (30, ADDRESS_FULL));
         assert_eq!(room.fill(OTHER), (60, TOO_MANY_NEW_SEATS));
+        // The room has 161 of its 200 seats, so again 39 are free and one is idle.
         assert_eq!(room.fill(LOOPBACK), (40, ROOM_FULL));
         assert!(room.turn(0, HALL, Purpose::Open, Duration::ZERO).is_ok(), "a reload needs no new seat");
     }
@@ -324,7 +324,8 @@ mod tests {
         assert_eq!(room.fill(HALL), (60, TOO_MANY_NEW_SEATS));
         assert!(second.is_seat_open());
 
-        // A full address gives up only its own seats. Here and below, 40 is 39 free seats and one idle seat.
+        // A full address gives up only its own seats. The hall has 61 of its 100, so it gets 39 free seats and its
+        // one idle seat.
         room.now += Duration::from_secs(60);
         assert_eq!(room.fill(HALL), (40, ADDRESS_FULL));
         assert!(oldest.is_seat_open() && !second.is_seat_open());

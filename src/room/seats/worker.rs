@@ -3,6 +3,8 @@
 //! A browser sends requests, called *turns*. The worker applies a turn's inputs, and replies with a drawing of the
 //! screen. Slow work, such as grading a player's fix, runs on other threads as a *search*.
 //!
+//! Each drawing is a *frame*, which is a list of shapes. Normally, only the shapes that changed are sent.
+//!
 //! Each reply has a `count` of applied turns and a `frame` number, which the next turn repeats. They make a retry safe:
 //!
 //! | The browser sends | The seat has | Result |
@@ -191,7 +193,8 @@ impl SeatSession {
 
         // A turn with an old count is a resend, whose inputs must not apply twice.
         let has_current_count = turn.count == Some(self.applied_turns);
-        // Inputs that arrive before the first frame were meant for a screen from before the program restarted.
+        // If the host restarts retryscope, a browser may still send inputs for its old screen. So inputs that arrive
+        // before the first frame are ignored.
         let inputs = if has_current_count && has_drawn { &turn.inputs[..] } else { &[] };
 
         // Skip drawing if the browser is up to date, and the screen is not changing by itself, as in an animation.

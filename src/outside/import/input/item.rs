@@ -20,8 +20,8 @@ pub(in crate::import) fn missing(member: &str, allowed: &str) -> Error {
     Error::at_path(member, format!("missing; allowed: {allowed}"))
 }
 
-/// A keyword without the spaces and punctuation around it.
-pub(in crate::import) fn keyword(text: &str) -> &str {
+/// A word without the spaces and punctuation around it.
+pub(in crate::import) fn trim_punctuation(text: &str) -> &str {
     text.trim_matches(|letter: char| !letter.is_alphanumeric())
 }
 

@@ -105,6 +105,6 @@ pub(super) fn record_kind(keys: &[String], expected: Expected) -> Option<RecordK
         || has_tool_and_argument_keys(keys.iter())
         || (has("name") && has("arguments"))
         || (has("message") && has_any(&["uuid", "sessionId"]))
-        || words::list_contains_any(CALL_LIST_KEYS, keys);
+        || CALL_LIST_KEYS.into_iter().any(has);
     resembles_message.then_some(RecordKind::Message)
 }

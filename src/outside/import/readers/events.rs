@@ -19,7 +19,7 @@ use crate::evidence::history::{self, Link};
 use crate::evidence::{Fingerprint, Source, json_size, spelling};
 use crate::import::count::{self, Coverage};
 use crate::import::format::Format;
-use crate::import::input::item::{Item, invalid, keyword, missing};
+use crate::import::input::item::{Item, invalid, missing, trim_punctuation};
 use crate::import::input::time::TIMESTAMP_EXAMPLE;
 use crate::import::limit;
 use crate::import::memory;
@@ -102,7 +102,7 @@ impl Event {
         const KINDS: &str = "sent, received, effect, replied, answered, timed-out, broke or reported";
         let name = item.text("event")?;
         // For example, " Sent." is read as "sent".
-        let kind = keyword(&spelling::normalized_text(&name)).to_lowercase().parse();
+        let kind = trim_punctuation(&spelling::normalized_text(&name)).to_lowercase().parse();
         let kind = kind.map_err(|_| invalid("event", &name.into(), KINDS))?;
 
         // A report may give a reason after a colon, as in "failed: card declined".

@@ -82,7 +82,7 @@ impl CallNode {
     }
 
     /// Treats the call as a presumed read. The importer drops such calls, unless the log shows that they wrote.
-    pub(super) const fn import_only_if_it_had_effect(&mut self) {
+    pub(super) const fn presume_read_unless_it_had_effect(&mut self) {
         self.access = Access::Read;
     }
 }
@@ -125,8 +125,9 @@ pub(super) fn collect(tree: &SpanTree, roles: &[SpanRole]) -> Calls {
         Builder { tree, roles, enclosing_requests, calls: Calls::default(), nodes_by_wrapper: HashMap::new() };
     builder.add_calls();
     builder.inherit_failures_of_steps();
+    // A call takes facts such as its arguments and its key from the tool around it.
     builder.inherit_from_wrappers();
-    // For example, equal requests from two different tools get different routes, so that they are different tasks.
+    // Equal requests from two different tools get different routes, so that they are different tasks.
     builder.adjust_routes_in_wrappers();
     builder.add_deliveries();
 

@@ -59,11 +59,12 @@ pub(super) fn attach(tree: &SpanTree, roles: &[SpanRole], calls: &mut Calls, opt
     let mut unattributed = 0_usize;
     for (index, span) in tree.spans.iter().enumerate() {
         let (database, write_span) = match span.activity {
-            Activity::Effect { system } => (system, WriteSpan::Effect),
-            Activity::Database { system, statement: Statement::Write(kind) } => {
-                (Some(system), WriteSpan::Statement(kind))
+            Activity::Effect { system: database } => (database, WriteSpan::Effect),
+            Activity::Database { system: database, statement: Statement::Write(kind) } => {
+                (Some(database), WriteSpan::Statement(kind))
             }
             Activity::Database { statement: Statement::Read, .. } => {
+                // A delivery that reads but does not write may have recognised a repeat.
                 attributor.note_read(index);
                 continue;
             }
@@ -73,8 +74,8 @@ pub(super) fn attach(tree: &SpanTree, roles: &[SpanRole], calls: &mut Calls, opt
         // A service that is killed may have logged its `INSERT`, but not the server's span around it. The attributor
         // then has to guess the delivery, and `found_by` says which guess it made. That matters for durability,
         // because a killed service may never have committed the write.
-        let may_lack_handler = work.may_lack_handler(index);
-        if let Some(cause) = attributor.attribute(index, may_lack_handler) {
+        let may_lack_server_span = work.may_lack_server_span(index);
+        if let Some(cause) = attributor.attribute(index, may_lack_server_span) {
             writes.push(Write {
                 delivery: cause.delivery,
                 span: write_span,
@@ -119,7 +120,7 @@ fn apply_effect_option(calls: &mut Calls, options: &TrackedOptions) {
         // Not every request is meant to have the named effect. `POST /cart` succeeds without a charge, and must not be
         // reported for that. Unless `--match` says which requests ought to charge, only those that did are imported.
         if !options.has_match_option() {
-            node.import_only_if_it_had_effect();
+            node.presume_read_unless_it_had_effect();
         }
     }
 }

@@ -40,7 +40,8 @@ const MODEL_STEPS: &[&str] = &[
 ];
 
 const TOOL_NAME_ATTRIBUTES: [&str; 4] = ["gen_ai.tool.name", "tool.name", "ai.toolCall.name", "traceloop.entity.name"];
-/// The span event whose `content` holds a tool's arguments. Readers store it as an attribute of this name.
+/// The span event whose `content` holds a tool's arguments. The parsers of trace files store that content as an
+/// attribute of this name.
 pub(in crate::import) const ARGUMENTS_EVENT: &str = "gen_ai.tool.message";
 /// Endings of the attribute names for a tool's arguments and result, in order of preference.
 const ARGUMENT_ENDINGS: [&str; 6] = ["arguments", "args", "input.value", "input", "inputs", ARGUMENTS_EVENT];

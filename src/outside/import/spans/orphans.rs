@@ -42,7 +42,7 @@ pub(super) fn find(tree: &SpanTree, nodes: &[CallNode]) -> Vec<Orphan> {
     let traffic = Traffic::new(tree, nodes);
     let mut suspects = Vec::new();
     for (span, request) in orphans {
-        // In the log of a service alone, every request lacks its parent.
+        // If only the service exports spans, every request lacks its parent.
         if !clients.exports_spans(span, request) {
             continue;
         }
@@ -68,6 +68,7 @@ fn orphaned_write<'a>(tree: &'a SpanTree, node: &CallNode) -> Option<(&'a Span, 
     }
 
     let was_rejected = request.outcome.and_then(Outcome::status).is_some_and(failure::is_rejection);
+    // Consuming a message from a queue is not assumed to be a write.
     let may_write = node.access.may_duplicate() && request.protocol != Protocol::Message && !was_rejected;
     if may_write { Some((span, request)) } else { None }
 }
@@ -130,7 +131,8 @@ impl<'a> Traffic<'a> {
             return true;
         }
 
-        // The orphan may itself be the retry of an earlier request, if its route has any arrival besides its own.
+        // The orphan may itself be a retry. That takes an earlier failed write in its trace, and another arrival on
+        // its route.
         let follows_failure = self.first_failure_in_trace.get(&*orphan.trace).is_some_and(|at| *at < orphan.start);
         follows_failure && arrivals.len() > 1
     }

@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 
 use crate::evidence::{self, fields};
 use crate::import::failure;
-use crate::import::input::item::{Attributes, invalid, keyword, number_text};
+use crate::import::input::item::{Attributes, invalid, number_text, trim_punctuation};
 use crate::import::input::time::SECOND_NS;
 use crate::import::task::{Outcome, is_success};
 
@@ -106,7 +106,7 @@ impl SpanRecord {
 
     /// The HTTP method, without any spaces or punctuation around it.
     pub(in crate::import) fn method(&self) -> Option<&str> {
-        self.string_attribute(&["http.request.method", "http.method"]).map(keyword)
+        self.string_attribute(&["http.request.method", "http.method"]).map(trim_punctuation)
     }
 
     /// The kind of a span that states none. Ignoring an HTTP request could hide a write, so its attributes decide: the
@@ -225,8 +225,8 @@ impl SpanRecord {
         }
 
         match failure::of_span_error(&message) {
-            // A message such as "something went wrong" suggests that the tool responded, but names no cause. The result
-            // may name one.
+            // A message of several words, such as "something went wrong", probably comes from the tool's own code. So
+            // the tool responded, and its result may name the cause.
             Some(Outcome::Failed) => Some(failure_in_result.unwrap_or(Outcome::Failed)),
             Some(outcome) => Some(outcome),
             // A single word such as "Error" does not even show that a response arrived.

@@ -101,7 +101,7 @@ impl Request {
         } else {
             CallDetails::from_attributes_and_body(record, protocol, options)
         };
-        let CallDetails { operation, tool_kind, access, payload, is_command, mut limits } = call;
+        let CallDetails { operation, tool_kind, access: guessed_access, payload, is_command, mut limits } = call;
 
         // The query is parsed like a payload, so that the same rules find its key and hash its parameters.
         let query = Payload::new(&operation, query_parameters(record), options);
@@ -121,11 +121,16 @@ impl Request {
         let query_fingerprints_without_ids = parameters.and_then(Arguments::payload_without_ids);
 
         let ending = Ending::of(record);
-        if access.may_duplicate() && ending.is_too_deep {
+        if guessed_access.may_duplicate() && ending.is_too_deep {
             limits.push(Limit::ResultDepth);
         }
         // If no payload was logged, the application's own attributes, such as `order.id`, serve as the arguments.
         let arguments = payload.arguments.or_else(|| attributes::as_arguments(record, &key, options, &mut limits));
+        let access = if inclusion == Inclusion::Matched {
+            matched_access(guessed_access, record, options)
+        } else {
+            guessed_access
+        };
 
         Self {
             protocol,
@@ -135,7 +140,7 @@ impl Request {
             route_without_ids: query_fingerprints_without_ids.map(|query| route(&target, Some(query))),
             target,
             host: record.host().map(Fingerprint::of),
-            access: if inclusion == Inclusion::Matched { matched_access(access, record, options) } else { access },
+            access,
             is_selected: inclusion != Inclusion::Excluded,
             arguments,
             key,
@@ -189,25 +194,25 @@ impl CallDetails {
         // A tool's key is one of its arguments, so a span that omits them may have had a key. With `--key-attribute`,
         // the user has said where the key is logged, so a span without it had none.
         let is_key_hidden = input.is_none() && !options.has_key_option();
-        let mut tool_call = ToolUses::of_call(&record.operation(), input.unwrap_or_default(), options);
+        let ToolUses { mut uses, limits } = ToolUses::of_call(&record.operation(), input.unwrap_or_default(), options);
 
         // `uses` has one item for each write in a shell command, or else a single item. A span is one call, so only the
         // first is judged.
-        let mut limits = Vec::from_iter(tool_call.limits);
-        if tool_call.uses.len() > 1 {
+        let mut limits = Vec::from_iter(limits);
+        if uses.len() > 1 {
             limits.push(Limit::WritesInSpan);
         }
-        let mut tool = tool_call.uses.swap_remove(0);
+        let mut first_use = uses.swap_remove(0);
         if is_key_hidden {
-            tool.payload.key = Key::Unknown;
+            first_use.payload.key = Key::Unknown;
         }
 
         Self {
-            is_command: tool.is_command(),
-            operation: tool.tool_name,
-            tool_kind: if record.attribute(&["mcp.method.name"]).is_some() { ToolKind::Mcp } else { tool.kind },
-            access: tool.access,
-            payload: tool.payload,
+            is_command: first_use.is_command(),
+            operation: first_use.tool_name,
+            tool_kind: if record.attribute(&["mcp.method.name"]).is_some() { ToolKind::Mcp } else { first_use.kind },
+            access: first_use.access,
+            payload: first_use.payload,
             limits,
         }
     }

@@ -1,8 +1,8 @@
 //! Decides which spans are calls, which are their arrivals at a service (*deliveries*), and which only wrap or forward
 //! them.
 //!
-//! A *handler* is a server's or consumer's span, and a *hop* is a handler or a client span that may write. A call
-//! through a gateway has these spans, each the parent of the next:
+//! A *handler* is the span in which a server handles a request, or a consumer handles a message. A call through a
+//! gateway has these spans, each the parent of the next:
 //!
 //! | Span | Role | Why |
 //! |---|---|---|
@@ -45,33 +45,42 @@ pub(super) enum SpanRole {
 /// Returns the role of each span, by its index.
 pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
     let mut roles = candidate_calls(tree, options);
+    // A *hop* is a span like those in the table: any candidate call, or any handler.
     let hops = tree.nearest(|index| roles[index] == SpanRole::Call || is_handler(&tree.spans[index]));
-    let only_forwards = proxies::find_forwarders(tree, &roles, &hops);
+    let only_forwards = proxies::find_gateways(tree, &roles, &hops);
 
-    // For each span, the role of the nearest hop above it. A hop with the role `Other` passes on the role from above.
-    // In the table, the role above the service's handler is therefore `Proxy`.
-    let mut role_above = vec![SpanRole::Other; tree.spans.len()];
+    let mut role_above_by_span = vec![SpanRole::Other; tree.spans.len()];
     for &index in &tree.top_down {
         let Some(request) = tree.spans[index].request() else { continue };
-        let hop_above = hops.above(index);
-        if let Some(hop) = hop_above {
-            role_above[index] = if roles[hop] == SpanRole::Other { role_above[hop] } else { roles[hop] };
-        }
+        let caller = hops.above(index);
+        let role_above = role_passed_down_by(caller, &roles, &role_above_by_span);
+        role_above_by_span[index] = role_above;
 
         if is_handler(&tree.spans[index]) {
-            let caller = hop_above.and_then(|hop| tree.spans[hop].request());
-            roles[index] = handler_role(request, caller, role_above[index], only_forwards[index]);
+            let is_directly_below_tool = caller.is_some_and(|caller| tree.spans[caller].is_tool());
+            roles[index] = handler_role(request, role_above, is_directly_below_tool, only_forwards[index]);
         } else if roles[index] == SpanRole::Call {
-            roles[index] = client_role(request, role_above[index], options);
-            // A call that contains another call only wraps it.
-            if let Some(hop) = hop_above
-                && roles[hop] == SpanRole::Call
+            roles[index] = client_role(request, role_above, options);
+            // A call that contains another call only wraps it, as the agent's tool does in the table.
+            if let Some(caller) = caller
+                && roles[caller] == SpanRole::Call
             {
-                roles[hop] = SpanRole::Wrapper;
+                roles[caller] = SpanRole::Wrapper;
             }
         }
     }
     roles
+}
+
+/// The role that a span sees above itself, given the nearest hop above that span.
+fn role_passed_down_by(hop: Option<SpanIndex>, roles: &[SpanRole], role_above_by_span: &[SpanRole]) -> SpanRole {
+    let Some(hop) = hop else { return SpanRole::Other };
+    match roles[hop] {
+        // This hop is skipped. In the table, the service's handler looks past the gateway's own `POST`, and sees
+        // `Proxy`.
+        SpanRole::Other => role_above_by_span[hop],
+        role => role,
+    }
 }
 
 /// Finds the nearest span that is a call, a wrapper, a delivery or an unrelated request.
@@ -94,17 +103,23 @@ fn client_role(request: &Request, role_above: SpanRole, options: &TrackedOptions
     }
 }
 
-fn handler_role(request: &Request, caller: Option<&Request>, role_above: SpanRole, only_forwards: bool) -> SpanRole {
+fn handler_role(
+    request: &Request,
+    role_above: SpanRole,
+    is_directly_below_tool: bool,
+    only_forwards: bool,
+) -> SpanRole {
     // The call has already arrived. This is an inner layer of the same server, or a consumer that works for the call.
     if role_above == SpanRole::Delivery {
         return SpanRole::Other;
     }
 
     let is_below_call = matches!(role_above, SpanRole::Call | SpanRole::Wrapper | SpanRole::Proxy);
-    // `--match` may select the client's `POST /charges`, but not the handler below it. That handler is imported anyway,
-    // because it is the call's delivery. The exception is a handler directly below a tool's span. The tool's requests
-    // were then not traced, so the handler may serve any request that the tool made.
-    let handles_imported_request = is_below_call && caller.is_some_and(|caller| caller.protocol != Protocol::Tool);
+    // If a tool's requests were not traced, a handler lies directly below the tool. That handler may serve any request
+    // that the tool made.
+    let handles_imported_request = is_below_call && !is_directly_below_tool;
+    // `--match` may select the client's request but miss its handler, for example if a gateway rewrote the path. The
+    // handler is still needed as the call's delivery.
     let is_imported = request.is_selected || handles_imported_request;
     if request.has_read_only_method() || !is_imported {
         SpanRole::Unrelated
@@ -123,7 +138,7 @@ fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
         Activity::Client(request) => request.protocol == Protocol::Tool,
         _ => false,
     });
-    // With `--match`, the user has named the calls, so none is dropped for being under a model or of unknown protocol.
+    // With `--match`, the user has named the calls, so the guesses below are not applied.
     let has_match_option = options.has_match_option();
 
     let mut roles = vec![SpanRole::Other; tree.spans.len()];
@@ -138,36 +153,43 @@ fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
         }
     }
     if !has_match_option {
-        unmark_unknown_protocols(tree, &purposes, &mut roles);
+        // A span has an *unknown protocol* if it is not recognisably HTTP, RPC, a message or a tool.
+        unmark_unknown_spans_around_reads(tree, &mut roles);
+        unmark_unknown_spans_inside_tools(tree, &purposes, &mut roles);
     }
     roles
 }
 
-/// A client span that is not recognisably HTTP, RPC, a message or a tool stays a call, except in two cases.
-fn unmark_unknown_protocols(tree: &SpanTree, purposes: &Nearest<'_>, roles: &mut [SpanRole]) {
-    let has_protocol =
-        |index: SpanIndex, protocol| tree.spans[index].request().is_some_and(|request| request.protocol == protocol);
-
-    // Such a span is not a call if it wraps a model request or a read such as a `GET`.
-    let mut spans_answered_by_server = HashSet::new();
+/// A span of unknown protocol is not a call if it wraps a read, such as a `GET` or a request to a model.
+fn unmark_unknown_spans_around_reads(tree: &SpanTree, roles: &mut [SpanRole]) {
     for (index, span) in tree.spans.iter().enumerate() {
-        let Some(parent) = tree.parent(index).filter(|parent| has_protocol(*parent, Protocol::Unknown)) else {
-            continue;
-        };
-        if matches!(span.activity, Activity::Model) || span.request().is_some_and(Request::has_read_only_method) {
-            roles[parent] = SpanRole::Other;
-        } else if span.kind.is_server_or_consumer() {
-            spans_answered_by_server.insert(parent);
-        }
-    }
-
-    // Inside a tool, such a span is only part of the tool's work, unless a server answered it.
-    for (index, role) in roles.iter_mut().enumerate() {
-        if has_protocol(index, Protocol::Unknown)
-            && purposes.above(index).is_some_and(|purpose| has_protocol(purpose, Protocol::Tool))
-            && !spans_answered_by_server.contains(&index)
+        if let Some(parent) = tree.parent(index)
+            && has_unknown_protocol(&tree.spans[parent])
+            && (matches!(span.activity, Activity::Model) || span.request().is_some_and(Request::has_read_only_method))
         {
-            *role = SpanRole::Other;
+            roles[parent] = SpanRole::Other;
         }
     }
+}
+
+/// Inside a tool, a span of unknown protocol is only part of the tool's work, unless a server answered that span.
+fn unmark_unknown_spans_inside_tools(tree: &SpanTree, purposes: &Nearest<'_>, roles: &mut [SpanRole]) {
+    let servers = (0..tree.spans.len()).filter(|index| tree.spans[*index].kind.is_server_or_consumer());
+    let answered_by_server: HashSet<SpanIndex> = servers
+        .filter_map(|server| tree.parent(server))
+        .filter(|parent| has_unknown_protocol(&tree.spans[*parent]))
+        .collect();
+
+    for (index, span) in tree.spans.iter().enumerate() {
+        if has_unknown_protocol(span)
+            && purposes.above(index).is_some_and(|purpose| tree.spans[purpose].is_tool())
+            && !answered_by_server.contains(&index)
+        {
+            roles[index] = SpanRole::Other;
+        }
+    }
+}
+
+fn has_unknown_protocol(span: &Span) -> bool {
+    span.request().is_some_and(|request| request.protocol == Protocol::Unknown)
 }

@@ -3,8 +3,9 @@
 //! A [`SpanRecord`] has all attributes as the file gives them. A [`Span`] keeps only its place in the trace and its
 //! [`Activity`], such as a request or a database write. A text that is only compared is kept as a hash.
 //!
-//! [`TrackedOptions`] remembers which options matched a span, so that the user can be warned about those that never
-//! did.
+//! Two options affect a span's activity. `--match "POST /charges"` names the only requests to import, and
+//! `--effect "INSERT charges"` names the only spans that count as effects. [`TrackedOptions`] remembers which options
+//! matched a span, so that the user can be warned about an option that matched nothing.
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
@@ -59,7 +60,7 @@ pub(super) enum Activity {
         system: Fingerprint,
         statement: Statement,
     },
-    /// A span that `--effect` names, or a commit that retryscope exported. `system` is its database, if any.
+    /// A span that `--effect` names, or an effect in a run that retryscope exported. `system` is its database, if any.
     Effect {
         system: Option<Fingerprint>,
     },
@@ -129,8 +130,8 @@ impl Span {
 
     /// The span's share of the memory that an import may use.
     pub(in crate::import) fn usage(&self) -> MemoryUsage {
-        // Memory is measured in ordinary spans. A HAR entry or a tool run weighs as much as a call in a transcript.
-        let weight = if self.format == Format::Har || self.tool_request().is_some() { CALL_WEIGHT } else { 1 };
+        // Memory is measured in ordinary spans. A HAR entry or a tool run counts as `CALL_WEIGHT` ordinary spans.
+        let weight = if self.format == Format::Har || self.is_tool() { CALL_WEIGHT } else { 1 };
         let span_names = [&*self.trace, &*self.service];
         let Some(request) = self.request() else {
             return MemoryUsage { weight, text_bytes: memory::bytes_for_long_names(span_names) };
@@ -145,6 +146,15 @@ impl Span {
 
     pub(super) fn request(&self) -> Option<&Request> {
         if let Activity::Client(request) | Activity::Handler(request) = &self.activity { Some(request) } else { None }
+    }
+
+    /// Identifies what was called, such as `POST /charges` or the tool `pay`.
+    pub(super) fn route(&self) -> Option<Fingerprint> {
+        self.request().map(|request| request.route)
+    }
+
+    pub(super) fn is_tool(&self) -> bool {
+        self.tool_request().is_some()
     }
 
     /// Its request, if the span is a tool run.
@@ -192,56 +202,50 @@ fn annotations(record: &SpanRecord, options: &TrackedOptions) -> Annotations {
     }
 }
 
-/// The first rule that applies decides:
-///
-/// 1. A span that `--effect` names is an effect, unless it failed. Without that option, so is an exported commit.
-/// 2. A span that `--match` names is a request.
-/// 3. A span with a database is a statement.
-/// 4. A server's, consumer's or tool's span is a request.
-/// 5. Any other span is a request too, unless it calls a model, is internal, or uses MCP.
 fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interner) -> Activity {
     let matches = |pattern: &Pattern| pattern.matches_span(record);
     let system = record.database().map(Fingerprint::of);
 
-    // Rule 1.
     let is_effect = if options.has_effect_option() {
         options.matched.note_matches(OptionValue::Effect, &options.given.selection.effects, matches)
     } else {
-        // A commit in a run that retryscope exported.
+        // This is how retryscope marks an effect when it exports a run.
         record.name.starts_with("commit") && record.attribute(&["retryscope.charge"]).is_some()
     };
     if is_effect {
         return if record.has_failed { Activity::Other } else { Activity::Effect { system } };
     }
 
-    // Rule 3, unless rule 2 applies.
-    let is_matched = options.any_match_pattern(matches);
-    if !is_matched && let Some(system) = system {
+    // A span that `--match` names is a request, whatever it looks like.
+    if options.any_match_pattern(matches) {
+        return as_request(record, Inclusion::Matched, options, strings);
+    }
+    if let Some(system) = system {
         return statement(record, options)
             .map_or(Activity::Other, |statement| Activity::Database { system, statement });
     }
 
-    let calls_model = record.calls_model() && !record.runs_tool();
-    let is_certain_request = record.kind.is_server_or_consumer() || is_matched || record.runs_tool();
-    // The exceptions in rule 5. Every span that gets past them is a request.
-    if !is_certain_request {
-        if calls_model {
-            return Activity::Model;
-        }
-        // An MCP request that runs no tool, such as `tools/list`, cannot make a duplicate.
-        if record.kind == SpanKind::Internal || record.attribute(&["mcp.method.name"]).is_some() {
-            return Activity::Other;
-        }
+    // If the user gave `--match`, it did not name this span.
+    let inclusion = if options.has_match_option() { Inclusion::Excluded } else { Inclusion::ByDefault };
+    if record.runs_tool() {
+        return as_request(record, inclusion, options, strings);
     }
+    if record.kind.is_server_or_consumer() {
+        // The server's side of a request to a model is not imported.
+        let inclusion = if record.calls_model() { Inclusion::Excluded } else { inclusion };
+        return as_request(record, inclusion, options, strings);
+    }
+    if record.calls_model() {
+        return Activity::Model;
+    }
+    // An MCP request that runs no tool, such as `tools/list`, cannot make a duplicate.
+    if record.kind == SpanKind::Internal || record.attribute(&["mcp.method.name"]).is_some() {
+        return Activity::Other;
+    }
+    as_request(record, inclusion, options, strings)
+}
 
-    // The server's side of a model request gets here too. It is excluded from the import, unless `--match` names it.
-    let inclusion = if is_matched {
-        Inclusion::Matched
-    } else if !options.has_match_option() && !calls_model {
-        Inclusion::ByDefault
-    } else {
-        Inclusion::Excluded
-    };
+fn as_request(record: &SpanRecord, inclusion: Inclusion, options: &TrackedOptions, strings: &mut Interner) -> Activity {
     let request = Box::new(Request::new(record, inclusion, options, strings));
     if record.kind.is_server_or_consumer() { Activity::Handler(request) } else { Activity::Client(request) }
 }
@@ -251,7 +255,7 @@ fn statement(record: &SpanRecord, options: &TrackedOptions) -> Option<Statement>
     let texts =
         [record.statement(), record.string_attribute(&["db.operation.name", "db.operation"]), Some(&record.name)];
     match texts.into_iter().flatten().find_map(sql::classify)? {
-        // A failed commit proves neither a commit nor a rollback. Its writes are judged as if it had not been logged.
+        // A failed `COMMIT` proves neither a commit nor a rollback. Its writes are judged as if it had not been logged.
         Statement::Transaction(Boundary::Commit) if record.has_failed => None,
         // With `--effect`, only the spans that it names count as writes.
         Statement::Write(_) if options.has_effect_option() => None,

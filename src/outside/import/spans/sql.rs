@@ -143,6 +143,7 @@ pub(in crate::import) fn summary(statement: &str) -> Option<String> {
     let tokens = tokens(&statement);
     let is_listed = |token: &str, list: &str| words::list_contains(list, &token.to_lowercase());
     let start = tokens.iter().position(|token| is_listed(token, "insert update delete")).unwrap_or(0);
+    // The table is the word after `INTO`, `FROM` or `UPDATE`.
     let table = tokens[start..].iter().skip_while(|token| !is_listed(token, "into from update")).nth(1)?;
     Some(format!("{} {table}", tokens[start].to_uppercase()))
 }

@@ -5,7 +5,7 @@
 //! task: after `DELETE /orders/7`, another `POST /orders` is intended. `/orders` is the *collection* of both.
 //!
 //! A [`CallNode`] has a call's own `span`, such as `POST /orders`. If a tool or an SDK made the call, `outermost_span`
-//! is the span of that wrapper.
+//! is the span of that wrapper. A span's `service` is the program that logged the span, which here is the client.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -29,10 +29,11 @@ pub(super) struct Surroundings<'a> {
     // nearest span that has each annotation.
     tasks: Nearest<'a>,
     conversations: Nearest<'a>,
+    /// This annotation marks a run that retryscope exported with all its effects.
     complete_ledgers: Nearest<'a>,
     /// The reads of each trace, in order. A read inside another, such as the `GET` of a search tool, is left out.
     reads: HashMap<&'a str, Vec<SpanIndex>>,
-    /// When each deletion succeeded, by service, trace and collection.
+    /// When each deletion succeeded, by client, trace and collection.
     deletions: HashMap<Fingerprint, Vec<u64>>,
 }
 
@@ -155,8 +156,8 @@ impl<'a> Surroundings<'a> {
         for index in reads_during_task {
             let span = &self.tree.spans[*index];
             let Some(request) = read_request(span) else { continue };
-            let is_from_same_service = span.service == call_span.service;
-            if !is_from_same_service {
+            let is_from_same_client = span.service == call_span.service;
+            if !is_from_same_client {
                 continue;
             }
             // `GET /orders/7` may check on `POST /orders`. A tool has no path to compare, so any tool that reads may
@@ -185,7 +186,7 @@ fn read_request(span: &Span) -> Option<&Request> {
     }
 }
 
-/// Identifies a collection within the service and trace of `span`.
+/// Identifies a collection within the client and trace of `span`.
 fn collection_id(span: &Span, collection: Collection<'_>) -> Fingerprint {
     let path = match collection {
         Collection::Path(path) => Some(path.trim_end_matches('/')),

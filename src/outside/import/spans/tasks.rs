@@ -30,7 +30,7 @@ use crate::evidence::history::Membership;
 use crate::import::finding::FindingKind;
 use crate::import::format::Format;
 use crate::import::options::TrackedOptions;
-use crate::import::task::{Call, Key, Task, split_into_tasks};
+use crate::import::task::{Call, Task, split_into_tasks};
 use crate::import::{count, downstream};
 
 /// The calls at one depth.
@@ -40,8 +40,24 @@ struct Level {
     nodes: Vec<CallNode>,
     /// For each node, its task within this level.
     memberships: Vec<Membership>,
-    /// For each node, the top task that it serves, named by the index of that task's first call at depth 0.
-    top_tasks: Vec<NodeIndex>,
+    /// For each node, the top task that it serves.
+    top_task_ids: Vec<TopTaskId>,
+}
+
+/// Identifies a top task by the index of its first call at depth 0.
+type TopTaskId = NodeIndex;
+
+impl Level {
+    /// The nodes of each task, with the top task that they serve.
+    fn into_task_groups(self) -> impl Iterator<Item = (TopTaskId, Vec<CallNode>)> {
+        let nodes_with_id = self.nodes.into_iter().zip(self.top_task_ids).collect();
+        // Splitting also records in each call why it belongs to its task, so it needs mutable access to the call.
+        let groups = split_into_tasks(nodes_with_id, &self.memberships, |(node, _)| &mut node.call);
+        groups.into_iter().map(|group| {
+            let (_, top_task_id) = group[0];
+            (top_task_id, group.into_iter().map(|(node, _)| node).collect())
+        })
+    }
 }
 
 /// The tasks with the most severe finding so far below one top task. They all have the same depth.
@@ -83,28 +99,26 @@ pub(super) fn build(tree: &SpanTree, nodes: Vec<CallNode>, options: &TrackedOpti
     }
 
     // From the bottom up, build the tasks. The worst nested ones are kept until their top task is built.
-    let mut worst_by_top_task: HashMap<NodeIndex, WorstTasks> = HashMap::new();
+    let mut worst_by_top_task: HashMap<TopTaskId, WorstTasks> = HashMap::new();
     while let Some(level) = levels.pop() {
         let depth = levels.len();
-        let nodes_with_top_task = level.nodes.into_iter().zip(level.top_tasks).collect();
-        // Splitting also records in each call why it belongs to its task, so it needs mutable access to the call.
-        let calls_by_task = split_into_tasks(nodes_with_top_task, &level.memberships, |(node, _)| &mut node.call);
-        for task_calls in calls_by_task {
-            let (_, top_task) = task_calls[0];
-            let nodes = task_calls.into_iter().map(|(node, _top_task)| node).collect();
+        for (top_task_id, nodes) in level.into_task_groups() {
             let task = builder.build_task(nodes, levels.last_mut());
-
             if depth == 0 {
-                let worst_below = worst_by_top_task.remove(&top_task).unwrap_or_default();
-                match task {
-                    Some(task) if FindingKind::of(&task) >= worst_below.severity => emit(task),
-                    // The top task only reads, or a nested task is worse.
-                    _ => worst_below.tasks.into_iter().for_each(&mut *emit),
-                }
+                let worst_below = worst_by_top_task.remove(&top_task_id).unwrap_or_default();
+                emit_worst(task, worst_below, emit);
             } else if let Some(task) = task {
-                worst_by_top_task.entry(top_task).or_default().add(task, depth);
+                worst_by_top_task.entry(top_task_id).or_default().add(task, depth);
             }
         }
+    }
+}
+
+/// Emits a top task, or the tasks below it if their finding is more severe. `top_task` is `None` if it only reads.
+fn emit_worst(top_task: Option<Task>, worst_below: WorstTasks, emit: &mut dyn FnMut(Task)) {
+    match top_task {
+        Some(task) if FindingKind::of(&task) >= worst_below.severity => emit(task),
+        _ => worst_below.tasks.into_iter().for_each(emit),
     }
 }
 
@@ -140,8 +154,8 @@ fn nesting_depths(tree: &SpanTree, nodes: &[CallNode]) -> Vec<usize> {
     // A call's depth is one more than the depth of its outer call, so the outer call must be visited first. Normally it
     // is, because the span of `POST /orders` is an ancestor of the span of `POST /charges`.
     //
-    // If the agent passed on no trace context, `POST /orders` is not an ancestor, and may be visited later. It was then
-    // paired with its delivery by key or payload. Only calls at depth 0 are paired that way, so the initial 0 is right.
+    // The exception is an outer call that passed on no trace context, which may be visited later. Such a call is always
+    // at depth 0, which is the value that `depths` starts with.
     let mut depths = vec![0; nodes.len()];
     for node in ancestors_first {
         depths[node] = nodes[node].outer_delivery.map_or(0, |outer| depths[outer.node] + 1);
@@ -151,6 +165,7 @@ fn nesting_depths(tree: &SpanTree, nodes: &[CallNode]) -> Vec<usize> {
 
 struct Builder<'a> {
     tree: &'a SpanTree,
+    /// What the other spans say about a task, such as the agent's lookups and the status that it reported.
     surroundings: Surroundings<'a>,
     /// The nearest server or consumer span.
     handlers: Nearest<'a>,
@@ -165,14 +180,14 @@ impl Builder<'_> {
         let request = span.request()?;
         // `outermost_span` is the tool or SDK span around the call. If there is none, it is the call's own span.
         let trace = &self.tree.spans[first.outermost_span].trace;
-        let report = self.surroundings.report(&nodes);
+        let agent_report = self.surroundings.report(&nodes);
         let mut task = Task {
             file: span.file,
             trace_id: (!trace.is_empty()).then(|| trace.clone()),
             // The call that is most harmful to repeat decides: `Read < Idempotent < MayWrite < Create`.
             access: nodes.iter().map(|node| node.access).max()?,
-            lookups: self.surroundings.lookups(&nodes, report),
-            report,
+            lookups: self.surroundings.lookups(&nodes, agent_report),
+            report: agent_report,
             is_tool: first.is_tool_or_inside_tool,
             is_http: request.protocol == Protocol::Http,
             tool_kind: request.tool_kind,
@@ -258,8 +273,7 @@ impl Builder<'_> {
             let got_no_response = call.is_logged_by_client && call.status().is_none();
             let server_would_show_key = server_records_keys && !call.deliveries.is_empty();
             if got_no_response && !server_would_show_key {
-                // `fill_from` changes an absent key to unknown, and leaves a known key alone.
-                call.key.fill_from(&Key::Unknown);
+                call.key.mark_unknown_if_absent();
             }
         }
     }

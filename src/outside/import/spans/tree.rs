@@ -124,6 +124,8 @@ fn resolve_parents(spans: &[Span]) -> Vec<Option<SpanIndex>> {
 /// `pay` ran twice in a trace, and a `POST /charges` was sent during each run, both requests are adopted. If only one
 /// run had such a request, it may be a coincidence, and nothing is adopted.
 fn adopt_requests_of_tools(spans: &[Span], parents: &mut [Option<SpanIndex>]) {
+    type ToolInTrace = Fingerprint;
+    type Route = Fingerprint;
     struct Adoption {
         tool_run: SpanIndex,
         request: SpanIndex,
@@ -131,9 +133,8 @@ fn adopt_requests_of_tools(spans: &[Span], parents: &mut [Option<SpanIndex>]) {
 
     // The latest tool runs of each service.
     let mut recent_tools: HashMap<&str, VecDeque<SpanIndex>> = HashMap::new();
-    let mut run_counts: HashMap<Fingerprint, usize> = HashMap::new();
-    // By the tool in its trace, and the route of the request.
-    let mut candidates: HashMap<(Fingerprint, Fingerprint), Vec<Adoption>> = HashMap::new();
+    let mut run_counts: HashMap<ToolInTrace, usize> = HashMap::new();
+    let mut candidates: HashMap<(ToolInTrace, Route), Vec<Adoption>> = HashMap::new();
     for (index, span) in spans.iter().enumerate() {
         let Activity::Client(request) = &span.activity else { continue };
         if request.protocol == Protocol::Tool {
@@ -152,6 +153,7 @@ fn adopt_requests_of_tools(spans: &[Span], parents: &mut [Option<SpanIndex>]) {
         }
     }
 
+    // Every run of the tool must have sent a request on the route.
     for ((tool, _), adoptions) in candidates {
         let runs_with_request = adoptions.chunk_by(|first, second| first.tool_run == second.tool_run).count();
         if runs_with_request == run_counts[&tool] {
@@ -164,7 +166,7 @@ fn adopt_requests_of_tools(spans: &[Span], parents: &mut [Option<SpanIndex>]) {
 
 /// The only tool that ran for the whole time of a request, among the tools that started before it.
 fn likely_sender(request: &Span, earlier_tools: &VecDeque<SpanIndex>, spans: &[Span]) -> Option<SpanIndex> {
-    // A missing end compares as earlier than any time.
+    // A missing end compares as earlier than any time, so an unfinished tool is not the sender of a finished request.
     let mut running = earlier_tools.iter().copied().filter(|tool| spans[*tool].end >= request.end);
     let tool = running.next()?;
     let is_only_tool = running.next().is_none();

@@ -42,9 +42,8 @@ pub(in crate::import) struct Call {
     pub is_counted_elsewhere: bool,
     /// Why it belongs to the task. `None` for the first call.
     pub link: Option<Link>,
-    /// Calls that certainly belong together, as under one key, share this number. A reworded call gets a new number,
-    /// because it may be another task. A call, its exact retry and a reworded retry thus form two parts: the first two
-    /// calls, and the third.
+    /// A task is divided into numbered *parts*. The calls of one part certainly belong together, like a call and its
+    /// exact retry. A reworded retry starts a new part, because it may really be another task.
     pub part: usize,
     /// Whether the search for its retry stopped at a limit.
     pub may_have_unfound_retry: bool,
@@ -142,6 +141,12 @@ impl Key {
         if let Self::Known(text) = self { Some(text) } else { None }
     }
 
+    pub(in crate::import) fn mark_unknown_if_absent(&mut self) {
+        if *self == Self::Absent {
+            *self = Self::Unknown;
+        }
+    }
+
     /// Takes the key that another record has for the same call, if that says more.
     pub(in crate::import) fn fill_from(&mut self, other: &Self) {
         if self.text().is_none() && *other != Self::Absent {
@@ -161,7 +166,8 @@ pub(in crate::import) struct Delivery {
     pub effect_times: Vec<u64>,
     /// How many more effects it may have had.
     pub uncertain_effects: usize,
-    /// Whether its effects were observed or inferred. `None` if only the response shows what happened.
+    /// Whether its effects were observed, or inferred from a call that the service made to another service. `None` if
+    /// only the response shows what happened.
     pub source: Option<Source>,
     /// Of its database writes, the kind that is most likely to have a second effect if repeated, such as an insert.
     pub write_kind: Option<WriteKind>,
@@ -278,18 +284,19 @@ impl Call {
             }
             _ => (self.ended_at(), self.client_view().outcome.looks_successful()),
         };
+        let placeholder = route;
         LoggedCall {
             route,
             route_without_ids: None,
             host: None,
-            client: Some(route),
+            client: Some(placeholder),
             server: None,
             name: None,
             rerun: None,
             key: self.key.text().map(Fingerprint::of),
             arguments: self.arguments.as_deref(),
-            scope: route,
-            turn: Some(route),
+            scope: placeholder,
+            turn: Some(placeholder),
             // By default, a repeat may come at any later time, and a retry is expected in the same scope.
             repeat_window: u64::MAX,
             origin: Origin::RetriesInSameScope,

@@ -37,7 +37,7 @@ impl Payload {
             Some(name) => payload::find_field(&value, name),
             None => payload::find_key(&value),
         };
-        if key.is_some() && options.has_key_option() {
+        if key.is_some() && options.key_field_name().is_some() {
             options.matched.add(OptionValue::KeyAttribute);
         }
         let task_field_value = options.given.task_field.as_ref().and_then(|name| payload::find_field(&value, name));
@@ -87,10 +87,11 @@ pub(super) fn take_key(write: &mut shell::Write, options: &TrackedOptions) -> Op
     Some(key)
 }
 
-/// Reports show keys, and this one may really be a credential, so it is replaced by its hash.
+/// Finds the key in a header that is named like a credential, such as `X-Api-Key`. Reports show keys, so the value is
+/// replaced by its hash.
 fn key_in_credential_header(write: &shell::Write, name: &str) -> Option<String> {
     let value = write.credential_headers.get(&name.to_lowercase())?;
-    // A hash would make an empty, redacted or unexpanded value look like a known key.
+    // A hash would make an empty or redacted value, or a variable such as `$TOKEN`, look like a known key.
     let is_known = Key::new(value).text().is_some() && !value.contains(['$', '`']);
     Some(if is_known { format!("hash-{:016x}", Fingerprint::of(value).bits()) } else { value.clone() })
 }

@@ -76,7 +76,7 @@ fn started_item(item: &Value) -> Vec<Entry> {
     Vec::from_iter(item_call(item))
 }
 
-/// Gives the call as well as its result. If the start was logged too, the conversation merges the two calls by id.
+/// Gives the call as well as its result. If the start was logged too, the import later merges the two calls by id.
 fn completed_item(item: &Value) -> Vec<Entry> {
     if item["type"] == "agent_message" {
         return vec![Entry::AssistantMessage(content::message_text(item))];

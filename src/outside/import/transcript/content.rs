@@ -68,9 +68,7 @@ impl ToolResult {
 
     /// Sets `text` from the innermost value, and returns that value. Also reads each wrapper's metadata.
     fn remove_wrappers(&mut self, output: &Value, wrappers_left: usize) -> Value {
-        // A wrapper may itself be in a string, as JSON or as Python prints it.
-        let json = output.as_str().filter(|text| text.starts_with(['{', '[']));
-        let parsed = json.and_then(json_size::parse).or_else(|| parse_python_repr(output.as_str()?));
+        let parsed = output.as_str().and_then(parse_embedded);
         let value = parsed.as_ref().unwrap_or(output);
 
         if let Some(inner) = wrapper_content(value) {
@@ -81,15 +79,8 @@ impl ToolResult {
             self.is_too_deep = true;
         }
 
-        let is_block = |block: &Value| block["type"].is_string() || block["text"].is_string();
         // The text comes from `output` and not from the parsed `value`, so that it keeps its original spelling.
-        self.text = match output {
-            Value::Null => String::new(),
-            Value::Array(blocks) if blocks.iter().all(is_block) && !message_text(output).is_empty() => {
-                message_text(output)
-            }
-            other => unquoted_text(other),
-        };
+        self.text = text_of_innermost(output);
         parsed.unwrap_or_else(|| output.clone())
     }
 
@@ -105,6 +96,21 @@ impl ToolResult {
         {
             self.duration = time::from_milliseconds(seconds * 1e3);
         }
+    }
+}
+
+/// A wrapper may itself be in a string, as JSON or as Python prints it.
+fn parse_embedded(text: &str) -> Option<Value> {
+    let json = if text.starts_with(['{', '[']) { json_size::parse(text) } else { None };
+    json.or_else(|| parse_python_repr(text))
+}
+
+fn text_of_innermost(output: &Value) -> String {
+    let is_block = |block: &Value| block["type"].is_string() || block["text"].is_string();
+    match output {
+        Value::Null => String::new(),
+        Value::Array(blocks) if blocks.iter().all(is_block) && !message_text(output).is_empty() => message_text(output),
+        other => unquoted_text(other),
     }
 }
 
@@ -132,6 +138,7 @@ fn wrapper_content(output: &Value) -> Option<&Value> {
 }
 
 fn block_text(block: &Value) -> Option<&Value> {
+    // For example, `text` or `output_text`.
     let is_text = block["type"].as_str().is_some_and(|kind| kind.ends_with("text"));
     block.get("text").filter(|text| is_text && text.is_string())
 }

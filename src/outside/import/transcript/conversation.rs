@@ -55,11 +55,14 @@ use crate::import::tool_kind::ToolKind;
 /// service, between the call and its result.
 const STEPS_PER_ENTRY: u64 = 10;
 
+/// The writes of one tool call, as indices into a conversation's `writes`.
+type WriteIndices = Range<usize>;
+
 #[derive(Debug, Default)]
 pub(super) struct Conversation {
-    /// The session id, or else the path of the messages in the file.
+    /// The session id, or else the JSON path of the messages, such as `[3]` for the fourth chat in a list.
     pub session_name: Arc<str>,
-    /// The id of the JSON object or array that holds the messages.
+    /// The file's parser numbers the JSON objects and arrays that hold messages. This is the number for these messages.
     pub container: usize,
     pub has_session_id: bool,
     /// The memory that counts towards the limit of an import. This never decreases.
@@ -88,11 +91,11 @@ pub(super) struct Conversation {
     latest_call_id: String,
     /// The tools that were called. Some formats use a tool's name in place of an id.
     tool_names: HashSet<Fingerprint>,
-    /// The commands that were left running in the background. Maps a command's handle, such as `bash_1`, to its range
-    /// in `writes`.
-    running_commands: HashMap<String, Range<usize>>,
-    /// For each tool's name, the latest call in which that tool wrote, as an index into `call_identities`.
-    latest_call_by_tool: HashMap<Arc<str>, usize>,
+    /// The commands that were left running in the background. The map's key is a handle such as `bash_1`.
+    running_commands: HashMap<String, WriteIndices>,
+    /// For each name such as `Bash: curl`, the latest call that wrote, as an index into `call_identities`. If the agent
+    /// has already run `curl` again, the late result of a background `curl` is ignored.
+    latest_call_by_tool_and_program: HashMap<Arc<str>, usize>,
 
     // For deciding whether anything changed between a write and its repeat.
     changes: Changes,
@@ -123,7 +126,9 @@ struct Write {
     tool_call_index: usize,
     /// Such as `create_issue`. For a command, the name includes the program, as in `Bash: curl`.
     tool_name: Arc<str>,
+    /// `Create` for a tool such as `create_issue`, or `MayWrite` if the harm of a repeat is less certain.
     access: Access,
+    /// How the tool reaches its service, such as by HTTP or SQL. This decides which fix the import recommends.
     tool_kind: ToolKind,
     /// `None` unless the write is part of a command.
     place_in_command: Option<command::PlaceInCommand>,
@@ -132,8 +137,9 @@ struct Write {
     receipt: Option<Receipt>,
     /// The `tool_call_index` of the script that made this call, if a script did.
     parent_script: Option<usize>,
-    /// Whether this is a guessed write, and the log also has real calls of its script.
-    is_guess_beside_real_calls: bool,
+    /// Whether this is a guessed write, and the log also has real calls of its script. The import then prefers those
+    /// calls, and reports the guess only if they show no problem.
+    is_superseded_guess: bool,
     /// A hash of the argument that identifies the task, such as an order id. The user names it with `--task-field`.
     task_name: Option<Fingerprint>,
     format: Format,
@@ -166,9 +172,9 @@ struct Read {
 /// A tool call that has no result yet. The numbers are indices into the conversation's `writes` or `reads`.
 #[derive(Clone, Debug)]
 enum WaitingCall {
-    Writes(Range<usize>),
+    Writes(WriteIndices),
     /// A call that asks for the result of a running command, which has these writes.
-    Poll(Range<usize>),
+    Poll(WriteIndices),
     Read(usize),
     /// A local edit, or a write that the user's `--match` filter excludes from the check.
     Change,
@@ -182,6 +188,7 @@ impl Conversation {
             session_name: session_name.into(),
             container,
             memory: MemoryUsage {
+                // The fixed cost of an empty conversation. One unit of weight is about 512 bytes.
                 weight: CONVERSATION_WEIGHT,
                 text_bytes: memory::bytes_for_long_names([session_name]),
             },

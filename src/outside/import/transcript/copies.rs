@@ -28,8 +28,8 @@ impl Owners {
     pub(in crate::import) fn new<'a>(files: impl Iterator<Item = &'a Transcripts>) -> Self {
         let mut owners = HashMap::new();
         for (file, transcripts) in files.enumerate() {
-            // The import ignores messages that only repeat the steps of a Langfuse or LangSmith export. If those
-            // messages owned a call, nothing would judge that call.
+            // `conversations_to_check` leaves out the conversations that the import ignores. An ignored conversation
+            // must not own a call, or nothing would judge that call.
             for (position, conversation) in transcripts.conversations_to_check().enumerate() {
                 let candidate =
                     Owner { id: ConversationId { file, position }, call_count: conversation.call_identities.len() };

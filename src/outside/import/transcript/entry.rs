@@ -66,8 +66,8 @@ impl ToolCall {
     /// A hash by which the call is recognised if a resumed session logs it again.
     /// `None` if another call could look the same.
     pub(super) fn identity(&self, stamp: Stamp) -> Option<Fingerprint> {
-        // A random id is unique by itself. A counter such as `call_1` also needs the id of its line. So does any id in
-        // a log without a session, because logs of agent benchmarks reuse even long ids.
+        // An id is unique only if it is long and the log names a session. (Logs of agent benchmarks name no session,
+        // and reuse even long ids.) Any other id is combined with the id of its line.
         let is_id_unique = self.id.len() >= RANDOM_ID_BYTES_MIN && stamp.has_session_id;
         if !is_id_unique && stamp.line_id.is_none() {
             return None;
@@ -83,6 +83,7 @@ impl ToolResult {
         failure::of_tool_result(&self.text, self.is_error)
     }
 
+    /// Treats the result as everything that a command printed.
     pub(super) fn as_command_output(&self) -> Output<'_> {
         Output { text: &self.text, is_error: self.is_error, exit_code: self.exit_code, is_whole: true }
     }

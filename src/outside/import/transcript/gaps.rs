@@ -16,7 +16,7 @@ use crate::import::options::TrackedOptions;
 
 impl Transcripts {
     /// How many calls are untraced, nameless or unread.
-    pub(in crate::import) fn calls_in_unknown_shape(&self) -> usize {
+    pub(in crate::import) fn unchecked_call_count(&self) -> usize {
         let untraced_calls = self.traced_steps.untraced_calls();
         // Nameless and unread calls come from chat messages. They do not matter if the messages are only a copy.
         if self.traced_steps.has_tools() {
@@ -38,6 +38,7 @@ impl Transcripts {
     pub(in crate::import) fn orphan_result_lines(&self, calls: &CallIndex, options: &TrackedOptions) -> Vec<usize> {
         let mut lines = self.traced_steps.orphan_result_lines(options);
         for conversation in self.conversations_to_check() {
+            // The user can limit the import to one trace. In a transcript, a session counts as a trace.
             if options.selects_trace(&conversation.session_name) {
                 let orphans = conversation.orphans_to_report();
                 lines.extend(

@@ -13,7 +13,7 @@ use serde_json::Value;
 use super::content::{self, message_text};
 use super::{Entry, LoggedAs, ParsedRecord, ToolCall, ToolResult};
 use crate::import::format::Format;
-use crate::import::input::item::keyword;
+use crate::import::input::item::trim_punctuation;
 
 /// Lines that only Claude Code writes, and that hold no message.
 const CLAUDE_CODE_TYPES: [&str; 3] = ["summary", "file-history-snapshot", "queue-operation"];
@@ -53,6 +53,7 @@ pub(super) fn parse(record: &Value) -> Option<ParsedRecord> {
         return Some(ParsedRecord { format: Some(Format::ClaudeCode), ..parsed });
     }
 
+    // Claude Code links its lines by `parentUuid`, so any other line with that field is also Claude Code's.
     let is_bookkeeping = CLAUDE_CODE_TYPES.contains(&kind) || record["parentUuid"].is_string();
     if is_bookkeeping {
         return Some(ParsedRecord { format: Some(Format::ClaudeCode), entries: Vec::new() });
@@ -67,8 +68,7 @@ pub(super) fn parse(record: &Value) -> Option<ParsedRecord> {
 }
 
 fn parse_message(message: &Value) -> Option<ParsedRecord> {
-    // `keyword` trims spaces and punctuation.
-    let role = keyword(message["role"].as_str().or(message["type"].as_str())?).to_lowercase();
+    let role = trim_punctuation(message["role"].as_str().or(message["type"].as_str())?).to_lowercase();
     let content = message.get("content").or(message.get("parts")).unwrap_or(&Value::Null);
     let mut parsed = ParsedRecord { format: None, entries: Vec::new() };
 
@@ -93,7 +93,7 @@ fn parse_message(message: &Value) -> Option<ParsedRecord> {
     let text = message_text(content);
     match speaker {
         Speaker::User => {
-            // A simulated user may call tools too.
+            // In a benchmark, a model plays the user, and may call tools too.
             add_openai_calls(message, &mut parsed);
             // Anthropic and Gemini send tool results in the user's name. Such a message starts no new turn.
             if parsed.entries.is_empty() {

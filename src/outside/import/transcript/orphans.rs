@@ -52,6 +52,7 @@ impl CallIndex {
             return Self(counts);
         }
 
+        // An orphan may look for its call in one session or in all sessions, so each call counts under both ids.
         for conversation in conversations {
             let scoped_ids = conversation
                 .call_ids()
@@ -91,8 +92,8 @@ fn scoped_call_id(conversation: &Conversation, orphan: &Orphan) -> Option<Finger
     }
 }
 
-fn id_in_session(call_id: &str, session_id: &str) -> Fingerprint {
-    Fingerprint::of((call_id, Some(session_id)))
+fn id_in_session(call_id: &str, session_name: &str) -> Fingerprint {
+    Fingerprint::of((call_id, Some(session_name)))
 }
 
 fn id_in_any_session(call_id: &str) -> Fingerprint {

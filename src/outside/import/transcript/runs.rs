@@ -16,9 +16,10 @@ use serde_json::Value;
 use self::tools::is_named_after;
 use super::content::{self, message_text};
 use super::conversation::Conversation;
-use super::{Entry, Stamp, unread};
+use super::unread::requested_calls;
+use super::{Entry, Stamp};
 use crate::import::format::Format;
-use crate::import::input::item::keyword;
+use crate::import::input::item::trim_punctuation;
 use crate::import::input::time;
 use crate::import::memory::{self, MemoryUsage, TRACED_STEP_WEIGHT};
 use crate::import::options::TrackedOptions;
@@ -26,6 +27,7 @@ use crate::import::options::TrackedOptions;
 const LANGFUSE_TYPES: [&str; 10] =
     ["TOOL", "SPAN", "GENERATION", "EVENT", "AGENT", "CHAIN", "RETRIEVER", "EVALUATOR", "EMBEDDING", "GUARDRAIL"];
 
+/// The rules that choose a kind are in [`tools`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum StepKind {
     /// A step with the type of a tool, or one that `--match` names.
@@ -68,7 +70,7 @@ pub(super) struct TracedSteps {
 impl TracedSteps {
     /// Adds a step and its children. Returns the memory that they take, or `None` if it is not a step.
     pub(super) fn add(&mut self, mut record: Value, line: usize, options: &TrackedOptions) -> Option<MemoryUsage> {
-        let langfuse_type = record["type"].as_str().map(|kind| keyword(kind).to_uppercase());
+        let langfuse_type = record["type"].as_str().map(|kind| trim_punctuation(kind).to_uppercase());
         let (format, run_type) = match (record["run_type"].as_str(), langfuse_type.as_deref()) {
             (Some(kind), _) => (Format::LangSmith, Some(kind)),
             (None, Some(kind)) if LANGFUSE_TYPES.contains(&kind) => (Format::Langfuse, Some(kind)),
@@ -88,7 +90,7 @@ impl TracedSteps {
         let output = take_field(&mut record, &["output", "outputs"]);
         match (step.kind, output) {
             (StepKind::Model, Some(output)) => {
-                for (name, id) in unread::requested_calls(&output) {
+                for (name, id) in requested_calls(&output) {
                     self.call_ids_by_requested_tool.entry(name).or_default().insert(id);
                 }
                 step.output = JsonText::of(&reply_text(&output).into());

@@ -55,6 +55,7 @@ fn may_precede(earlier: &Task, later: &Task) -> bool {
 }
 
 fn join(mut earlier: Task, mut later: Task) -> Task {
+    // Record why the retry belongs to the task: it has the same arguments.
     later.calls[0].link = Some(Link::Payload);
     earlier.calls.append(&mut later.calls);
     earlier.lookups.append(&mut later.lookups);
@@ -73,6 +74,6 @@ fn join(mut earlier: Task, mut later: Task) -> Task {
     // The earlier count and its notes covered only some of the calls, so discard them and count again.
     earlier.effect_source = None;
     earlier.notes.clear();
-    count::count_effects_unless_read_only(&mut earlier, Coverage::default());
+    count::count_effects_unless_read_only(&mut earlier, Coverage::TRANSCRIPT);
     earlier
 }

@@ -17,22 +17,46 @@ use std::collections::HashSet;
 use serde_json::{Map, Value};
 
 use super::{Entry, ParsedRecord};
-use crate::evidence::{Fingerprint, words};
+use crate::evidence::Fingerprint;
 
 /// Endings of the `type` of a tool call, without punctuation.
 const CALL_TYPES: [&str; 5] = ["tooluse", "toolcall", "functioncall", "toolinvocation", "dynamictool"];
 /// JSON keys whose value is a tool call or a list of them.
-pub(in crate::import) const CALL_LIST_KEYS: &str =
-    "toolUse toolCall tool_call tool_calls toolCalls functionCall function_call toolInvocations";
+pub(in crate::import) const CALL_LIST_KEYS: [&str; 8] =
+    ["toolUse", "toolCall", "tool_call", "tool_calls", "toolCalls", "functionCall", "function_call", "toolInvocations"];
 /// JSON keys that are not searched in a record, because they hold a call's data or repeat earlier messages.
-const SKIPPED_KEYS: &str = "input args arguments action output result response toolUseResult tool_use_result tools \
-    normalizedMessages replacement_history additional_kwargs attachment";
+const SKIPPED_KEYS: [&str; 14] = [
+    "input",
+    "args",
+    "arguments",
+    "action",
+    "output",
+    "result",
+    "response",
+    "toolUseResult",
+    "tool_use_result",
+    "tools",
+    "normalizedMessages",
+    "replacement_history",
+    "additional_kwargs",
+    "attachment",
+];
 const ID_KEYS: [&str; 8] =
     ["call_id", "toolCallId", "tool_call_id", "toolUseId", "tool_use_id", "callID", "callId", "id"];
 /// A call in an unknown format has a member that names its tool, and one with its arguments.
-const TOOL_KEYS: &str = "tool toolName tool_name function_name action";
-const ARGUMENT_KEYS: &str =
-    "args arguments input params parameters toolInput tool_input tool_args action_input observation";
+const TOOL_KEYS: [&str; 5] = ["tool", "toolName", "tool_name", "function_name", "action"];
+const ARGUMENT_KEYS: [&str; 10] = [
+    "args",
+    "arguments",
+    "input",
+    "params",
+    "parameters",
+    "toolInput",
+    "tool_input",
+    "tool_args",
+    "action_input",
+    "observation",
+];
 /// How models write a call as text.
 const CALL_TAGS: [&str; 5] = ["<tool_call>", "<function_calls>", "<function=", "<use_mcp_tool>", "<execute_command>"];
 
@@ -40,15 +64,15 @@ const CALL_TAGS: [&str; 5] = ["<tool_call>", "<function_calls>", "<function=", "
 #[derive(Clone, Copy)]
 struct Search {
     includes_lookalikes: bool,
-    /// The JSON keys whose values are not searched, with spaces between them.
-    skipped_keys: &'static str,
+    /// The JSON keys whose values are not searched.
+    skipped_keys: &'static [&'static str],
 }
 
 impl Search {
-    const DECLARED: Self = Self { includes_lookalikes: false, skipped_keys: SKIPPED_KEYS };
-    const WITH_LOOKALIKES: Self = Self { includes_lookalikes: true, skipped_keys: SKIPPED_KEYS };
+    const DECLARED: Self = Self { includes_lookalikes: false, skipped_keys: &SKIPPED_KEYS };
+    const WITH_LOOKALIKES: Self = Self { includes_lookalikes: true, skipped_keys: &SKIPPED_KEYS };
     /// Skips only the definitions of tools.
-    const WITH_LOOKALIKES_AND_DATA: Self = Self { includes_lookalikes: true, skipped_keys: "tools" };
+    const WITH_LOOKALIKES_AND_DATA: Self = Self { includes_lookalikes: true, skipped_keys: &["tools"] };
 }
 
 #[derive(Debug, Default)]
@@ -86,8 +110,8 @@ impl UnreadCalls {
     }
 
     /// Searches a part of the file that is not a record, such as a `"metadata"` object beside the list of messages.
-    /// `member` is `{key: value}`.
-    pub(super) fn add_skipped(&mut self, member: &Value) {
+    /// `member` is that one field, wrapped in an object: `{"metadata": ...}`.
+    pub(super) fn add_non_record(&mut self, member: &Value) {
         self.add_unread(&find_calls(member, Search::DECLARED), 0);
         // The fallback uses a wider search.
         self.fallback_count += find_calls(member, Search::WITH_LOOKALIKES_AND_DATA).len();
@@ -99,10 +123,11 @@ impl UnreadCalls {
             return;
         }
         let ids: Vec<Fingerprint> = calls.iter().copied().filter_map(call_id).map(Fingerprint::of).collect();
-        // It is not known which of the calls were read, so assume that those with an id were read first. For example,
-        // of 3 calls, 1 has an id and 2 were read. That leaves 1 unread call without an id.
-        let read_or_with_id = ids.len().max(read_count);
-        self.unread_without_id += calls.len() - read_or_with_id;
+        let without_id = calls.len() - ids.len();
+        // It is not known which of the calls were read, so assume that those with an id were read first.
+        let read_without_id = read_count.saturating_sub(ids.len());
+        self.unread_without_id += without_id - read_without_id;
+        // All ids are kept, because `count` subtracts those that were read.
         self.candidate_ids.extend(ids);
     }
 
@@ -115,8 +140,7 @@ impl UnreadCalls {
 
 /// Whether an object has a key such as `tool`, and also a key such as `args`.
 pub(in crate::import) fn has_tool_and_argument_keys<'a>(mut keys: impl Iterator<Item = &'a String> + Clone) -> bool {
-    keys.clone().any(|key| words::list_contains(TOOL_KEYS, key))
-        && keys.any(|key| words::list_contains(ARGUMENT_KEYS, key))
+    keys.clone().any(|key| TOOL_KEYS.contains(&key.as_str())) && keys.any(|key| ARGUMENT_KEYS.contains(&key.as_str()))
 }
 
 /// Whether JSON text may have a tool call in it. This is much cheaper than parsing it.
@@ -172,8 +196,8 @@ fn collect_calls<'a>(value: &'a Value, is_under_call_key: bool, search: Search, 
                 return;
             }
             for (key, member) in members {
-                if (member.is_array() || member.is_object()) && !words::list_contains(search.skipped_keys, key) {
-                    collect_calls(member, words::list_contains(CALL_LIST_KEYS, key), search, calls);
+                if (member.is_array() || member.is_object()) && !search.skipped_keys.contains(&key.as_str()) {
+                    collect_calls(member, CALL_LIST_KEYS.contains(&key.as_str()), search, calls);
                 }
             }
         }
@@ -185,7 +209,7 @@ fn is_lookalike(members: &Map<String, Value>) -> bool {
     let is_string = |key: &str| members.get(key).is_some_and(Value::is_string);
     // If `arguments` is a list, the object is the definition of an MCP prompt, and not a call.
     let is_function = is_string("name") && members.get("arguments").is_some_and(|arguments| !arguments.is_array());
-    is_function || (has_tool_and_argument_keys(members.keys()) && TOOL_KEYS.split(' ').any(is_string))
+    is_function || (has_tool_and_argument_keys(members.keys()) && TOOL_KEYS.into_iter().any(is_string))
 }
 
 fn has_call_type(object: &Value) -> bool {

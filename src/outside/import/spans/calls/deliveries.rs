@@ -6,6 +6,8 @@
 //! 2. It has the same *content*: the same idempotency key, or else exactly the same payload. This is needed if the
 //!    client passed on no trace context, or if a span in between is missing.
 //! 3. It is not in the log, so a call is made from the server span alone.
+//!
+//! Each call is stored in a *node*. The `caller` of a server span is the index of that node.
 
 use std::collections::HashMap;
 
@@ -112,10 +114,10 @@ impl Builder<'_> {
     /// Adds a call of which the log has only the server's span.
     fn add_call_without_client(&mut self, index: SpanIndex, span: &Span, request: &Request) -> NodeIndex {
         let mut node = CallNode::new(index, span, request);
-        // A consumed message need not be a write. Neither need a span of unknown protocol that names a parent.
+        // A consumed message, or a child span of unknown protocol, might not be a write.
         let is_unknown_child_span = request.protocol == Protocol::Unknown && !span.is_root();
         if request.protocol == Protocol::Message || is_unknown_child_span {
-            node.import_only_if_it_had_effect();
+            node.presume_read_unless_it_had_effect();
         }
         self.calls.nodes.push(node);
         self.calls.nodes.len() - 1

@@ -32,13 +32,17 @@ impl Builder<'_> {
     }
 }
 
-/// Applies the next wrapper to a call, and makes that wrapper the call's `outermost_span`.
+/// Applies the next wrapper to the call in `node`.
 fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls_in_wrapper: usize) {
-    let wrapper_span = &tree.spans[wrapper_index];
-    let (Some(call_request), Some(wrapper)) = (tree.spans[node.span].request(), wrapper_span.request()) else { return };
-    let enclosed_span = std::mem::replace(&mut node.outermost_span, wrapper_index);
-    let wraps_call_directly = enclosed_span == node.span;
-    let enclosed_tool = tree.spans[enclosed_span].tool_request();
+    // A `Request` holds what one span logged, such as its name, arguments and key. A tool's span has one too.
+    let Some(call_request) = tree.spans[node.span].request() else { return };
+    let Some(wrapper) = tree.spans[wrapper_index].request() else { return };
+
+    // `outermost_span` starts at the call's own span, and moves outwards with each wrapper. So it now points just
+    // inside this wrapper. For `shop_pay`, it points at the tool `pay`.
+    let wraps_call_directly = node.outermost_span == node.span;
+    let enclosed_tool = tree.spans[node.outermost_span].tool_request();
+    node.outermost_span = wrapper_index;
     node.is_tool_or_inside_tool |= wrapper.protocol == Protocol::Tool;
 
     // `shop_pay` ends with `pay`, so those two spans are taken for the same tool. A wrapper with an unrelated name,
@@ -51,14 +55,14 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
     node.task_name = node.task_name.or(wrapper.task_name);
 
     // A tool's name helps to decide the call's `access`: whether it reads or writes. As a heuristic, the name is used
-    // only if the tool directly encloses the call or another tool, and not an SDK's span.
+    // only if the tool directly encloses the call or another tool. In the picture, that is true of `shop_pay` alone.
     if wrapper.protocol == Protocol::Tool && (wraps_call_directly || enclosed_tool.is_some()) {
         node.access = access_inside_tool(node.access, wrapper.access);
     }
 
     // The wrapper's result or error can be attributed to this call only if the wrapper made no other call.
     if calls_in_wrapper == 1 {
-        ending::inherit(node, call_request, wrapper, wrapper_span.end);
+        ending::inherit(node, call_request, wrapper, tree.spans[wrapper_index].end);
     }
 }
 
@@ -74,13 +78,14 @@ fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, enclosed_tool: 
     // `Absent` means that a span shows no key. `Unknown` means that the key, if any, was redacted or not logged.
     match (&call.key, &wrapper.key) {
         (Key::Absent | Key::Unknown, Key::Known(_)) => call.key.clone_from(&wrapper.key),
-        // The tool `pay` logged no arguments, but `shop_pay` around it did, and they show that there was no key.
-        (Key::Unknown, Key::Absent) if takes_arguments && enclosed_tool.is_some() => call.key = Key::Absent,
         // The tool's key is unknown only because the tool logged no arguments. The POST did log its payload, which
         // shows that there was no key.
         (Key::Absent, Key::Unknown) if call_logged_payload && wrapper.arguments.is_none() => {}
         // Otherwise the tool may have sent a key that the POST's span omits, such as a redacted argument.
         (Key::Absent, Key::Unknown) => call.key = Key::Unknown,
+        // Suppose that `pay` logged no arguments, so applying `pay` left the call's key unknown. Now `shop_pay`
+        // supplies the missing arguments, and they show that there was no key.
+        (Key::Unknown, Key::Absent) if takes_arguments && enclosed_tool.is_some() => call.key = Key::Absent,
         _ => {}
     }
 }

@@ -56,10 +56,10 @@ impl<'a> Attributor<'a> {
 
     /// Finds the delivery that made a write, and adds an implied one if necessary.
     ///
-    /// `may_lack_handler` says that the server's span may be missing from the log, as in the third picture.
-    pub(super) fn attribute(&mut self, write: SpanIndex, may_lack_handler: bool) -> Option<Cause> {
+    /// `may_lack_server_span` is true in the third picture.
+    pub(super) fn attribute(&mut self, write: SpanIndex, may_lack_server_span: bool) -> Option<Cause> {
         let Some(request) = self.enclosing_requests.at_or_above(write) else {
-            return self.attribute_by_trace(write, may_lack_handler);
+            return self.attribute_by_trace(write, may_lack_server_span);
         };
         let delivery = match self.roles[request] {
             SpanRole::Delivery => *self.calls.delivery_by_span.get(&request)?,
@@ -71,7 +71,7 @@ impl<'a> Attributor<'a> {
     }
 
     /// The write has no request above it, so this guesses among the calls with the same trace id.
-    fn attribute_by_trace(&mut self, write: SpanIndex, may_lack_handler: bool) -> Option<Cause> {
+    fn attribute_by_trace(&mut self, write: SpanIndex, may_lack_server_span: bool) -> Option<Cause> {
         let span = &self.tree.spans[write];
         let nodes = &self.calls.nodes;
         let by_trace = self.nodes_by_trace.get_or_insert_with(|| nodes_by_trace(self.tree, nodes));
@@ -81,7 +81,7 @@ impl<'a> Attributor<'a> {
         // A span is exported when it ends. If a service is killed during a request, it may have exported the write's
         // span, but not the server's. So the write goes to the latest earlier call that has no server span.
         let mut latest_calls = in_trace[..earlier_count].iter().rev().take(CALLERS_MAX);
-        if may_lack_handler && let Some(&node) = latest_calls.find(|node| nodes[**node].server_span.is_none()) {
+        if may_lack_server_span && let Some(&node) = latest_calls.find(|node| nodes[**node].server_span.is_none()) {
             return Some(Cause { delivery: self.implied_delivery(node, write), found_by: FoundBy::MissingServerSpan });
         }
 
@@ -92,8 +92,8 @@ impl<'a> Attributor<'a> {
             return Some(Cause { delivery: DeliveryRef { node, delivery: 0 }, found_by: FoundBy::OnlyDeliveryInTrace });
         }
 
-        // The search above stopped before it had tried every call, so the user is warned.
-        if may_lack_handler && earlier_count > CALLERS_MAX {
+        // `latest_calls` left out some of the earlier calls, so the user is warned.
+        if may_lack_server_span && earlier_count > CALLERS_MAX {
             self.calls.limits.push(span.reached_limit(Limit::Callers));
         }
         None

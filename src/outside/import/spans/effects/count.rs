@@ -2,7 +2,7 @@
 //!
 //! The user can name the spans that are effects, as in `--effect "INSERT orders"`. Each such span counts as one effect.
 //!
-//! Otherwise the writes are database statements, and one effect may take several of them. They are grouped by *job*: a
+//! All other writes are database statements, and one effect may take several of them. They are grouped by *job*: a
 //! piece of work, such as handling the request or consuming a message. If a queue hands the same message to a consumer
 //! twice, that job has two *executions*. Each execution has its own span, which is the `handler` of its writes.
 //!
@@ -72,6 +72,7 @@ pub(super) fn add_effects(tree: &SpanTree, writes: &[Write], delivery: &mut Deli
             }
             WriteSpan::Statement(kind) if Some(kind) == counted_kind => {
                 delivery.write_count += 1;
+                // The same handler with the same input is the same job.
                 let job_id = write.handler.map(|handler| tree.spans[handler].handler_and_input_id());
                 jobs.entry(job_id).or_default().add_write(write);
             }

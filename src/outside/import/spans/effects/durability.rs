@@ -20,7 +20,7 @@ pub(super) enum Durability {
     Unknown,
 }
 
-/// How the work around a write ended, such as the handling of a request.
+/// The *work* is what a write was part of, such as handling a request. This says how the work ended.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum WorkOutcome {
     Succeeded,

@@ -78,8 +78,8 @@ impl<'a> UnitsOfWork<'a> {
             FoundBy::Ancestor => WorkOutcome::NotLogged,
             // The request has no server span at all. The service was probably killed before it could export one.
             FoundBy::MissingServerSpan => WorkOutcome::Failed,
-            // The write was matched to the only request in its trace, and that request has a server span. The service
-            // lived to export that span, so assume success.
+            // The write was matched to the only request in its trace. That request has a server span, though the write
+            // is not below it. The service lived to export that span, so assume success.
             FoundBy::OnlyDeliveryInTrace => WorkOutcome::Succeeded,
         }
     }
@@ -90,7 +90,7 @@ impl<'a> UnitsOfWork<'a> {
 
     /// For a write with no handler above it, tells whether its handler's span may be missing from the log: the write's
     /// highest logged ancestor still names a parent.
-    pub(super) fn may_lack_handler(&self, span: SpanIndex) -> bool {
+    pub(super) fn may_lack_server_span(&self, span: SpanIndex) -> bool {
         self.top(span).parent.is_some()
     }
 

@@ -34,6 +34,7 @@ fn is_usual_key_name(name: &str) -> bool {
     // A key's name ends in "key", "token" or "id". Testing the last two letters first spares most attributes the slower
     // `fields::is_key`.
     ["ey", "EY", "en", "EN", "id", "Id", "ID"].iter().any(|ending| name.ends_with(ending))
+        // `http.response.header.idempotency-key` is not part of the request.
         && !name.contains("response")
         && (fields::is_key(name) || name.rsplit_once('.').is_some_and(|(_, last)| fields::is_key(last)))
 }
@@ -41,7 +42,7 @@ fn is_usual_key_name(name: &str) -> bool {
 /// Whether an attribute is the one that `--key-attribute` names. Without that option, whether the attribute has a
 /// usual name for a key.
 fn holds_key(name: &str, options: &TrackedOptions) -> bool {
-    match &options.given.selection.key {
+    match options.key_field_name() {
         Some(wanted) => {
             name == wanted
                 || name.strip_prefix("http.request.header.").is_some_and(|name| name.eq_ignore_ascii_case(wanted))
@@ -69,7 +70,7 @@ pub(super) fn as_arguments(
         if !is_scalar || is_technical(name) {
             return false;
         }
-        let is_named_like_key = is_usual_key_name(name) || options.given.selection.key.as_ref() == Some(name);
+        let is_named_like_key = is_usual_key_name(name) || options.key_field_name() == Some(name.as_str());
         let repeats_key = key.text().is_some_and(|key| value.as_str() == Some(key));
         !is_named_like_key && !repeats_key
     });
@@ -81,8 +82,9 @@ pub(super) fn as_arguments(
     // If there are too many, prefer those that tell operations apart, such as `order.id`, to others, such as `note`.
     // Dropping an identifying one could make two operations look alike, so only that is reported to the user.
     if attributes.len() > ATTRIBUTES_MAX {
+        let is_identifying = |name: &str| LabelKind::from_attribute_name(name).is_some();
         let (identifying, others): (Vec<_>, Vec<_>) =
-            attributes.into_iter().partition(|(name, _)| LabelKind::from_attribute_name(name).is_some());
+            attributes.into_iter().partition(|(name, _)| is_identifying(name));
         if identifying.len() > ATTRIBUTES_MAX {
             limits_reached.push(Limit::Attributes);
         }

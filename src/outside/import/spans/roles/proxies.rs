@@ -42,42 +42,43 @@ impl Work {
 /// forwards.
 ///
 /// `hops.above(index)` is the nearest ancestor that is a handler or an outgoing call.
-pub(super) fn find_forwarders(tree: &SpanTree, roles: &[SpanRole], hops: &Nearest<'_>) -> Vec<bool> {
+pub(super) fn find_gateways(tree: &SpanTree, roles: &[SpanRole], hops: &Nearest<'_>) -> Vec<bool> {
     let handlers = tree.nearest(|index| is_handler(&tree.spans[index]));
     let mut work = vec![Work::default(); tree.spans.len()];
     let mut has_backend_below = vec![false; tree.spans.len()];
     // Children come first, so that a call already knows whether it reached a backend.
     for &index in tree.top_down.iter().rev() {
         let span = &tree.spans[index];
-        let Some(gateway) = handlers.above(index) else { continue };
-        let Some(incoming) = tree.spans[gateway].request() else { continue };
+        let Some(candidate) = handlers.above(index) else { continue };
+        let Some(incoming) = tree.spans[candidate].request() else { continue };
         match &span.activity {
             Activity::Effect { .. } | Activity::Database { statement: Statement::Write(_), .. } => {
-                work[gateway].does_more_than_forward = true;
+                work[candidate].does_more_than_forward = true;
             }
             Activity::Handler(backend_request) if !backend_request.has_read_only_method() => {
-                let sender = hops.above(index).unwrap_or(gateway);
+                // The sender is the outgoing call, or the candidate itself if no call was logged.
+                let sender = hops.above(index).unwrap_or(candidate);
                 // Two nested handlers in one service, with no call between them, are not a gateway and its backend.
-                let is_layer_of_same_server = sender == gateway && span.service == tree.spans[gateway].service;
+                let is_layer_of_same_server = sender == candidate && span.service == tree.spans[candidate].service;
                 if !incoming.may_be_forwarded_as(backend_request) {
-                    work[gateway].does_more_than_forward = true;
+                    work[candidate].does_more_than_forward = true;
                 } else if !is_layer_of_same_server {
                     has_backend_below[sender] = true;
-                    work[gateway].reaches_backend = true;
+                    work[candidate].reaches_backend = true;
                 }
             }
             Activity::Client(outgoing) if roles[index] == SpanRole::Call => {
-                // A proxy passes the client's key on. A handler that sends another key makes a call of its own.
+                // A gateway passes the client's key on. A handler that sends another key makes a call of its own.
                 let has_own_key = outgoing.key.text().is_some() && outgoing.key != incoming.key;
-                // Some proxies log an outgoing call without a method or a path. If that call failed, there may be no
+                // Some gateways log an outgoing call without a method or a path. If that call failed, there may be no
                 // backend span to compare either. The call is then assumed to have forwarded the request.
                 let failed_without_path = outgoing.protocol == Protocol::Unknown && span.failure.is_some();
                 let may_be_same_request =
                     incoming.may_be_forwarded_as(outgoing) || has_backend_below[index] || failed_without_path;
                 if has_own_key || !may_be_same_request {
-                    work[gateway].does_more_than_forward = true;
+                    work[candidate].does_more_than_forward = true;
                 }
-                work[gateway].outgoing_calls = work[gateway].outgoing_calls.saturating_add(1);
+                work[candidate].outgoing_calls = work[candidate].outgoing_calls.saturating_add(1);
             }
             _ => {}
         }

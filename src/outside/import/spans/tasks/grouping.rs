@@ -1,18 +1,17 @@
 //! Decides which calls at one nesting level are attempts at the same task.
 //!
-//! For example, an agent sends `POST /orders`, and the shop sends `POST /charges` while it handles that. The charge is
-//! one level below the order, whose arrival is the charge's `outer_delivery`. The order is the *top task* of both.
+//! An agent sends an order twice. Each time, the shop sends a charge while it handles the order:
 //!
-//! This file collects facts about each call from the tree of OpenTelemetry spans. [`history::group`] then puts two
-//! calls in one task if they share a key or a task name, or if the later call is one of these:
+//! ```text
+//! the top level      POST /orders, timed out    POST /orders
+//! the level below    └ POST /charges            └ POST /charges
+//! ```
 //!
-//! - A *retry* follows a failure. It is first looked for in the same *scope*: the conversation, or else the trace.
-//! - A *repeat* is an equal call after a success. It must come within a time window, and in the same *turn*. Here, a
-//!   turn is the part of a trace between two deletions.
-//! - A *rerun* comes from work that ran twice. If the agent retries the order, the shop's second charge is a rerun.
+//! The two orders are one task, because the second follows a failure. The two charges are one task too, because they
+//! come from work that ran twice.
 //!
-//! A call's `node.span` is the span of its request. If tool or SDK spans surround that, `node.outermost_span` is the
-//! outermost of them. Otherwise the two are the same.
+//! This file collects facts about each call from the tree of OpenTelemetry spans. [`history::group`] then compares
+//! those facts, and forms the tasks.
 
 use super::{Builder, Level};
 use crate::evidence::Fingerprint;
@@ -22,32 +21,37 @@ use crate::import::format::Format;
 use crate::import::input::time::SECOND_NS;
 use crate::import::spans::calls::CallNode;
 
-/// How long after a success an equal request in a HAR file is a repeat. The file may span a whole browser session.
+/// A *repeat* is an equal call after a success, which counts as the same task. A HAR file may span a whole browser
+/// session, so a repeat in such a file must come within this time.
 const HAR_REPEAT_WINDOW_NS: u64 = 60 * SECOND_NS;
 const UNLIMITED_WINDOW_NS: u64 = u64::MAX;
 
 impl Builder<'_> {
-    /// Finds each call's task (`memberships`) and top task. The level `above` must already be grouped.
+    /// Finds each call's task (`memberships`). The level `above` must already be grouped.
     pub(super) fn group(&self, level: &mut Level, above: Option<&Level>) {
         let mut calls: Vec<LoggedCall<'_>> = level.nodes.iter().map(|node| self.facts_in_tree(node)).collect();
+        // A *rerun* is a call from work that ran twice, like the second charge.
         match above {
             Some(above) => self.mark_nested_reruns(&level.nodes, &mut calls, &above.memberships),
             None => self.mark_redelivered_messages(&level.nodes, &mut calls),
         }
         level.memberships = history::group(&calls);
 
-        let top_tasks =
+        // Each call also notes which task of the top level it serves. A charge takes that task from its order, to which
+        // its `outer_delivery` points.
+        let top_task_ids =
             level.nodes.iter().zip(&level.memberships).map(|(node, membership)| match (node.outer_delivery, above) {
-                (Some(outer), Some(above)) => above.top_tasks[outer.node],
+                (Some(outer), Some(above)) => above.top_task_ids[outer.node],
                 _ => membership.task,
             });
-        level.top_tasks = top_tasks.collect();
+        level.top_task_ids = top_task_ids.collect();
     }
 
     /// The facts by which a call is grouped: its own, and those that its place in the tree adds.
     fn facts_in_tree<'n>(&self, node: &'n CallNode) -> LoggedCall<'n> {
         let span = &self.tree.spans[node.span];
         let request = span.request();
+        // `outermost_span` is the tool or SDK span around the call. If there is none, it is the call's own span.
         let trace = Fingerprint::of(&self.tree.spans[node.outermost_span].trace);
         let conversation = self.surroundings.conversation(node.span);
         let call_facts = node.call.grouping_facts(node.route);
@@ -59,6 +63,7 @@ impl Builder<'_> {
             server: node.server_span.map(|server| Fingerprint::of(&self.tree.spans[server].service)),
             name: node.task_name.or_else(|| self.task_name_from_attributes(node)),
             rerun: None,
+            // The retry of a failed call is first looked for in the same scope.
             scope: conversation.unwrap_or(trace),
             turn: self.turn(node, trace),
             repeat_window: if span.format == Format::Har { HAR_REPEAT_WINDOW_NS } else { UNLIMITED_WINDOW_NS },
@@ -70,7 +75,8 @@ impl Builder<'_> {
         }
     }
 
-    /// Identifies the call's turn. `None` if the call must never count as a repeat.
+    /// Identifies the call's *turn*: the part of its trace in which an equal call counts as a repeat. `None` if the
+    /// call must never count as a repeat.
     fn turn(&self, node: &CallNode, trace: Fingerprint) -> Option<Fingerprint> {
         // Agents repeat harmless tools on purpose. So a tool call can be a repeat only if its name suggests harm, as
         // `create_order` does, or if the server's span is there to show its effect.
@@ -79,7 +85,8 @@ impl Builder<'_> {
         if may_be_harmless_tool {
             return None;
         }
-        // A deletion starts a new turn, because ordering, cancelling and ordering again is intended.
+        // A request that deletes or cancels something starts a new turn. In "order, cancel, order", the second order is
+        // intended.
         Some(Fingerprint::of((trace, self.surroundings.deletions_before(node))))
     }
 
@@ -103,11 +110,11 @@ impl Builder<'_> {
 
         match self.tree.parent(node.outermost_span).map(|parent| &self.tree.spans[parent]) {
             // The parent span is taken for a job, such as `nightly-billing`. A failed job is expected to run again in a
-            // new trace. Servers and queue consumers are the exception, because their next span may be for anyone's
-            // request.
+            // new trace.
             Some(parent) => {
-                let is_expected_to_run_again = parent.failure.is_some() && !parent.kind.is_server_or_consumer();
-                Origin::Job { name: parent.name, has_failed: is_expected_to_run_again }
+                // The failure of a server or a queue consumer is ignored. Its next span may be for anyone's request.
+                let has_failed = parent.failure.is_some() && !parent.kind.is_server_or_consumer();
+                Origin::Job { name: parent.name, has_failed }
             }
             // The call starts its own trace, so its retry would start another.
             None if span.is_root() => Origin::Root,

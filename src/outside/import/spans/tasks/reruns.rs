@@ -45,6 +45,7 @@ impl Builder<'_> {
         let mut groups: BTreeMap<(Option<SpanIndex>, Fingerprint), Vec<NodeIndex>> = BTreeMap::new();
         for (index, (node, call)) in nodes.iter().zip(&*calls).enumerate() {
             let handler = self.handlers.above(node.outermost_span);
+            // The `essential` hash ignores timestamps and free text.
             let payload = call.arguments.and_then(|arguments| arguments.fingerprints).map(|hashes| hashes.essential);
             let route_and_payload = Fingerprint::of((call.route, payload));
             groups.entry((handler, route_and_payload)).or_default().push(index);
@@ -69,7 +70,7 @@ impl Builder<'_> {
     pub(super) fn mark_redelivered_messages(&self, nodes: &[CallNode], calls: &mut [LoggedCall<'_>]) {
         for (node, call) in nodes.iter().zip(calls) {
             let span = &self.tree.spans[node.span];
-            // A message is identified by its id, or else by the parent span that sent it.
+            // `consumer_and_message` identifies a message by its id, or else by the parent span that sent it.
             let has_message_id = span.request().is_some_and(|request| request.message_id.is_some());
             let is_identifiable = has_message_id || span.parent.is_some();
             if is_identifiable && !node.call.is_logged_by_client {

@@ -32,7 +32,8 @@ impl Conversation {
             return;
         }
         // A resumed session may copy earlier calls. An id such as `call_1` can be reused, so a copy is recognised by
-        // its *identity*: a hash that also covers the tool and its input.
+        // its *identity*: a hash that also covers the tool and its input. A call has no identity if the log has too
+        // little to tell a copy from a new call.
         let identity = call.identity(stamp);
         if let Some(identity) = identity {
             let is_new = self.seen_identities.insert(identity);
@@ -48,7 +49,8 @@ impl Conversation {
         self.memory.weight += CALL_WEIGHT;
         self.memory.text_bytes += memory::bytes_for_long_names([id.as_str()]);
 
-        // Some results have no call id. They simply follow their call, or name only its tool.
+        // Some results have no call id. They simply follow their call, or name only its tool. So remember the latest
+        // id and the tool's name.
         let name_hash = Fingerprint::of(name.as_str());
         self.latest_call_id.clone_from(&id);
         self.tool_names.insert(name_hash);

@@ -28,16 +28,18 @@ pub(super) struct Changes {
 impl Changes {
     /// Whether the log shows a successful change between the two calls.
     pub(super) fn has_change_between(&self, write: &Write, repeat: &Write) -> bool {
-        // Code that `browser_evaluate` runs can change the page on which `browser_click` works. So for an ordinary
-        // tool, a command on the same server counts as a change too.
+        // Code that `browser_evaluate` runs can change the page on which `browser_click` works. So if the write is
+        // not itself a command, a command on the same server counts as a change too.
         let server = Fingerprint::of(access::server_name(&write.tool_name));
         let follows_command_on_server = !write.is_command()
             && self.command_successes.get(&server).is_some_and(|steps| has_step_between(steps, write, repeat));
         follows_command_on_server || has_step_between(&self.successes, write, repeat)
     }
 
-    /// A wider test than `has_change_between`. `gh auth login` can make a second `gh issue create` succeed, so if the
-    /// write is itself a command, any unrecognised command counts too, however it ended.
+    /// Whether anything could explain why the two calls got different results.
+    ///
+    /// `gh auth login` can make a second `gh issue create` succeed. So if the write is itself a command, any
+    /// unrecognised command counts too, however it ended.
     pub(super) fn has_change_or_command_between(&self, write: &Write, repeat: &Write) -> bool {
         let follows_command = write.is_command() && has_step_between(&self.command_starts, write, repeat);
         follows_command || self.has_change_between(write, repeat)

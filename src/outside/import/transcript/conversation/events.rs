@@ -1,4 +1,6 @@
-//! Relates the model's *requests* for tool calls to the *events* that Codex logs for each call that it runs.
+//! Recognises a tool call that an agent's transcript logs more than once.
+//!
+//! Most transcripts log only the model's *request* for a call. Codex also logs an *event* when it runs the tool:
 //!
 //! ```text
 //! request a: pay                      one call, which is logged twice under the same id
@@ -13,43 +15,52 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::{Conversation, WaitingCall};
+use super::{Conversation, WaitingCall, WriteIndices};
 use crate::evidence::Fingerprint;
 use crate::import::transcript::{LoggedAs, ToolCall};
+
+/// A hash of an event's id and turn. The id alone may be reused in the next turn, when the user has spoken again.
+type EventKey = Fingerprint;
+type ToolNameHash = Fingerprint;
 
 #[derive(Debug, Default)]
 pub(super) struct Events {
     /// The ids of the calls whose first entry was an event, like `c` above.
     ids_first_seen_in_event: HashSet<Fingerprint>,
-    /// The tool of each event since the model's latest request, by [`Conversation::event_key`].
-    tools_since_request: HashMap<Fingerprint, Fingerprint>,
+    /// The tool of each event since the model's latest request.
+    tools_since_request: HashMap<EventKey, ToolNameHash>,
     latest_request_id: String,
 }
 
 impl Conversation {
-    /// Whether an earlier record has logged the same call. A known id does not prove that, because ids may be reused.
+    /// Whether an earlier entry has logged the same call.
     pub(super) fn is_already_logged(&self, call: &ToolCall) -> bool {
-        // `unfinished_calls` is empty if all earlier calls with this id have ended.
-        let Some(unfinished_calls) = self.calls_by_id.get(&call.id) else { return false };
-        let recent_event_tool = self.events.tools_since_request.get(&self.event_key(&call.id));
+        let is_new_id = !self.has_call(&call.id);
+        if is_new_id {
+            return false;
+        }
 
+        let recent_event_tool = self.events.tools_since_request.get(&self.event_key(&call.id));
         match call.logged_as {
-            // `event a: pay`, and now `request a: pay`.
+            // `event a: pay`, and now `request a: pay`. Without that event, the model has reused the id for a new call.
             LoggedAs::Request => recent_event_tool == Some(&Fingerprint::of(&call.name)),
-            // Gemini CLI logs a request again whenever its message changes.
+            // Some agents log a request again whenever the message around it changes.
             LoggedAs::RequestSnapshot => true,
             LoggedAs::HarnessEvent => {
-                // `request a`, and now `event a`.
-                let follows_request = !self.events.ids_first_seen_in_event.contains(&Fingerprint::of(&call.id));
-                // `event c` for the start of a call, and now `event c` for its end.
-                let follows_start_event = recent_event_tool.is_some() || !unfinished_calls.is_empty();
-                follows_request || follows_start_event
+                if self.events.ids_first_seen_in_event.contains(&Fingerprint::of(&call.id)) {
+                    // `event c`, and now `event c` again. These are the start and the end of one call if the first
+                    // event is recent, or still has no result. Otherwise Codex has reused the id for a new call.
+                    let waiting_calls = &self.calls_by_id[&call.id];
+                    recent_event_tool.is_some() || !waiting_calls.is_empty()
+                } else {
+                    // `request a`, and now `event a`.
+                    true
+                }
             }
         }
     }
 
-    /// Identifies an event. Its id may be reused in the next turn, which starts when the user speaks again.
-    fn event_key(&self, id: &str) -> Fingerprint {
+    fn event_key(&self, id: &str) -> EventKey {
         Fingerprint::of((id, self.turn))
     }
 
@@ -60,27 +71,30 @@ impl Conversation {
 
     /// Remembers an event for which [`Self::is_already_logged`] was false. If the model is waiting for a script, the
     /// event's writes are attributed to that script.
-    pub(super) fn remember_new_event(&mut self, id: &str, tool: Fingerprint, call: &WaitingCall) {
+    pub(super) fn remember_new_event(&mut self, id: &str, tool: ToolNameHash, event: &WaitingCall) {
         self.events.ids_first_seen_in_event.insert(Fingerprint::of(id));
         self.events.tools_since_request.insert(self.event_key(id), tool);
 
-        // Both ranges below hold indices into `self.writes`.
-        let WaitingCall::Writes(logged_range) = call else { return };
-        // The model waits either for the script itself, or for a `Poll`: a call that asks for more of the script's
-        // output. A `Poll` holds the range of the script that it asks about.
-        let request = self.calls_by_id.get(&self.events.latest_request_id).and_then(|waiting| waiting.last());
-        let Some(WaitingCall::Writes(guessed_range) | WaitingCall::Poll(guessed_range)) = request else { return };
-        let is_script = self.writes[guessed_range.start].is_command();
-        if !is_script {
-            return;
-        }
+        // In the example, the real writes are those of `c`, and the guessed writes are those of `b`.
+        let WaitingCall::Writes(real_writes) = event else { return };
+        let Some(guessed_writes) = self.writes_of_running_script() else { return };
 
-        let script = self.writes[guessed_range.start].tool_call_index;
-        for write in &mut self.writes[guessed_range.clone()] {
-            write.is_guess_beside_real_calls = true;
+        let script = self.writes[guessed_writes.start].tool_call_index;
+        for write in &mut self.writes[guessed_writes] {
+            write.is_superseded_guess = true;
         }
-        for write in &mut self.writes[logged_range.clone()] {
+        for write in &mut self.writes[real_writes.clone()] {
             write.parent_script = Some(script);
         }
+    }
+
+    /// The guessed writes of the script for which the model is waiting, if there is such a script.
+    fn writes_of_running_script(&self) -> Option<WriteIndices> {
+        let latest_request = self.calls_by_id.get(&self.events.latest_request_id)?.last()?;
+        // The model waits either for the script itself, or for a `Poll`: a call that asks for more of the script's
+        // output. Both variants hold the script's writes.
+        let (WaitingCall::Writes(writes) | WaitingCall::Poll(writes)) = latest_request else { return None };
+        // Any command (a shell line or a piece of code) counts as a script. A direct call such as `a` does not.
+        if self.writes[writes.start].is_command() { Some(writes.clone()) } else { None }
     }
 }

@@ -18,11 +18,12 @@ impl Write {
         if result.was_denied_by_user {
             return Outcome::REJECTED;
         }
-        // A write in a shell command is judged by that command's output. An agent may poll a long command for more.
+        // A shell command has one output for all its steps. The write's place among those steps decides whether the
+        // write caused an error in that output.
         if let Some(place_in_command) = &self.place_in_command {
-            // The first result sets `end`. A later one answers a poll, and lacks what the command printed before.
+            // The first result sets `end`. An agent may then poll a long command for more output. The result of a poll
+            // lacks what the command printed before.
             let is_first_result = self.call.end.is_none();
-            // A command has one output for all its steps. The write's place decides whether an error is its own.
             return place_in_command.outcome(Output { is_whole: is_first_result, ..result.as_command_output() });
         }
 
@@ -44,6 +45,7 @@ impl Write {
         let arguments = self.call.arguments.as_ref().map(|arguments| Value::from(arguments.to_map()));
         let reading = classify(&result.text, arguments.as_ref());
         let first_sentence = result.text.split(". ").next().unwrap_or_default();
+        // The `rule` is the finer reason for a reading's `kind`.
         match reading.rule {
             // An SQL statement fails as a whole, whatever words its error quotes from the data.
             Rule::OtherError | Rule::PartialFailure if self.tool_kind == ToolKind::Sql => Outcome::Declined,

@@ -3,13 +3,23 @@
 //! Tasks can overlap because one tool call, such as a shell line or a script, may make several writes. Here, a tool
 //! call is identified by its index in the conversation.
 //!
-//! Codex's `exec` tool runs a script that can call other tools, so one payment can appear twice. Suppose that tool call
-//! 4 is `exec "tools.pay(...)"`, and tool call 5 is the `pay` that this script makes:
+//! Codex's `exec` tool runs a script that can call other tools. Suppose that the agent runs such a script twice:
 //!
-//! | Task | Comes from | `tool_calls` | `parent_scripts` |
-//! |---|---|---|---|
-//! | The *guess* | The script's source code | `[4]` | `[]` |
-//! | The *real call* | Codex's log entry for `pay` | `[5]` | `[4]` |
+//! ```text
+//! 4  exec "tools.pay(...)"    a script
+//! 5  pay                      the *real call* that script 4 makes
+//! 6  exec "tools.pay(...)"    the retry
+//! 7  pay                      the real call that script 6 makes
+//! ```
+//!
+//! The import also guesses writes from a script's source code, so this payment gives two tasks:
+//!
+//! | Task | `tool_calls` | `parent_scripts` |
+//! |---|---|---|
+//! | The *guess* | `[4, 6]`, the scripts themselves | `[]` |
+//! | The real calls | `[5, 7]` | `[4, 6]` |
+//!
+//! Real calls are more reliable. A guess is *superseded* if the log has a real call for each of its scripts, as here.
 
 use std::collections::HashSet;
 
@@ -25,8 +35,7 @@ pub(super) struct Candidate {
     tool_calls: Vec<usize>,
     /// For each real call, the index of the script that made it.
     parent_scripts: Vec<usize>,
-    /// Whether the task is a guess, and the log also has real calls of each of its scripts.
-    is_guess_beside_real_calls: bool,
+    is_superseded_guess: bool,
 }
 
 impl Candidate {
@@ -34,15 +43,9 @@ impl Candidate {
     pub(super) fn new(writes: Vec<Write>, build_task: impl FnOnce(Vec<Write>) -> Task) -> Self {
         let tool_calls = writes.iter().map(|write| write.tool_call_index).collect();
         let parent_scripts = writes.iter().filter_map(|write| write.parent_script).collect();
-        let is_guess_beside_real_calls = writes.iter().all(|write| write.is_guess_beside_real_calls);
+        let is_superseded_guess = writes.iter().all(|write| write.is_superseded_guess);
         let task = build_task(writes);
-        Self {
-            has_finding: FindingKind::of(&task).is_some(),
-            task,
-            tool_calls,
-            parent_scripts,
-            is_guess_beside_real_calls,
-        }
+        Self { has_finding: FindingKind::of(&task).is_some(), task, tool_calls, parent_scripts, is_superseded_guess }
     }
 }
 
@@ -55,24 +58,23 @@ pub(super) fn emit_distinct(candidates: impl Iterator<Item = Candidate>, emit: &
     emit_preferring_real_calls(distinct, emit);
 }
 
-/// Real calls are more reliable than guesses, but a real call that never ends is not logged. So a guess is emitted only
-/// if it has a finding, and the real calls of its scripts have no finding.
+/// Emits every task that is not a superseded guess. Then emits the superseded guesses that add a finding.
 fn emit_preferring_real_calls(candidates: impl Iterator<Item = Candidate>, emit: &mut dyn FnMut(Task)) {
     let mut reported_scripts = HashSet::new();
-    let mut guesses_with_finding = Vec::new();
+    let mut superseded_with_finding = Vec::new();
     for candidate in candidates {
         if candidate.has_finding {
             reported_scripts.extend(candidate.parent_scripts.iter().copied());
         }
-        if !candidate.is_guess_beside_real_calls {
+        if !candidate.is_superseded_guess {
             emit(candidate.task);
         } else if candidate.has_finding {
-            guesses_with_finding.push(candidate);
+            superseded_with_finding.push(candidate);
         }
     }
 
-    for guess in guesses_with_finding {
-        // The tool calls of a guess are the scripts themselves.
+    // A real call that never ends is not logged. So a guess may show a finding that the real calls miss.
+    for guess in superseded_with_finding {
         let is_reported = guess.tool_calls.iter().any(|script| reported_scripts.contains(script));
         if !is_reported {
             emit(guess.task);

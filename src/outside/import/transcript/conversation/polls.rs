@@ -2,28 +2,26 @@
 //!
 //! The call's result then names a *handle*, such as `bash_1`, and gives the command's writes a provisional outcome. A
 //! *poll* is a later call that asks about that handle, such as `BashOutput {"bash_id": "bash_1"}`. Its result may
-//! replace the provisional outcome. Each range here holds the indices of one command's writes.
-
-use std::ops::Range;
+//! replace the provisional outcome.
 
 use retryscope_core::model::json::unquoted_text;
 use serde_json::{Map, Value};
 
-use super::Conversation;
+use super::{Conversation, WriteIndices};
 use crate::import::transcript::{Stamp, ToolResult};
 
 /// The arguments with which an agent polls a running command.
 const HANDLE_FIELDS: [&str; 5] = ["session_id", "cell_id", "bash_id", "shell_id", "task_id"];
 
 impl Conversation {
-    pub(super) fn remember_if_still_running(&mut self, writes: Range<usize>, result: &ToolResult) {
+    pub(super) fn remember_if_still_running(&mut self, writes: WriteIndices, result: &ToolResult) {
         if let Some(handle) = result.as_command_output().running_handle() {
             self.running_commands.insert(handle.to_owned(), writes);
         }
     }
 
     /// The writes of the running command that a tool's input names.
-    pub(super) fn polled_writes(&self, input: &Map<String, Value>) -> Option<Range<usize>> {
+    pub(super) fn polled_writes(&self, input: &Map<String, Value>) -> Option<WriteIndices> {
         // An input with a command starts something new, even if it names a running session.
         if self.running_commands.is_empty() || input.contains_key("command") || input.contains_key("cmd") {
             return None;
@@ -31,7 +29,8 @@ impl Conversation {
         HANDLE_FIELDS.iter().find_map(|name| self.running_commands.get(&unquoted_text(input.get(*name)?))).cloned()
     }
 
-    pub(super) fn end_poll(&mut self, writes: Range<usize>, result: &ToolResult, stamp: Stamp) {
+    /// Applies a poll's result to the command's writes. `stamp` says where and when the result was logged.
+    pub(super) fn end_poll(&mut self, writes: WriteIndices, result: &ToolResult, stamp: Stamp) {
         let has_exited = result.exit_code.is_some();
         // If the agent has already repeated the command, it did so without knowing this result. The provisional outcome
         // then stays, because that is what the agent acted on.
@@ -43,6 +42,7 @@ impl Conversation {
     /// Whether a later call ran the same program through the same tool, such as `curl` through `Bash`.
     fn was_called_again(&self, first_write: usize) -> bool {
         let write = &self.writes[first_write];
-        self.latest_call_by_tool[&write.tool_name] > write.tool_call_index
+        // For a command, `tool_name` includes the program, as in `Bash: curl`.
+        self.latest_call_by_tool_and_program[&write.tool_name] > write.tool_call_index
     }
 }

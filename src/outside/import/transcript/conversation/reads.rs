@@ -4,7 +4,8 @@
 //! of that possible duplicate should say that the agent checked first. [`Conversation::reads_between`] finds the check.
 //!
 //! A shell line or a piece of code in which the import recognises no write, such as `make`, is kept as a read too. That
-//! is only a guess, so this file also tracks how each such *unrecognised command* ended.
+//! is only a guess, so this file also tracks how each such *unrecognised command* ended. A timeout may hide a write,
+//! and a success may explain why the agent repeats another call.
 //!
 //! Many transcripts have no timestamps. So `at`, `sent_at` and `ended_at` hold a *step*: a position in the transcript.
 
@@ -20,7 +21,7 @@ const LOOKUPS_MAX: usize = 100;
 
 impl Conversation {
     /// Stores a read when it is called. Returns the index to pass to [`Self::end_read`] with its result.
-    pub(super) fn add_read(&mut self, tool_name: &str, tool: &ToolUse, stamp: Stamp) -> usize {
+    pub(super) fn add_read(&mut self, name_with_server: &str, tool: &ToolUse, stamp: Stamp) -> usize {
         // Stored text counts towards the import's memory limit.
         self.memory.text_bytes += memory::bytes_for_long_names([tool.tool_name.as_str()]);
 
@@ -36,7 +37,7 @@ impl Conversation {
 
         let lookup =
             Lookup { at: self.step, operation: tool.tool_name.as_str().into(), by_key: false, found: Found::Unknown };
-        let server = Fingerprint::of(access::server_name(tool_name));
+        let server = Fingerprint::of(access::server_name(name_with_server));
         self.reads.push(Read { lookup, unrecognised_command, server, start_timestamp: stamp.time });
         self.reads.len() - 1
     }

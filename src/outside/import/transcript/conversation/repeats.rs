@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | "Error: something went wrong" | `Failed`, with no effect | is repeated, with no change in between |
 //! | "Error: template not found" | `Declined`, with no effect | later succeeds, with no change or command in between |
-//! | `{}` from `create_ticket` | a success | later succeeds, and [`unconfirmed`] finds the first result too weak |
+//! | `{}` from `create_ticket` | a success | later succeeds, and [`unconfirmed`] finds that `{}` confirms no effect |
 //!
 //! An error is `Declined` if it is worded like a refusal, and `Failed` if its cause is unknown. A *change* is something
 //! that the agent did, such as editing a file. A *command* is a shell line or a piece of code that the agent ran.
@@ -23,11 +23,12 @@ pub(super) fn revise_outcomes(writes: &mut [Write], changes: &Changes) {
     revise_calls_that_later_succeed(writes, changes);
 }
 
-/// The first row of the table. Of two equal calls, each one that has `Failed` is doubted, even the later one.
+/// The first row of the table. The rule applies to both the call and its repeat, if both have `Failed`.
 fn revise_repeated_failures(writes: &mut [Write], changes: &Changes) {
     let mut latest_by_request: HashMap<Fingerprint, usize> = HashMap::new();
     for later in 0..writes.len() {
         // An agent may make up a new ID for its retry, such as a `client_order_id`. That is still a repeat.
+        // The `stable` hash also ignores fields that change by themselves, such as a timestamp.
         let payload = writes[later].call.payload_ignoring_caller_ids().map(|payload| payload.stable);
         let request = Fingerprint::of((&writes[later].tool_name, payload));
         let Some(earlier) = latest_by_request.insert(request, later) else { continue };

@@ -1,4 +1,4 @@
-//! Adds a tool's result to a conversation, which ends the latest call that waits under the same id.
+//! Adds a tool's result to a conversation. The result ends the latest call that waits under the same id.
 //!
 //! A result for which no call is waiting is an *orphan*. Its call may be missing from the log, so it is kept for a
 //! warning. In some formats, an id is empty or only the name of a tool, and so cannot tell calls apart.
@@ -18,6 +18,7 @@ impl Conversation {
         }
 
         let id = if result.is_for_latest_call { &self.latest_call_id } else { &result.id };
+        // If the call has already ended, this result is a repeated line, and is ignored.
         let Some(call) = self.calls_by_id.get_mut(id).and_then(Vec::pop) else { return };
         match call {
             // A call such as `create_issue`, or a shell line, which may hold several writes.

@@ -51,7 +51,8 @@ impl Conversation {
             write.call.is_counted_elsewhere = !counts_here;
         }
 
-        // Repeating a shell line with two writes gives two tasks, but should give only one finding.
+        // Repeating a shell line with two writes gives two tasks, but should give only one finding. So each task is
+        // at first a *candidate*, which may be dropped if it overlaps another.
         let candidates = writes_by_task.into_iter().map(|task_writes| {
             // The candidate first notes which tool calls the writes came from, because a `Task` does not keep that.
             let build_task = |writes| self.build_task(writes, conversation_id);
@@ -92,7 +93,7 @@ impl Conversation {
         }
 
         task.calls = writes.into_iter().map(|write| write.call).collect();
-        count::count_effects_unless_read_only(&mut task, Coverage::default());
+        count::count_effects_unless_read_only(&mut task, Coverage::TRANSCRIPT);
         task
     }
 }
@@ -102,7 +103,7 @@ fn assign_to_tasks(writes: &[Write]) -> Vec<Membership> {
     let mut calls = Vec::with_capacity(writes.len());
     for write in writes {
         let facts = write.call.grouping_facts(Fingerprint::of(&write.tool_name));
-        let mut call = LoggedCall { name: write.task_name, turn: turn_for_grouping(write), ..facts };
+        let mut call = LoggedCall { name: write.task_name, turn: repeat_period(write), ..facts };
 
         // Absent arguments normally mean that the log omits them, so they match any arguments. But suppose that the
         // tool declines `pay()` with "amount is required". That call probably had no arguments at all. It gets an empty
@@ -115,15 +116,15 @@ fn assign_to_tasks(writes: &[Write]) -> Vec<Membership> {
     history::group(&calls)
 }
 
-/// Identifies the *turn* of a write: the stretch of the conversation in which repeating a successful call counts as a
+/// Identifies the *period* of a write: the stretch of the conversation in which repeating a successful call counts as a
 /// duplicate. `None` if repeating this write after a success always starts a new task.
-fn turn_for_grouping(write: &Write) -> Option<Fingerprint> {
+fn repeat_period(write: &Write) -> Option<Fingerprint> {
     // If a tool creates nothing, a repeat is usually deliberate.
     if write.access != Access::Create {
         return None;
     }
-    // A second charge may be intended after the user has spoken, or after an undo such as a refund. So for grouping,
-    // each of those starts a new turn.
+    // A second charge may be intended after the user has spoken, or after an undo such as a refund. So each of those
+    // starts a new period.
     Some(Fingerprint::of((write.turn, write.earlier_undo_count)))
 }
 

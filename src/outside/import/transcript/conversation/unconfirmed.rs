@@ -32,7 +32,7 @@ pub(super) fn revised_outcome(first: &Write, repeat: &Write, changes: &Changes) 
         return None;
     }
 
-    // A command may succeed silently, but a tool such as `create_ticket` is expected to say what it created.
+    // A shell command may succeed silently, but a tool such as `create_ticket` is expected to say what it created.
     let should_name_object = first.access == Access::Create && !first.is_command();
     match first.receipt.as_ref()? {
         // The agent stopped waiting for the work, as after a timeout.
@@ -75,10 +75,11 @@ fn success_looks_different(first: &Write, repeat: &Write, changes: &Changes) -> 
     is_same_turn(first, repeat) && first.receipt != repeat.receipt && is_difference_suspect(first, repeat)
 }
 
+/// Whether two successes of this call would be expected to have the same result.
 fn is_difference_suspect(first: &Write, repeat: &Write) -> bool {
     if first.is_command() {
         // `curl -d a=1 URL` and `curl -d a=1 URL | tail -1` make the same write, but print different text. So a message
-        // is compared only if the whole lines are equal. As a heuristic, an empty output is suspect even if the lines
+        // is compared only if the command lines are equal. As a heuristic, an empty output is suspect even if the lines
         // differ.
         first.receipt == Some(Receipt::Empty) || command_line(first) == command_line(repeat)
     } else {

@@ -3,10 +3,9 @@
 //! Most calls make one write. A command such as `curl -d a=1 URL; curl -d b=2 URL` makes several, which share one
 //! result. Many logs have no timestamps, so the position in the conversation, the *step*, serves as a write's time.
 
-use std::ops::Range;
 use std::sync::Arc;
 
-use super::{Conversation, Write};
+use super::{Conversation, Write, WriteIndices};
 use crate::import::access::Access;
 use crate::import::failure::Receipt;
 use crate::import::format::Format;
@@ -18,7 +17,7 @@ use crate::import::transcript::{Stamp, ToolResult};
 
 impl Conversation {
     /// Stores the writes that were found in the latest tool call. Returns their range in `self.writes`.
-    pub(super) fn add_writes(&mut self, parsed_writes: Vec<ToolUse>, stamp: Stamp, format: Format) -> Range<usize> {
+    pub(super) fn add_writes(&mut self, parsed_writes: Vec<ToolUse>, stamp: Stamp, format: Format) -> WriteIndices {
         // The agent's last message is shown as its report, but a message from before these writes cannot report them.
         self.last_messages.remove(&self.turn);
         // The call already counts towards the import's memory limit. Each write after the first takes as much again.
@@ -38,7 +37,7 @@ impl Conversation {
         let tool_call_index = self.call_identities.len() - 1;
 
         let tool_name: Arc<str> = parsed.tool_name.into();
-        self.latest_call_by_tool.insert(Arc::clone(&tool_name), tool_call_index);
+        self.latest_call_by_tool_and_program.insert(Arc::clone(&tool_name), tool_call_index);
         // In "charge, refund, charge", the refund is an *undo*, so the second charge is intended. "Refund, refund" is
         // still a duplicate, so undos by this write's own tool are not counted.
         let earlier_undo_count = self.undos.count_except(&tool_name);
@@ -59,8 +58,9 @@ impl Conversation {
             tool_kind: parsed.kind,
             place_in_command: parsed.place_in_command,
             receipt: None,
+            // `remember_new_event` sets these two fields, if the log shows that a script called a tool.
             parent_script: None,
-            is_guess_beside_real_calls: false,
+            is_superseded_guess: false,
             task_name: parsed.payload.task_field_value,
             format,
             turn: self.turn,
@@ -70,7 +70,7 @@ impl Conversation {
         });
     }
 
-    pub(super) fn end_writes(&mut self, writes: Range<usize>, result: &ToolResult, stamp: Stamp) {
+    pub(super) fn end_writes(&mut self, writes: WriteIndices, result: &ToolResult, stamp: Stamp) {
         if result.is_too_deep {
             self.limits.push((Limit::ResultDepth, stamp.line));
         }
@@ -86,7 +86,8 @@ impl Conversation {
                 continue;
             }
 
-            // The receipt says how clearly the result confirms the work: `{"id": 7}` does, and `{}` does not.
+            // The receipt says how clearly the result confirms the work: `{"id": 7}` does, and `{}` does not. For a
+            // command, the wording is judged without the header that the harness puts before the output.
             let text = if write.is_command() { result.as_command_output().printed() } else { &result.text };
             let response = response_with_object_id(&result.text);
             let has_object_id = response.is_some();
@@ -96,7 +97,7 @@ impl Conversation {
 
             // The import guesses a write from the source code of a script such as `exec "tools.pay(...)"`. The script
             // can succeed although `pay` failed. If the log also has the real call of `pay`, only that call counts.
-            if write.is_guess_beside_real_calls {
+            if write.is_superseded_guess {
                 continue;
             }
             // Remember that the write changed something. If the agent now repeats an earlier call, this change may be
