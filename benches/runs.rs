@@ -39,7 +39,7 @@ fn counting(bencher: Bencher) {
 #[divan::bench]
 fn counting_with_records(bencher: Bencher) {
     let specs: Vec<RunSpec> =
-        Scenario::presets().map(|scenario| RunSpec::from_scenario(scenario).with_record()).collect();
+        Scenario::presets().map(|scenario| RunSpec::from_scenario(scenario).with_pinned_key()).collect();
     let mut simulator = Simulator::default();
     bencher.counter(ItemsCount::new(specs.len())).bench_local(|| {
         for spec in &specs {

@@ -7,7 +7,7 @@ mod rewording;
 use std::path::{Path, PathBuf};
 
 use clap::Subcommand;
-use retryscope_core::internal::lesson::{AdaptedLesson, full_text_with_drift, ineffective_marks};
+use retryscope_core::internal::lesson::{AdaptedLesson, full_text_with_rewording, ineffective_marks};
 use retryscope_core::lesson;
 use retryscope_core::model::by_name::present;
 use retryscope_core::model::{Task, Text, json};
@@ -62,8 +62,7 @@ fn full_lesson_text(scenario_file: Option<&Path>) -> Result<String, String> {
         .patched(&rewording.first_call)
         .map_err(|problem| format!("{name}: model-rewords.first: {problem}"))?;
 
-    // The *drift* is the model's rewording of the retry.
-    let AdaptedLesson { text, unused_arguments } = full_text_with_drift(&task, &rewording.retry);
+    let AdaptedLesson { text, unused_arguments } = full_text_with_rewording(&task, &rewording.retry);
     for path in rewording.ignored_paths(&unused_arguments) {
         let problem = "the lesson rewords one text of the task, and does not use this change";
         warn(&format!("{name}: {}: {problem}", Text::new(&path)));

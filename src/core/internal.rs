@@ -71,7 +71,7 @@ pub mod lesson {
     pub use crate::lesson::presentation::*;
     pub use crate::lesson::retelling::quiz_about;
     pub use crate::lesson::staging::{Bar, Comparison, NextStep, PageStop, RecipeDecision, Step, StopPoint};
-    pub use crate::lesson::template::{AdaptedLesson, full_text_with_drift};
+    pub use crate::lesson::template::{AdaptedLesson, full_text_with_rewording};
 }
 
 pub mod live {

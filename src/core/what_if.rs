@@ -117,7 +117,7 @@ impl Question {
         {
             // The key must expire before the retry arrives. So it lasts two thirds of the time until the retry, or of
             // the timeout if that is shorter. With a retry after 31 s and a 30 s timeout, it lasts 20 s.
-            let key_lifetime = time_until_retry.min(scenario.strategy.timeout).scaled(2, 3);
+            let key_lifetime = time_until_retry.min(scenario.strategy.timeout).times_fraction(2, 3);
             Circumstance::KeyExpiry(key_lifetime)
         } else {
             kind.with_default_options(scenario)

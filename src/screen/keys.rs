@@ -28,7 +28,7 @@ pub(crate) use action::Action;
 pub use action::{ControlFlow, Direction, Tab};
 pub(crate) use context::Context;
 pub(crate) use layouts::latin;
-pub(crate) use table::{BINDINGS, CONVENTIONS};
+pub(crate) use table::{BINDINGS, SCREEN_DEPENDENT_KEYS};
 
 /// The name in the table of the keys that select by number.
 pub(crate) const DIGITS: &str = "1-9";

@@ -106,7 +106,7 @@ fn try_add_rewording(run: &RunSpec) -> Option<RunSpec> {
 
     // Suppose that the user's record treats `description` as material. A call with a new description is then no retry,
     // and the harness would ask a person instead of resending. So such a run gets no rewording.
-    for argument in reworded.rewording()?.retry().keys() {
+    for argument in reworded.rewording()?.retry_arguments().keys() {
         let mut pins = run.agents().filter_map(|agent| run.key_of(agent).pin());
         if pins.any(|pin| pin.is_material(argument)) {
             return None;

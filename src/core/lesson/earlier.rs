@@ -42,7 +42,8 @@ fn upgrade_run(run: &mut RunSpec, captions: &[Text], rewordings: &[Rewording]) {
     // A `drift` would change the arguments of a retry.
     let resends_same_request = *run.key() == KeySource::PerIntent && scenario.strategy.drift.is_none();
     let has_retry_caption = captions.len() > 1;
-    let imitates_pinned_key = resends_same_request && (has_retry_caption || Policy::is_pinned_key(&scenario.strategy));
+    let imitates_pinned_key =
+        resends_same_request && (has_retry_caption || Policy::is_pinned_key_preset(&scenario.strategy));
     if !imitates_pinned_key {
         return;
     }
@@ -53,7 +54,8 @@ fn upgrade_run(run: &mut RunSpec, captions: &[Text], rewordings: &[Rewording]) {
     } else {
         None
     };
-    let upgraded = run.with(|parts| parts.circumstances.extend(rewording.map(Circumstance::Rewording))).with_record();
+    let upgraded =
+        run.with(|parts| parts.circumstances.extend(rewording.map(Circumstance::Rewording))).with_pinned_key();
 
     if upgraded.check().is_ok()
         && let (Ok(before), Ok(after)) = (run.simulate(), upgraded.simulate())

@@ -30,7 +30,7 @@ const TEMPLATE: &str = include_str!("../assets/lesson.json");
 
 /// The file of the built-in lesson, with `task` in every run, sentence and question.
 pub fn full_text(task: &Task) -> String {
-    full_text_with_drift(task, &Map::new()).text
+    full_text_with_rewording(task, &Map::new()).text
 }
 
 /// The built-in lesson about an author's task and rewording.
@@ -44,7 +44,7 @@ pub struct AdaptedLesson {
 
 /// Like [`full_text`], with the author's own rewording. `drift` has the arguments that the model changes in its retry,
 /// such as `{"description": "Invoice for March"}`. The lesson uses at most one of them, and only a string.
-pub fn full_text_with_drift(task: &Task, drift: &Map<String, Value>) -> AdaptedLesson {
+pub fn full_text_with_rewording(task: &Task, drift: &Map<String, Value>) -> AdaptedLesson {
     let authors_rewording = Wordings::in_drift(task, drift);
     let used_name = authors_rewording.as_ref().map(|rewording| &rewording.name);
     let unused_arguments = drift.keys().filter(|name| Some(*name) != used_name).cloned().collect();

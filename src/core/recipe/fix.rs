@@ -53,7 +53,7 @@ pub struct RunFix {
 
 /// Prefers a fix that the client can make alone. `None` if no fix could be confirmed by simulation.
 pub fn find(run: &RunSpec) -> Option<RunFix> {
-    let recommended = Changes::of(run);
+    let recommended = Changes::for_stated_fault(run);
     // The client can make the immediate changes today. The later changes are up to the service. They may end with one
     // more change to the client, which lets it resend to the improved service.
     let mut applied: Vec<FixChange> = recommended.immediate_changes().collect();

@@ -17,7 +17,7 @@ impl<'a, R: Recorder> Run<'a, R> {
     /// The crash that `agent-restarts` adds to the one in the agent's strategy. Either can come first.
     fn circumstance_crash(&self, agent: AgentId) -> Option<&'a Crash> {
         // `rules` holds the run's circumstances, and its pinned or hashed keys. It is `None` if there are none.
-        self.rules?.for_agent(agent).second_crash
+        self.rules?.for_agent(agent).circumstance_crash
     }
 
     /// A new agent has only its strategy's crash scheduled. If the circumstance's crash is earlier, that goes first.

@@ -28,7 +28,7 @@ impl<R: Recorder> Run<'_, R> {
         // The harness also reports unknown if it refuses a retry with another amount. The simulated person is not asked
         // then, because neither "completed" nor "failed" says which amount is right.
         let last_step = self.state.durable.harness_steps.last();
-        if last_step.is_some_and(|step| matches!(step.what, StepKind::Refuses(_))) {
+        if last_step.is_some_and(|step| matches!(step.what, StepKind::BlocksChangedCall(_))) {
             return;
         }
 
@@ -44,7 +44,7 @@ impl<R: Recorder> Run<'_, R> {
         // person. That attempt changes the version, and `Record::resolve` then rejects a decision of "failed".
         operation.version_seen_by_person = Some(record.version(now));
         let at = now + wait;
-        self.log_step(StepKind::PersonWaits(at));
+        self.log_step(StepKind::WaitsForPerson(at));
         // A run goes on while any agent is active. Count the person as an active agent until they have decided.
         self.active_agents += 1;
         // Every queued event needs a message id, but this one does not use it.

@@ -44,7 +44,7 @@ impl<'a, R: Recorder> Run<'a, R> {
 
         // A charge of $99 cannot be a retry of a charge of $49, so a person has to decide.
         if !is_same_write(saved_args) {
-            self.log_step(StepKind::Refuses(saved_args));
+            self.log_step(StepKind::BlocksChangedCall(saved_args));
             return self.report(Report::UnknownEscalate);
         }
 
@@ -66,7 +66,7 @@ impl<'a, R: Recorder> Run<'a, R> {
             }
             // The service may have forgotten the key, so a resend could charge again.
             RecordDecision::KeyExpired => {
-                self.log_step(StepKind::Blocks);
+                self.log_step(StepKind::BlocksRepeat);
                 self.report(Report::UnknownEscalate);
             }
         }

@@ -40,12 +40,14 @@ pub enum StepKind {
     /// The harness waits for an attempt in flight, until this time at most (S6, S7).
     Waits(Time),
     /// The harness refuses the call, because a material argument differs from these saved ones (S3).
-    Refuses(ArgsId),
+    #[strum(serialize = "refuses")]
+    BlocksChangedCall(ArgsId),
     /// The record is already completed or failed, so the harness returns that result and sends nothing (S4).
     #[strum(serialize = "answers")]
     ReturnsStoredResult(RecordState),
     /// The harness blocks a repeat that the service may not recognise, as after the key's lifetime (S6).
-    Blocks,
+    #[strum(serialize = "blocks")]
+    BlocksRepeat,
     /// The harness stores an attempt's response (`None` if none came), and the record enters this state (F1 to F6).
     Stores(Option<Response>, RecordState),
     /// A lookup has found the effect, which completes the record (R2).
@@ -55,7 +57,8 @@ pub enum StepKind {
     /// Later work for the same prompt has failed, so the agent forgets its call and starts over. The record survives.
     RepeatsTurn,
     /// After a report of unknown, a person sees the record, and waits until this time.
-    PersonWaits(Time),
+    #[strum(serialize = "person-waits")]
+    WaitsForPerson(Time),
     /// The person reads the ledger. They choose "completed" if they find an effect, and else "failed" (R1 to R5).
     PersonDecides {
         /// The operation's first effect.
@@ -101,8 +104,9 @@ pub fn at(trace: &Trace, agent: AgentId, instant: Time) -> impl DoubleEndedItera
 
 /// The step at this instant with which a harness ended its call without sending it.
 pub fn unsent_call(trace: &Trace, agent: AgentId, instant: Time) -> Option<&HarnessStep> {
-    at(trace, agent, instant)
-        .rfind(|step| matches!(step.what, StepKind::Refuses(_) | StepKind::ReturnsStoredResult(_) | StepKind::Blocks))
+    at(trace, agent, instant).rfind(|step| {
+        matches!(step.what, StepKind::BlocksChangedCall(_) | StepKind::ReturnsStoredResult(_) | StepKind::BlocksRepeat)
+    })
 }
 
 /// Whether an agent's restart at this instant is a repeated turn, and not a crash.
@@ -170,7 +174,7 @@ impl HarnessStep {
         Some(match self.what {
             StepKind::Saves(_) => format!("the harness {saves} the call under {id}"),
             StepKind::Waits(_) => format!("the harness {finds} an attempt for {id} in flight, and {waits}"),
-            StepKind::Refuses(_) => {
+            StepKind::BlocksChangedCall(_) => {
                 let name = self.changed_argument(trace).unwrap_or_default();
                 format!("\"{name}\" {has} changed since the call was saved under {id}, so the harness {sends} nothing")
             }
@@ -181,14 +185,14 @@ impl HarnessStep {
                 format!("the record {shows} that {id} {has} failed, so the harness {sends} nothing")
             }
             // The harness sends only once if it knows that the service does not support keys.
-            StepKind::Blocks if pin.is_some_and(Pin::sends_once) => {
+            StepKind::BlocksRepeat if pin.is_some_and(Pin::sends_once) => {
                 format!("the harness {finds} that {id} was already sent, and {blocks} the repeat")
             }
-            StepKind::Blocks => {
+            StepKind::BlocksRepeat => {
                 let lifetime = pin?.key_lifetime.human();
                 format!("the key of {id} {has} outlived its {lifetime}, so the harness {blocks} the repeat")
             }
-            StepKind::PersonWaits(until) => {
+            StepKind::WaitsForPerson(until) => {
                 format!("a person {is} asked, and {waits} {}", until.since(self.at).human())
             }
             // For example: `the person finds no charge and chooses "failed", but the record has changed, and refuses
@@ -219,7 +223,7 @@ impl HarnessStep {
 
     /// For a refused call, the material argument that it changes. `amountCents` is shown as `amount`.
     pub fn changed_argument(&self, trace: &Trace) -> Option<String> {
-        let StepKind::Refuses(saved) = self.what else { return None };
+        let StepKind::BlocksChangedCall(saved) = self.what else { return None };
         let called = steps_until(trace, self.at).iter().rev().find_map(|step| match step.what {
             StepKind::Called(args) if step.agent == self.agent => Some(args),
             _ => None,

@@ -69,7 +69,7 @@ fn model_calls(app: &App) -> Vec<String> {
 /// Each wording so far of the first argument that the model rewords, such as `description: "March invoice"`.
 fn reworded_arguments(app: &App) -> Vec<String> {
     let run = app.trace();
-    let Some(name) = run.spec().rewording().and_then(|rewording| rewording.retry().keys().next()) else {
+    let Some(name) = run.spec().rewording().and_then(|rewording| rewording.retry_arguments().keys().next()) else {
         return Vec::new();
     };
 

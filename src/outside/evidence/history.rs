@@ -64,7 +64,7 @@ pub(crate) enum Origin {
     /// The call starts its own trace, so a retry does too.
     Root,
     /// A job, which may be run again in a new trace.
-    Job { name: Fingerprint, has_failed: bool },
+    Job { name: Fingerprint, is_expected_to_run_again: bool },
     /// The log does not say.
     Unknown,
     /// Retries stay in the same scope.

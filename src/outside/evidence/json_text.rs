@@ -56,7 +56,7 @@ pub(crate) fn read(json: &str, depth: usize) -> Value {
 /// result is compact, and its members are sorted. But each unchanged number keeps its spelling.
 ///
 /// `original` is the text from which `value` was [`read`]. It is empty for a value that was added.
-pub(crate) fn write_like(value: &Value, original: &str) -> String {
+pub(crate) fn write_keeping_number_spelling(value: &Value, original: &str) -> String {
     match value {
         Value::Object(fields) => {
             let originals: BTreeMap<String, &str> =
@@ -66,13 +66,14 @@ pub(crate) fn write_like(value: &Value, original: &str) -> String {
             for (name, field) in sorted {
                 let quoted_name = Value::from(name.as_str());
                 let original_field = originals.get(name).copied().unwrap_or_default();
-                written.push(format!("{quoted_name}:{}", write_like(field, original_field)));
+                written.push(format!("{quoted_name}:{}", write_keeping_number_spelling(field, original_field)));
             }
             format!("{{{}}}", written.join(","))
         }
         Value::Array(values) => {
             let originals = items(original).into_iter().flatten().chain(std::iter::repeat(""));
-            let values: Vec<String> = values.iter().zip(originals).map(|(item, text)| write_like(item, text)).collect();
+            let values: Vec<String> =
+                values.iter().zip(originals).map(|(item, text)| write_keeping_number_spelling(item, text)).collect();
             format!("[{}]", values.join(","))
         }
         scalar => {

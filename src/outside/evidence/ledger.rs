@@ -90,8 +90,8 @@ pub struct Effect {
     /// Whether an earlier request, in this run or another, caused the effect. This delivery then only revealed the
     /// effect by receiving a replay.
     pub is_earlier: bool,
-    /// Whether it is a further item of a bulk request, rather than a duplicate of its task's other effects.
-    pub(crate) is_bulk_item: bool,
+    /// Whether it may be a further item of a bulk request, rather than a duplicate of its task's other effects.
+    pub(crate) may_be_bulk_item: bool,
 }
 
 /// The tasks and effects of one run. Time and memory are proportional to the number of calls.

@@ -89,8 +89,7 @@ fn without_secrets(mut call: UnresolvedCall) -> store::Result<UnresolvedCall> {
     });
 
     if has_secret {
-        // Numbers are written as in the original text, so that `1.50` does not become `1.5`.
-        call.arguments = raw_json(json_text::write_like(&arguments, call.arguments.get()))?;
+        call.arguments = raw_json(json_text::write_keeping_number_spelling(&arguments, call.arguments.get()))?;
         if let Some(key) = key {
             call.key = Some(raw_json(Value::from(key).to_string())?);
         }

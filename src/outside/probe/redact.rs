@@ -59,8 +59,7 @@ impl Redactor {
         self.mask(|pass| pass.mask_json(&mut json));
 
         // A declared secret may be echoed as a number, as in `{"echo": 918273}`, so mask the JSON text as well.
-        // `write_like` keeps the body's spelling of numbers.
-        let mut text = json_text::write_like(&json, body.trim());
+        let mut text = json_text::write_keeping_number_spelling(&json, body.trim());
         self.mask(|pass| pass.mask_declared(&mut text));
         excerpt(&text)
     }
@@ -75,7 +74,7 @@ impl Redactor {
 /// The excerpt of a body with its secrets. It is for comparisons, and must not be shown.
 pub(super) fn unmasked_excerpt(body: &str) -> String {
     match read_json(body) {
-        Some(json) => excerpt(&json_text::write_like(&json, body.trim())),
+        Some(json) => excerpt(&json_text::write_keeping_number_spelling(&json, body.trim())),
         None => excerpt(body),
     }
 }

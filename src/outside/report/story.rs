@@ -107,7 +107,7 @@ fn step_narration(run: &Trace, step: &HarnessStep) -> Option<String> {
 
     let clause = step.clause(run)?;
     let sentence = if run.agents().len() > 1 { format!("For {}, {clause}", step.agent) } else { capital(&clause) };
-    let is_person = matches!(step.what, StepKind::PersonWaits(_) | StepKind::PersonDecides { .. });
+    let is_person = matches!(step.what, StepKind::WaitsForPerson(_) | StepKind::PersonDecides { .. });
     Some(format!("{}: {sentence}.", if is_person { "person" } else { "agent" }))
 }
 

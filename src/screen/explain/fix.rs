@@ -66,8 +66,8 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
     let recorded = history.trace.scenario();
     let Strategy { max_attempts, timeout, backoff, .. } = recorded.strategy;
     let strategy = Strategy { max_attempts, timeout, backoff, ..Policy::recipe().strategy.clone() };
-    // A `Scenario` cannot say that its key is pinned. `with_record` adds that fact to the spec.
-    let run_with_recipe = RunSpec::from_scenario(Scenario { strategy, ..recorded.clone() }).with_record();
+    // A `Scenario` cannot say that its key is pinned.
+    let run_with_recipe = RunSpec::from_scenario(Scenario { strategy, ..recorded.clone() }).with_pinned_key();
     let simulated = fix::find(&run_with_recipe)?;
 
     // Two sentences of advice. They are the first two lines of the example at the top of this file.

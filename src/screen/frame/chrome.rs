@@ -9,7 +9,7 @@
 //!  Esc back  q quit                            footer: the key bar, or a status message in its place
 //! ```
 //!
-//! Most screens call [`draw_title_and_footer`], and then [`headline()`].
+//! Most screens call [`draw_title_and_footer`], and then [`draw_headline()`].
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
@@ -102,7 +102,7 @@ pub(crate) fn footer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>) {
 
 /// Draws the headline at the top of an area, and returns the area below it. The caller needs `rows_needed` of those
 /// rows, and any spare rows become margins.
-pub(crate) fn headline(
+pub(crate) fn draw_headline(
     frame: &mut Frame<'_>,
     area: Rect,
     appearance: Appearance,

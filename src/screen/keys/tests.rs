@@ -12,7 +12,7 @@ fn action_of_char(context: Context, key: char, modifiers: KeyModifiers) -> Optio
     action(context, &KeyEvent::new(KeyCode::Char(key), modifiers))
 }
 
-/// [`CONVENTIONS`] lists the keys whose action depends on the screen. These are the actions that such a key may have.
+/// The actions that a key in [`SCREEN_DEPENDENT_KEYS`] may have.
 fn equivalent_actions(key: &str) -> Vec<Action> {
     match key {
         "→" => vec![Action::StepClock(Forward), Action::PageForward, Action::Move(Right)],
@@ -35,7 +35,8 @@ fn equivalent_actions(key: &str) -> Vec<Action> {
 
 #[test]
 fn a_key_has_one_action_unless_a_convention_lists_it() {
-    let depends_on_screen = |key| CONVENTIONS.iter().any(|(keys, _)| keys.split(' ').any(|other| other == key));
+    let depends_on_screen =
+        |key| SCREEN_DEPENDENT_KEYS.iter().any(|(keys, _)| keys.split(' ').any(|other| other == key));
     for binding in BINDINGS {
         for key in binding.keys.split(' ') {
             let first = BINDINGS.iter().find(|row| row.has_key(key)).unwrap();
@@ -206,7 +207,7 @@ fn the_docs_list_every_key_of_a_talk() {
     let page = std::fs::read_to_string(path).unwrap();
     let (introduction, _) = page.split_once(START).unwrap();
     let mut expected = format!("{introduction}{START}");
-    expected += &markdown_table("keys that depend on the screen", CONVENTIONS.iter().copied());
+    expected += &markdown_table("keys that depend on the screen", SCREEN_DEPENDENT_KEYS.iter().copied());
     let uses: Vec<String> = GLOBAL_ALIASES.iter().map(|(_, alias)| format!("use `{alias}`")).collect();
     let alias_rows = GLOBAL_ALIASES.iter().zip(&uses).map(|((key, _), advice)| (*key, advice.as_str()));
     expected += &markdown_table("if your keyboard lacks", alias_rows);

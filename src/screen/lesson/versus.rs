@@ -42,8 +42,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, oth
 
 fn draw_run(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, trace: &Trace, title: &str) {
     // Show events up to the time at which the page stops playing, or later if the user has stepped the clock further.
-    let until = input.page_end_time().max(input.view.clock.at);
-    let scene = Scene { until, shows_future: false, ..Scene::of(input.view, trace) };
+    let picture_end = input.page_end_time().max(input.view.clock.at);
+    let scene = Scene { picture_end, shows_future: false, ..Scene::of(input.view, trace) };
 
     // If the title gets no row of its own, it is written over the bottom border.
     let bottom_row = skip_rows(area, usize::from(area.height.saturating_sub(1)));

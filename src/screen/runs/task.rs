@@ -29,9 +29,9 @@ impl Spawner {
     }
 
     /// The same spawner, for jobs with this [`Job::subject`].
-    pub(crate) fn with_subject(&self, subject: usize) -> Self {
+    pub(crate) fn with_search_id(&self, search_id: usize) -> Self {
         let spawn = Arc::clone(&self.0);
-        Self::new(move |job| spawn(Job { subject: Some(subject), ..job }))
+        Self::new(move |job| spawn(Job { subject: Some(search_id), ..job }))
     }
 }
 

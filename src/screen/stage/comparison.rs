@@ -29,7 +29,7 @@ const JUMP_HINT: &str = "] skips the wait.";
 /// The scene of one compared run. Events after the clock are shown only if a lesson page asks for them.
 pub(crate) fn scene<'a>(input: &'a ViewInput<'a>, trace: &'a Trace) -> Scene<'a> {
     let scene = Scene::of(input, trace);
-    Scene { shows_future: scene.shows_future && input.is_lesson_page(), until: trace.end(), ..scene }
+    Scene { shows_future: scene.shows_future && input.is_lesson_page(), picture_end: trace.end(), ..scene }
 }
 
 /// Draws a headline, the first of the `wordings` that fits, and any remarks. Returns the area below them.

@@ -89,7 +89,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sce
     // the times of the hidden events, so it is turned off.
     let snap_to = if hidden_panes.is_empty() { Some(scene.trace) } else { None };
     // A click beyond the end of the run moves the clock to the end of the run.
-    let run_end = scene.until;
+    let run_end = scene.picture_end;
     input.add_click_targets(click_targets(&scale, snap_to).map(|(cell, at)| (cell, Click::Seek(at.min(run_end)))));
 }
 

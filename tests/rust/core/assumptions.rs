@@ -143,7 +143,7 @@ fn the_recipe_and_the_intent_key_keep_their_verdicts_on_every_preset() {
         let is_weak = ["qonto", "github-create-issue"].contains(&contract.name.as_str());
         // The default key lifetime exceeds the 6 h of this service.
         let needs_lifetime = contract.name.as_str() == "paypal";
-        for (spec, is_safe) in [(preset.with_record(), !is_weak && !needs_lifetime), (preset, !is_weak)] {
+        for (spec, is_safe) in [(preset.with_pinned_key(), !is_weak && !needs_lifetime), (preset, !is_weak)] {
             assert_eq!(SpecAdvice::judge(&spec, &NEVER).results().is_safe(), is_safe, "{}", contract.name);
             assert!(assumption::of(&spec).len() <= 3, "{}", contract.name);
         }

@@ -147,7 +147,7 @@ proptest! {
     /// Whatever the changed client still does wrong is due to a weakness that the advice names, and goes with it.
     #[test]
     fn the_clients_changes_alone_do_harm_only_through_a_named_weakness(file in any_file(), other in sensible().boxed()) {
-        let changes = Changes::of(&file);
+        let changes = Changes::for_stated_fault(&file);
         let [client_only, complete] = [changes.spec_with_client_changes(), changes.spec_with_all_changes()];
         prop_assert_eq!((client_only.check(), complete.check()), (Ok(()), Ok(())));
         prop_assert_eq!(&client_only.settings().contract, &file.settings().contract);
@@ -162,15 +162,16 @@ proptest! {
 
     #[test]
     fn a_client_that_has_made_its_changes_is_told_nothing_more(file in any_file()) {
-        let changes = Changes::of(&file);
-        let again = Changes::of(&read(&json!(changes.spec_with_client_changes())));
+        let changes = Changes::for_stated_fault(&file);
+        let again = Changes::for_stated_fault(&read(&json!(changes.spec_with_client_changes())));
         prop_assert_eq!(steps(again.client_lines()), [""; 0], "{}", json!(file));
     }
 
     #[test]
     fn why_has_the_changes_of_the_file(file in any_wrong_file()) {
         let fix = fix::find(&file).expect("a fix");
-        let [mut said, mut expected] = [[fix.needed_changes, fix.further, fix.postponed].concat(), all_steps(&Changes::of(&file))];
+        let [mut said, mut expected] =
+            [[fix.needed_changes, fix.further, fix.postponed].concat(), all_steps(&Changes::for_stated_fault(&file))];
         // Why starts with the changes that this run needs, but the one that has to wait stays last.
         let waits = |steps: &[String]| steps.iter().position(|step| step.starts_with("Only after that"));
         prop_assert!(waits(&said).is_none_or(|index| index + 1 == said.len()), "{said:?}");
@@ -227,7 +228,8 @@ fn the_lifetime_is_the_retention_minus_one_timeout_or_a_24th() {
     ] {
         let strategy = json!({ "key": "per-attempt", "timeout": timeout });
         let file = read(&json!({ "strategy": strategy, "fault": "none", "contract": { "retention": retention } }));
-        let stated = Changes::of(&file).spec_with_client_changes().key().pin().map(|pin| pin.key_lifetime);
+        let stated =
+            Changes::for_stated_fault(&file).spec_with_client_changes().key().pin().map(|pin| pin.key_lifetime);
         assert_eq!(stated, lifetime.parse::<SimDuration>().ok(), "{retention}, {timeout}");
     }
 }
@@ -242,7 +244,7 @@ fn a_service_is_not_told_to_change_what_does_no_harm() {
         json!({ "processing": "5s", "lock": "6s" }),
     ] {
         let file = read(&json!({ "strategy": "naive-retry", "fault": "lost-ack", "contract": contract }));
-        assert_eq!(Changes::of(&file).service_lines(), [], "{contract}");
+        assert_eq!(Changes::for_stated_fault(&file).service_lines(), [], "{contract}");
         assert!(SpecAdvice::advise(&file, &NEVER).results().is_recommendation_safe(), "{contract}");
     }
 }
@@ -265,7 +267,7 @@ fn a_changed_amount_stays_material() {
     for key in ["hashed", "pinned"] {
         let file = read(&json!({ "strategy": { "key": key }, "fault": "lost-ack", "whatIf": [rewording] }));
         assert_eq!(
-            outcome(&Changes::of(&file).spec_with_client_changes(), &file.base_scenario().fault),
+            outcome(&Changes::for_stated_fault(&file).spec_with_client_changes(), &file.base_scenario().fault),
             OutcomeKind::HonestUnknown,
             "{key}"
         );

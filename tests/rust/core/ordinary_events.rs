@@ -42,7 +42,7 @@ fn the_recipe_and_the_intent_key_pass_on_every_preset_that_takes_keys() {
     for contract in contracts {
         let file = json!({ "strategy": "pinned-intent-key", "contract": contract.name, "fault": "none" });
         let preset = RunSpec::from_json(&file.to_string()).unwrap();
-        for spec in [preset.with_record(), preset] {
+        for spec in [preset.with_pinned_key(), preset] {
             let failure = spec.run_ordinary_events(&Bounds::default()).failure(&OutcomeKind::ALL.map(Forbid::Kind));
             assert_eq!(failure.map(|failure| failure.describe()), None, "{}", contract.name);
         }

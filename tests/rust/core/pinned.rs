@@ -112,8 +112,8 @@ fn a_saved_run_opens_as_the_same_run() {
 #[test]
 fn a_record_changes_no_event_of_the_sixteen_runs() {
     for plain in Scenario::presets().map(RunSpec::from_scenario) {
-        let with_record = plain.with_record().simulate().unwrap();
-        assert_eq!(with_record.events(), plain.simulate().unwrap().events(), "{}", with_record.title());
+        let with_pinned_key = plain.with_pinned_key().simulate().unwrap();
+        assert_eq!(with_pinned_key.events(), plain.simulate().unwrap().events(), "{}", with_pinned_key.title());
     }
 }
 

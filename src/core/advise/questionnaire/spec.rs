@@ -84,7 +84,7 @@ pub fn answered_spec(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json
     let is_newly_pinned = changed.key().pin().is_some() && run.key().pin().is_none();
     if is_newly_pinned {
         // The patch says only `"key": "pinned"`. Fill in the key's options as the recipe would.
-        changed = changed.with_record();
+        changed = changed.with_pinned_key();
     }
     Ok(with_updated_names(&changed, &flat))
 }

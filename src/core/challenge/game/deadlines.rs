@@ -98,7 +98,7 @@ pub fn deadlines_at(trace: &Trace, now: Time) -> Vec<Deadline> {
         let last_step = steps::all(trace).iter().rfind(|step| step.agent == agent && step.at <= now);
         match last_step.map(|step| step.what) {
             Some(StepKind::Waits(at)) => deadlines.push(Deadline { at, kind: DeadlineKind::WaitEnds(agent) }),
-            Some(StepKind::PersonWaits(at)) => deadlines.push(Deadline { at, kind: DeadlineKind::PersonLooks }),
+            Some(StepKind::WaitsForPerson(at)) => deadlines.push(Deadline { at, kind: DeadlineKind::PersonLooks }),
             _ => {}
         }
     }

@@ -37,7 +37,7 @@ impl ChallengeSpec {
     fn scoring_delays(&self) -> Delays {
         let uses_newer_rules = self.rules.offers_circumstances_or_lifetimes();
         if uses_newer_rules {
-            let three_timeouts = self.spec.base_scenario().strategy.timeout.scaled(3, 1);
+            let three_timeouts = self.spec.base_scenario().strategy.timeout.times_fraction(3, 1);
             Delays::Listed(vec![three_timeouts])
         } else {
             // The challenge may come from an earlier release, and then its grades must not change.
@@ -57,7 +57,7 @@ impl ChallengeSpec {
         let mut policies = Vec::new();
         for strategy in candidates(initial_run.base_scenario()) {
             let variant = initial_run.with(|parts| parts.set_policy(Policy::of(strategy)));
-            let policy = if pins_keys { variant.with_record() } else { variant };
+            let policy = if pins_keys { variant.with_pinned_key() } else { variant };
             policies.extend(self.rules.key_lifetimes.iter().filter_map(|lifetime| with_lifetime(&policy, *lifetime)));
             policies.push(policy);
         }

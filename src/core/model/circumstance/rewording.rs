@@ -46,7 +46,7 @@ impl Rewording {
     }
 
     /// The arguments that a later call adds or replaces.
-    pub const fn retry(&self) -> &Map<String, Value> {
+    pub const fn retry_arguments(&self) -> &Map<String, Value> {
         &self.retry
     }
 

@@ -26,11 +26,11 @@ impl Argument {
     /// The arguments that the effect shows. If several values contain spaces, they get quotes to keep them
     /// apart: `"Ann Lee", "March invoice"`.
     pub fn all(effect: &Effect, args: &Args) -> Vec<Self> {
-        Self::within(effect, args, SHOWN_COLUMNS)
+        Self::all_truncated_to(effect, args, SHOWN_COLUMNS)
     }
 
     /// Like [`Self::all`], with at most `columns` for each value.
-    pub fn within(effect: &Effect, args: &Args, columns: usize) -> Vec<Self> {
+    pub fn all_truncated_to(effect: &Effect, args: &Args, columns: usize) -> Vec<Self> {
         let names = effect.shown_names(args);
         let has_several_phrases = names.iter().filter(|name| is_phrase(name, args)).count() > 1;
 

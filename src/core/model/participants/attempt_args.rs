@@ -34,7 +34,7 @@ impl AttemptArgs {
     pub(super) fn new(agent: &AgentSpec<'_>, rewording: Option<&Rewording>, table: &mut IdTable<'_>) -> Self {
         let drift = agent.strategy.drift.as_ref();
         let reworded = match rewording {
-            Some(rewording) => table.intern_patched(agent.args, rewording.retry()),
+            Some(rewording) => table.intern_patched(agent.args, rewording.retry_arguments()),
             None => agent.args,
         };
         // The drift is applied last, so that a rewording of the same argument does not cancel it.

@@ -42,7 +42,7 @@ pub(crate) struct AgentRules<'a> {
     pub(crate) key: &'a KeySource,
     /// A strategy has room for only one `crash`. If the circumstance `agent-restarts` adds a crash at another time, the
     /// added crash is stored here.
-    pub(crate) second_crash: Option<&'a Crash>,
+    pub(crate) circumstance_crash: Option<&'a Crash>,
     args: AttemptArgs,
 }
 
@@ -119,13 +119,13 @@ impl<'a> AgentRules<'a> {
         table: &mut IdTable<'_>,
     ) -> Self {
         let key = parts.key_of(index);
-        let second_crash =
+        let circumstance_crash =
             parts.circumstances.iter().find_map(|circumstance| circumstance.second_crash_of(index, settings));
 
         // A bare `"key": "per-intent"` leaves open whether the key is pinned or hashed. A reworded retry would keep a
         // pinned key, but change a hashed key. The simulator does not guess, so such an agent never rewords.
         let rewording = if key.defines_reworded_retry(agent.strategy) { parts.rewording() } else { None };
-        Self { key, second_crash, args: AttemptArgs::new(agent, rewording, table) }
+        Self { key, circumstance_crash, args: AttemptArgs::new(agent, rewording, table) }
     }
 
     /// The arguments that the model writes for the agent's `nth` attempt, from 1. `is_repeat` says whether any agent

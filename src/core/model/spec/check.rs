@@ -106,7 +106,7 @@ impl Parts {
 
     /// The end of the sentence "found model-rewords …", or `None` if the rewording is valid.
     fn problem_with_rewording(&self, rewording: &Rewording) -> Option<String> {
-        if rewording.retry().is_empty() {
+        if rewording.retry_arguments().is_empty() {
             return Some("without new words, allowed: at least one argument in retry".to_owned());
         }
         if let Some(error) = self.base_scenario.tasks().into_iter().find_map(|task| rewording.check(&task.args).err()) {

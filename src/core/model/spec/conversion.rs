@@ -118,7 +118,7 @@ fn imitate_hash_and_rewording(strategy: &mut Strategy, key: &KeySource, rewordin
     // A strategy has room for only one drift. The rewording must not overwrite changes that the file put there.
     let drift = strategy.drift.get_or_insert_with(Drift::unchanged);
     if drift.args.is_empty() {
-        drift.args.clone_from(rewording.retry());
+        drift.args.clone_from(rewording.retry_arguments());
     }
 }
 

@@ -71,7 +71,7 @@ impl Pin {
 impl RunSpec {
     /// A copy in which the first agent pins its key as the recipe says, if that key is `per-intent`, hashed or already
     /// pinned. With any other key, such as `per-attempt`, the copy is unchanged.
-    pub fn with_record(&self) -> Self {
+    pub fn with_pinned_key(&self) -> Self {
         if self.key().to_key_policy() != KeyPolicy::PerIntent {
             return self.clone();
         }
@@ -99,7 +99,7 @@ impl Parts {
         // The second way is the circumstance `model-rewords`. A file can also use that circumstance for a real change,
         // such as another amount, which does not count here.
         let Some(circumstance) = self.rewording() else { return false };
-        let Some(retry_value) = circumstance.retry().get(name) else { return false };
+        let Some(retry_value) = circumstance.retry_arguments().get(name) else { return false };
         let first_value = &task.args.map()[name];
         wording::is_rewording(name, first_value, retry_value)
     }

@@ -53,7 +53,7 @@ impl FixLine {
 
 impl Changes {
     /// The changes for the file as it is written, with the fault that it states.
-    pub fn of(run: &RunSpec) -> Self {
+    pub fn for_stated_fault(run: &RunSpec) -> Self {
         let mut changes = Self {
             run: run.clone(),
             client: client::recipe_for_this_run(run),
@@ -76,12 +76,12 @@ impl Changes {
     }
 
     /// The changes after which the file passes the safety check. The check tries many faults besides the one in the
-    /// file, so this may add two changes to [`Self::of`]:
+    /// file, so this may add two changes to [`Self::for_stated_fault`]:
     ///
     /// - After an "unknown", a person waits longer before looking in the ledger.
     /// - No retry changes a material argument.
     pub fn to_pass_safety_check(run: &RunSpec) -> Self {
-        Self { client: client::recipe_for_all_faults(run), ..Self::of(run) }
+        Self { client: client::recipe_for_all_faults(run), ..Self::for_stated_fault(run) }
     }
 
     /// The top-level fields of the file that the client's changes replace, with their new values.

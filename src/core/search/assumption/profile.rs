@@ -210,7 +210,7 @@ impl Profile {
     fn changed_arguments_where(&self, matters: fn(&Task, &Args) -> bool) -> BTreeSet<&String> {
         let task = &self.spec_of_agent_alone.settings().task;
         let drifted = self.client.drift.iter().flat_map(|drift| &drift.args);
-        let reworded = self.stated_rewording.iter().flat_map(Rewording::retry);
+        let reworded = self.stated_rewording.iter().flat_map(Rewording::retry_arguments);
 
         let mut names = BTreeSet::new();
         for (name, value) in drifted.chain(reworded) {

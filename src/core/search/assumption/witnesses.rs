@@ -124,7 +124,7 @@ fn longest_plausible_processing(profile: &Profile) -> SimDuration {
 
 /// A processing time that lets a copy of the request arrive during the work, but ends before the client times out.
 fn processing_within_timeout(profile: &Profile) -> SimDuration {
-    let half_timeout = profile.client.timeout.scaled(1, 2);
+    let half_timeout = profile.client.timeout.times_fraction(1, 2);
     half_timeout.min(longest_plausible_processing(profile))
 }
 

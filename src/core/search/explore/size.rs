@@ -153,7 +153,7 @@ pub(in crate::search) fn calls_at_most(participants: &Participants<'_>) -> u32 {
     // `rules` holds the circumstances that a strategy cannot express, such as a crash in addition to `strategy.crash`.
     let repeats_turn = participants.rules().is_some_and(|rules| rules.turn_repeats_at.is_some());
     let calls = participants.agents().zip((0..).map(AgentId)).map(|(agent, id)| {
-        let crashes_again = participants.rules().is_some_and(|rules| rules.for_agent(id).second_crash.is_some());
+        let crashes_again = participants.rules().is_some_and(|rules| rules.for_agent(id).circumstance_crash.is_some());
         let strategy = agent.strategy;
         let resends = strategy.transport.as_ref().map_or(0, |transport| transport.retries.get());
         // After each crash, repeated turn or person's decision, the agent may use all its attempts again.

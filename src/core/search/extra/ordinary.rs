@@ -146,12 +146,12 @@ fn delays_to_try(usual: SimDuration, spec: &RunSpec, bounds: &Bounds) -> Vec<Sim
 /// The time that a late message takes: three timeouts. It is capped at the `horizon`, which is how long a run waits for
 /// late messages. It is never less than the normal latency.
 pub(crate) fn usual_delay(settings: &Scenario) -> SimDuration {
-    settings.strategy.timeout.scaled(3, 1).min(settings.horizon).max(settings.network.latency)
+    settings.strategy.timeout.times_fraction(3, 1).min(settings.horizon).max(settings.network.latency)
 }
 
 /// The time that the slow service takes: one and a half timeouts, but less than a [`trusted_lock`].
 pub(crate) fn slow_processing(settings: &Scenario) -> SimDuration {
-    let usual = settings.strategy.timeout.scaled(3, 2);
+    let usual = settings.strategy.timeout.times_fraction(3, 2);
     let slow = match trusted_lock(settings) {
         Some(lock) => usual.min(SimDuration::ms(lock.as_ms() - 1)),
         None => usual,

@@ -121,8 +121,7 @@ impl History<'_> {
             (Origin::Root, Origin::Root) => true,
             // The shipping job does not retry the calls of the billing job.
             (Origin::Job { name, .. }, Origin::Job { name: other, .. }) if name != other => return None,
-            // A job that failed has a reason to repeat its work.
-            (Origin::Job { has_failed, .. }, Origin::Job { .. }) => has_failed,
+            (Origin::Job { is_expected_to_run_again, .. }, Origin::Job { .. }) => is_expected_to_run_again,
             _ => false,
         };
         let is_soon = later_call.sent_at.saturating_sub(earlier_call.ended_at) <= QUICK_RETRY_NS;

@@ -60,11 +60,7 @@ impl Ledger {
         self.accounts[task].first_delivery_with_effect.get_or_insert(id);
         self.update_effect_totals(call);
         self.endpoints_with_credited_effect.insert(self.endpoint(task));
-        self.new_effects.push(Effect {
-            delivery: id,
-            is_earlier: cause == Cause::EarlierRequest,
-            is_bulk_item: may_be_bulk_item,
-        });
+        self.new_effects.push(Effect { delivery: id, is_earlier: cause == Cause::EarlierRequest, may_be_bulk_item });
     }
 
     fn mark_duplicate_if_task_has_effect(&mut self, call: usize) {

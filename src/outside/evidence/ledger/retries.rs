@@ -58,7 +58,7 @@ impl Ledger {
     }
 
     /// Whether the last task that has a changed retry took effect, and that retry did too.
-    pub(crate) fn has_latest_reworded_retry_duplicated(&self) -> bool {
+    pub(crate) fn has_latest_changed_retry_duplicated_effect(&self) -> bool {
         let Some((first, retry)) = self.changed_retries.retry_by_task.last_key_value() else { return false };
         self.changed_retry(*first, *retry).is_some_and(|retry| retry.have_both_taken_effect)
     }

@@ -74,7 +74,7 @@ impl State {
 
         // Suppose that the client has two tasks, A and B. A takes effect, and so does a reworded retry of A. These
         // look like two tasks, and use up the limit. The correct effect of B would now be marked as the duplicate.
-        let has_retry_counted_as_task = ledger.has_latest_reworded_retry_duplicated();
+        let has_retry_counted_as_task = ledger.has_latest_changed_retry_duplicated_effect();
         if has_retry_counted_as_task { None } else { Some(limit) }
     }
 }

@@ -173,7 +173,7 @@ impl State {
         for effect in effects {
             let Dispatch { call, request, .. } = self.current.deliveries[effect.delivery].dispatch;
             // A further item of a bulk request must not be shown as a duplicate.
-            if effect.is_bulk_item {
+            if effect.may_be_bulk_item {
                 self.live.commit_upstream_item(request, call);
             } else {
                 // `is_earlier` means that the effect happened unseen before, and a replay has now revealed it.

@@ -29,10 +29,10 @@ impl Serialize for Steps<'_> {
 fn step_json(run: &Trace, step: &HarnessStep) -> Value {
     let common = json!({ "atMs": step.at, "agent": step.agent.index() + 1, "kind": <&str>::from(step.what) });
     let details = match step.what {
-        StepKind::Called(args) | StepKind::Refuses(args) => json!({ "args": run.args(args) }),
+        StepKind::Called(args) | StepKind::BlocksChangedCall(args) => json!({ "args": run.args(args) }),
         StepKind::Saves(key) => json!({ "key": run.key_text(key) }),
         StepKind::Sends(key, args) => json!({ "key": run.key_text(key), "args": run.args(args) }),
-        StepKind::Waits(until) | StepKind::PersonWaits(until) => json!({ "untilMs": until }),
+        StepKind::Waits(until) | StepKind::WaitsForPerson(until) => json!({ "untilMs": until }),
         StepKind::ReturnsStoredResult(state) => json!({ "state": state }),
         StepKind::Stores(response, state) => {
             let is_unsent = matches!(response, Some(Response::Broken { refused: true }));
@@ -42,9 +42,11 @@ fn step_json(run: &Trace, step: &HarnessStep) -> Value {
             // The record may refuse the decision. For example, it refuses "failed" while an attempt is in flight.
             json!({ "outcome": if effect_in_ledger.is_some() { "completed" } else { "failed" }, "accepted": is_accepted })
         }
-        StepKind::Blocks | StepKind::Confirms | StepKind::Restarts | StepKind::RepeatsTurn | StepKind::RunsAgain => {
-            Value::Null
-        }
+        StepKind::BlocksRepeat
+        | StepKind::Confirms
+        | StepKind::Restarts
+        | StepKind::RepeatsTurn
+        | StepKind::RunsAgain => Value::Null,
     };
     merge_non_null([common, details])
 }

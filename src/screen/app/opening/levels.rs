@@ -16,8 +16,8 @@ impl App {
     /// Opens the selected challenge at its start. Then restores any unfinished edit (the *draft*) or game.
     pub(in crate::app) fn open_challenge(&mut self) {
         let challenges = &mut *self.analysis.challenges;
-        let start = challenges.selected_level().initial_run();
-        let editable_part = challenges.selected_level().challenge().open_part();
+        let start = challenges.selected_spec().initial_run();
+        let editable_part = challenges.selected_spec().challenge().open_part();
         let draft = challenges.take_draft();
 
         self.open_run(self.view_of_challenge(), &start);

@@ -121,7 +121,7 @@ fn game_buttons(state: &GameState, bottom_row: &[KeyButton]) -> Vec<SeatButton> 
 }
 
 fn setting_buttons(app: &App) -> Vec<SeatButton> {
-    let challenge = app.challenges().selected_level();
+    let challenge = app.challenges().selected_spec();
     let button = |(row, setting): (usize, Setting)| SeatButton {
         input: SeatInput::Setting(row),
         ..SeatButton::main(setting.name(), &setting.value_in(challenge, app.spec()).short_label())

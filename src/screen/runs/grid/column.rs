@@ -27,7 +27,7 @@ impl Column {
         // The pinned preset may have another timeout. Any other change, such as a custom key lifetime, makes it a
         // custom strategy.
         let with_usual_timeout = Strategy { timeout: Policy::recipe().strategy.timeout, ..strategy.clone() };
-        let is_pinned_preset = Policy::is_pinned_key(&with_usual_timeout) && has_default_pinned_key(spec);
+        let is_pinned_preset = Policy::is_pinned_key_preset(&with_usual_timeout) && has_default_pinned_key(spec);
         let key = if is_pinned_preset { ColumnKey::PinnedPreset } else { ColumnKey::Fixed(key) };
         Self { strategy, key }
     }
@@ -35,8 +35,7 @@ impl Column {
     pub(super) fn of_preset(strategy: &Strategy) -> Self {
         // Look up the built-in policy with this strategy, to learn how it makes its key.
         let Policy { strategy, key } = Policy::restored_from(strategy);
-        let is_pinned_preset = Policy::is_pinned_key(&strategy);
-        let key = if is_pinned_preset { ColumnKey::PinnedPreset } else { ColumnKey::Fixed(key) };
+        let key = if Policy::is_pinned_key_preset(&strategy) { ColumnKey::PinnedPreset } else { ColumnKey::Fixed(key) };
         Self { strategy, key }
     }
 

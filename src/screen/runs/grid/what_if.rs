@@ -23,7 +23,7 @@ impl Grid {
     }
 
     /// The current run's whole spec after a change. Unlike [`Self::after`], this builds no grid and simulates nothing.
-    pub(crate) fn run_after(&self, change: &RunChange) -> RunSpec {
+    pub(crate) fn spec_after(&self, change: &RunChange) -> RunSpec {
         let spec = self.spec_with_fault_after(change);
         self.in_circumstances(&spec, self.chosen, &self.circumstances_after(change))
     }

@@ -50,7 +50,8 @@ pub(super) fn in_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Instant> 
         for step in steps::all(run).iter().filter(|step| (span.start..=span.end).contains(&step.at)) {
             let is_decision = matches!(step.what, StepKind::PersonDecides { .. });
             let hold = if is_decision { pace.turning_point_hold } else { Duration::ZERO };
-            let has_caption = is_decision || matches!(step.what, StepKind::Blocks | StepKind::Refuses(_));
+            let has_caption =
+                is_decision || matches!(step.what, StepKind::BlocksRepeat | StepKind::BlocksChangedCall(_));
             instants.push(Instant { has_events: true, hold, has_caption, ..Instant::empty(step.at) });
         }
     }

@@ -72,7 +72,7 @@ pub(crate) fn context(challenges: &Challenges, edit: Option<&Edit>) -> Context {
 /// The reason if an action is unavailable in the game on screen.
 pub(crate) fn refusal(challenges: &Challenges, action: Action) -> Option<&'static str> {
     let state = challenges.game()?;
-    let level = challenges.selected_level();
+    let level = challenges.selected_spec();
     match action {
         // In the field editor, the player could inject faults that are not among the listed tricks.
         Action::Tab(_) if level.rules().lists_tricks() => Some("This level is played with its buttons."),

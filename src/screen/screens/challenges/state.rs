@@ -208,11 +208,11 @@ impl Challenges {
     }
 
     pub(crate) fn selected_challenge(&self) -> &Challenge {
-        self.selected_level().challenge()
+        self.selected_spec().challenge()
     }
 
     /// The selected challenge together with its rules and its initial run.
-    pub(crate) fn selected_level(&self) -> &ChallengeSpec {
+    pub(crate) fn selected_spec(&self) -> &ChallengeSpec {
         &self.all[self.selected_index()]
     }
 
@@ -254,7 +254,7 @@ impl Challenges {
         self.selected_setting_index = 0;
         self.failure = None;
         self.dismissed_hint = None;
-        self.grading = Grading::start(self.selected_level(), &self.grade_cache, spawner);
+        self.grading = Grading::start(self.selected_spec(), &self.grade_cache, spawner);
         self.shows_field_editor = false;
 
         let needs_new_game = self.selected_challenge().kind != Kind::Mend && !self.games.contains_key(&self.choice);
@@ -280,7 +280,7 @@ impl Challenges {
         if !game.is_over() {
             return None;
         }
-        let grade = self.selected_level().judge_game(game, self.grading.par)?;
+        let grade = self.selected_spec().judge_game(game, self.grading.par)?;
         Some(Grade { at_par: grade.at_par && !self.grading.awaits_par(), ..grade })
     }
 
@@ -293,7 +293,7 @@ impl Challenges {
     /// Starts grading a fix, or the claim that nothing breaks the strategy.
     pub(super) fn submit(&mut self, run: RunSpec, spawner: &Spawner) {
         self.clear_feedback();
-        let level = self.selected_level().clone();
+        let level = self.selected_spec().clone();
         self.grading.submit(&level, run, &self.grade_cache, spawner);
     }
 
@@ -307,7 +307,7 @@ impl Challenges {
     }
 
     pub(crate) fn selected_setting(&self) -> Setting {
-        Setting::offered_by(self.selected_level())[self.selected_setting_index]
+        Setting::offered_by(self.selected_spec())[self.selected_setting_index]
     }
 
     /// Switches between the challenge's usual view and the field editor.
@@ -322,7 +322,7 @@ impl Challenges {
         self.failure = None;
         self.update_deprecated_fault_picker(trace);
 
-        let level = self.selected_level();
+        let level = self.selected_spec();
         let grade = match self.grading.par {
             Some(par) => level.judge_run_against(trace, || Some(par)),
             // The background search has given no par, so `judge_run` searches for it if necessary.

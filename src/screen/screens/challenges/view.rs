@@ -83,7 +83,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, challenges: &Challenges, i
         ["Break a strategy, fix one, or work out what went wrong.", "Break a strategy, or fix one."]
     };
     let headline = lines::best_fit(appearance, &headlines, chrome::headline_columns(body));
-    let body = chrome::headline(frame, body, appearance, &headline, ROWS_MIN);
+    let body = chrome::draw_headline(frame, body, appearance, &headline, ROWS_MIN);
 
     let [left, right] = chrome::list_and_description(frame, body, appearance);
     draw_list(frame, left, input, challenges);
@@ -100,12 +100,12 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, challenges: &Challenges, i
         return;
     }
 
-    let mut text = description(appearance, challenges.selected_level(), columns_in(right), right.height.into());
+    let mut text = description(appearance, challenges.selected_spec(), columns_in(right), right.height.into());
     if selected_mark == Some(Mark::Solved) {
         let legend = format!("{} Solved, but there is a better solution.", appearance.glyph(SOLVED_BUT_NOT_OPTIMAL));
         text.extend(lines::wrapped(appearance, StyleRole::Good, &legend, columns_in(right)));
     }
-    let starting_run = challenges.selected_level().initial_run().simulate().ok();
+    let starting_run = challenges.selected_spec().initial_run().simulate().ok();
     preview::draw_text_and_run(frame, right, appearance, &text, starting_run.as_ref());
 }
 

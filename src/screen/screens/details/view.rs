@@ -47,7 +47,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, content: &DetailsInput<'_>
     }
     // The headline gets blank rows around it only if all the text still fits below.
     let text_rows: usize = paragraphs.iter().map(Vec::len).sum();
-    let body = chrome::headline(frame, body, appearance, &details::headline(trace), text_rows);
+    let body = chrome::draw_headline(frame, body, appearance, &details::headline(trace), text_rows);
 
     // Spare rows separate the sections, from the top down.
     let mut spare_rows = usize::from(body.height).saturating_sub(text_rows);

@@ -54,7 +54,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, edit: &Edit, input: &ViewI
         &format!("{}{}", edit_count(edit), titles::playback(input)),
     );
     let headline = outcome(input, chrome::headline_columns(body));
-    let body = chrome::headline(frame, body, appearance, &headline, ROWS_MIN);
+    let body = chrome::draw_headline(frame, body, appearance, &headline, ROWS_MIN);
 
     let [list, stage] = list_and_stage(body);
     let list_rows = capped_u16(edit.rows().len()).min(list.height.saturating_sub(PANEL_ROWS));

@@ -54,7 +54,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, state: &ListState) {
     let [top_rule, body, footer] = Layout::vertical(rows).areas(area);
     let count = state.entries.len();
     let rows_needed_below = count.min(LIST_ROWS_MIN) + DIVIDER_ROWS + DETAIL_ROWS;
-    let body = chrome::headline(frame, body, appearance, &state.title, rows_needed_below);
+    let body = chrome::draw_headline(frame, body, appearance, &state.title, rows_needed_below);
     let [list_area, divider, details_area] = list::split_list_and_description(body, count, DETAIL_ROWS, LIST_ROWS_MIN);
     let details = state.entries.get(state.selected).map(|entry| details(state, entry, columns_in(details_area)));
     let details = details.unwrap_or_default();

@@ -132,7 +132,7 @@ fn scene<'a>(input: &GameInput<'a>, held: &'a [MessageId]) -> Scene<'a> {
     let game = input.state.game();
     if let Some(position) = input.view.clock.position {
         let so_far = Scene::of_game(appearance, game.trace(), position.at);
-        Scene { animated_at: position.motion, until: game.now(), held, ..so_far }
+        Scene { animated_at: position.motion, picture_end: game.now(), held, ..so_far }
     } else if game.is_over() {
         Scene::of_result(appearance, game.trace())
     } else {

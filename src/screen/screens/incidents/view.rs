@@ -49,7 +49,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cases: &Cases, input: &Vie
     let short = format!("It happens: {} public reports.", cases.all.len());
     let long = format!("It happens: {} public reports, each simulated as a run.", cases.all.len());
     let headline = best_fit(appearance, &[long, short], chrome::headline_columns(body));
-    let body = chrome::headline(frame, body, appearance, &headline, ROWS_NEEDED_BELOW_HEADLINE);
+    let body = chrome::draw_headline(frame, body, appearance, &headline, ROWS_NEEDED_BELOW_HEADLINE);
 
     // In the stacked layout, this legend is empty and takes no rows.
     let legend = side_by_side_legend(appearance, &cases.all, body);

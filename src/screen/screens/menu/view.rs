@@ -62,7 +62,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cursor: usize, input: &Men
 
     let Some(lesson) = input.contents.lesson else {
         let rows_needed_below = screen_count;
-        let body = chrome::headline(frame, body, appearance, input.contents.headline, rows_needed_below);
+        let body = chrome::draw_headline(frame, body, appearance, input.contents.headline, rows_needed_below);
         return draw_screens(frame, body, input, selected_screen, &[]);
     };
 
@@ -70,7 +70,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cursor: usize, input: &Men
         if selected_chapter.is_some() { "Jump to a chapter of the lesson." } else { input.contents.headline };
     // One more row is kept for `Row::ChaptersHint`.
     let rows_needed_below = screen_count + 1;
-    let body = chrome::headline(frame, body, appearance, headline, rows_needed_below);
+    let body = chrome::draw_headline(frame, body, appearance, headline, rows_needed_below);
 
     let both_lists_fit = body.width >= SCREEN_LIST_COLUMNS + CHAPTER_LIST_COLUMNS;
     if both_lists_fit {

@@ -106,7 +106,7 @@ fn original_with_same_task(variation: &Variation, original: &Trace) -> Option<Ar
 impl Variation {
     fn simulate(grid: &Grid, question: Question, rewording: Option<&Rewording>) -> Result<Self, Obstacle> {
         let change = question.change(grid.current_run(), &grid.circumstances(), rewording)?;
-        let spec = grid.run_after(&change);
+        let spec = grid.spec_after(&change);
         let (tally, outcome) = spec.outcome_with(&mut Simulator::default()).map_err(|_| Obstacle::TooLarge)?;
         // A caveat is a problem that the count does not show, such as a request still in flight. Finding one takes a
         // full trace, so only runs with an honest outcome are checked. The others are wrong anyway.

@@ -45,7 +45,7 @@ pub(super) fn width(diagram: &Diagram, scene: &Scene<'_>, stage_columns: u16) ->
 
 /// The width of the run's latest time without a fraction: 5 for `01:32`.
 fn whole_seconds_width(scene: &Scene<'_>) -> u16 {
-    capped_u16(whole_seconds(scene.until).to_string().len())
+    capped_u16(whole_seconds(scene.picture_end).to_string().len())
 }
 
 /// Whether the axis needs fractions of a second.
@@ -158,7 +158,7 @@ impl Stage<'_> {
         if self.columns.gutter().width >= whole_seconds_width(self.scene) + MARGIN_COLUMNS + FRACTION_COLUMNS {
             return at.to_string();
         }
-        let is_short = self.scene.until < OMITS_MINUTES_BELOW && at < OMITS_MINUTES_BELOW;
+        let is_short = self.scene.picture_end < OMITS_MINUTES_BELOW && at < OMITS_MINUTES_BELOW;
         if is_short && needs_fractions(&self.diagram, self.scene) {
             return format!("{}.{:03}", at.as_ms() / 1_000, at.as_ms() % 1_000);
         }

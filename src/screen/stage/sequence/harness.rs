@@ -61,7 +61,7 @@ impl Stage<'_> {
         let label = self.with_harness_prefix(label);
         // `Blocks` stops a repeat, and `Refuses` stops a call whose arguments have changed.
         // A blocked call decides the outcome of its run, so it gets a solid background, as `DUPLICATE` does.
-        let is_block = matches!(step.what, StepKind::Blocks | StepKind::Refuses(_));
+        let is_block = matches!(step.what, StepKind::BlocksRepeat | StepKind::BlocksChangedCall(_));
         let appearance = self.scene.appearance;
         let style =
             if is_block { appearance.filled(StyleRole::RECORD) } else { appearance.line_style(StyleRole::RECORD) };
@@ -96,8 +96,8 @@ pub(super) const fn step_words(step: StepKind) -> &'static [&'static str] {
             &["finds it done, sends nothing", "finds it done", "is done"]
         }
         StepKind::ReturnsStoredResult(_) => &["finds it failed, sends nothing", "finds it failed", "failed"],
-        StepKind::Blocks => &["finds it, and BLOCKS the repeat", "BLOCKS the repeat", "BLOCKS it", "BLOCKS"],
-        StepKind::Refuses(_) => &["BLOCKS the change", "BLOCKS it", "BLOCKS"],
+        StepKind::BlocksRepeat => &["finds it, and BLOCKS the repeat", "BLOCKS the repeat", "BLOCKS it", "BLOCKS"],
+        StepKind::BlocksChangedCall(_) => &["BLOCKS the change", "BLOCKS it", "BLOCKS"],
         StepKind::Called(_)
         | StepKind::Saves(_)
         | StepKind::Sends(..)
@@ -105,7 +105,7 @@ pub(super) const fn step_words(step: StepKind) -> &'static [&'static str] {
         | StepKind::Confirms
         | StepKind::Restarts
         | StepKind::RepeatsTurn
-        | StepKind::PersonWaits(_)
+        | StepKind::WaitsForPerson(_)
         | StepKind::PersonDecides { .. }
         | StepKind::RunsAgain => &[],
     }

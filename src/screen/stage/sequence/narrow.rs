@@ -72,7 +72,7 @@ pub(crate) struct Run<'a> {
 }
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
-    let Some(longest) = runs.iter().map(|run| &run.scene).max_by_key(|scene| scene.until) else { return };
+    let Some(longest) = runs.iter().map(|run| &run.scene).max_by_key(|scene| scene.picture_end) else { return };
     let area = Rect { height: area.height.min(ROWS_MAX), ..area };
     let height = usize::from(area.height.saturating_sub(FRAME_ROWS));
     if height == 0 {
@@ -148,7 +148,7 @@ pub(crate) const fn capacity(columns: u16) -> u16 {
 /// Whether every effect is still in view when the runs have ended.
 pub(crate) fn shows_every_effect(rows: u16, runs: &[Run<'_>]) -> bool {
     let height = usize::from(rows.min(ROWS_MAX).saturating_sub(FRAME_ROWS));
-    let Some(end) = runs.iter().map(|run| run.scene.until).max() else { return true };
+    let Some(end) = runs.iter().map(|run| run.scene.picture_end).max() else { return true };
     if height == 0 {
         return false;
     }

@@ -83,7 +83,7 @@ impl Stage<'_> {
         match cell.entry {
             AgentEntry::Event(EventKind::Reported(Report::UnknownEscalate)) => {
                 let is_asked =
-                    steps::at(trace, cell.agent, cell.at).any(|step| matches!(step.what, StepKind::PersonWaits(_)));
+                    steps::at(trace, cell.agent, cell.at).any(|step| matches!(step.what, StepKind::WaitsForPerson(_)));
                 is_asked.then(|| self.empty_label().with(ROLE, ["is asked to check", "is asked", "asked"]))
             }
             AgentEntry::PersonLooks(_) => {
@@ -128,7 +128,7 @@ impl Stage<'_> {
     /// When each wait of a person starts and ends.
     fn waits_of_person(&self) -> impl Iterator<Item = Range<Time>> {
         steps::all(self.scene.trace).iter().filter_map(|step| match step.what {
-            StepKind::PersonWaits(until) => Some(step.at..until),
+            StepKind::WaitsForPerson(until) => Some(step.at..until),
             _ => None,
         })
     }

@@ -40,10 +40,10 @@ fn scroll_limit(diagram: &Diagram, scene: &Scene<'_>) -> usize {
         return usize::MAX;
     }
     // Scrolling stops at the end of the lesson page. If there is no page, or the speaker has stepped beyond its end,
-    // scrolling stops at the end of the whole picture, `scene.until`.
+    // scrolling stops at the end of the whole picture, `scene.picture_end`.
     let end = match scene.page_end {
         Some(page_end) if scene.snapshot.at <= page_end => page_end,
-        _ => scene.until,
+        _ => scene.picture_end,
     };
     diagram.height_needed_at(end)
 }

@@ -29,7 +29,7 @@ pub struct Binding {
 
 /// Conventions that hold on every screen.
 #[deprecated(note = "key bindings are private; `?` lists them on each screen")]
-pub const RULES: &[(&str, &str)] = keys::CONVENTIONS;
+pub const RULES: &[(&str, &str)] = keys::SCREEN_DEPENDENT_KEYS;
 
 /// Every binding, with one row for each of its contexts.
 #[deprecated(note = "key bindings are private; `?` lists them on each screen")]

@@ -219,7 +219,7 @@ fn the_rewording_of_an_sms_is_visible_and_no_field_is_cut_to_a_stub() {
 fn the_changed_words_of_a_long_rewording_are_visible() {
     let opening = "Your parcel has left our warehouse in Rotterdam and will be delivered";
     let drift = serde_json::Map::from_iter([("body".to_owned(), format!("{opening} within a day").into())]);
-    let own = retryscope_core::internal::lesson::full_text_with_drift(&sms(&format!("{opening} tomorrow")), &drift);
+    let own = retryscope_core::internal::lesson::full_text_with_rewording(&sms(&format!("{opening} tomorrow")), &drift);
     let mut pages = 0;
     each_page(start(LessonState::of_talk(Talk::from_json(&own.text).expect("a lesson"))), |app| {
         if shows_reworded_retry(app) {

@@ -41,20 +41,20 @@ impl RunSpec {
         let run = self.with_strategy_and_its_key(strategy);
         // Under either name, the column "pinned key" shows a run with a record. `pin_key` gives a record to
         // `pinned-intent-key`. It does no harm to `pinned-key`, which has a record already.
-        if Policy::is_pinned_key(strategy) { run.with(Parts::pin_key) } else { run }
+        if Policy::is_pinned_key_preset(strategy) { run.with(Parts::pin_key) } else { run }
     }
 }
 
 impl Policy {
     /// Whether a strategy is one of the presets `pinned-key` and `pinned-intent-key`.
-    pub fn is_pinned_key(strategy: &Strategy) -> bool {
+    pub fn is_pinned_key_preset(strategy: &Strategy) -> bool {
         let pinned_key_preset = Self::recipe();
         *strategy == pinned_key_preset.strategy || is_pinned_intent_key(strategy)
     }
 
     /// Whether a summary has one column for both strategies.
     pub fn is_same_column(one: &Strategy, other: &Strategy) -> bool {
-        one == other || (Self::is_pinned_key(one) && Self::is_pinned_key(other))
+        one == other || (Self::is_pinned_key_preset(one) && Self::is_pinned_key_preset(other))
     }
 
     /// Whether `name` selects the summary's column for `strategy`. For example, the name `pinned-key` also selects the

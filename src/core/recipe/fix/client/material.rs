@@ -40,7 +40,7 @@ pub(super) fn exclude_wording_from_material(parts: &mut Parts) {
 fn arguments_changed_by_rewording(parts: &Parts) -> Vec<String> {
     let mut names = Vec::new();
     if let Some(rewording) = parts.rewording() {
-        names.extend(rewording.retry().keys().cloned());
+        names.extend(rewording.retry_arguments().keys().cloned());
     }
 
     // If the client has an SDK that resends, expect a rewording even if the scenario states none. With such an SDK,
@@ -52,7 +52,7 @@ fn arguments_changed_by_rewording(parts: &Parts) -> Vec<String> {
     // 4. The changed call gets a new key, and charges again.
     let has_sdk = parts.policies().any(|(strategy, _)| strategy.transport.is_some());
     if has_sdk {
-        names.extend(Rewording::default_for(&parts.base_scenario.task).retry().keys().cloned());
+        names.extend(Rewording::default_for(&parts.base_scenario.task).retry_arguments().keys().cloned());
     }
     names
 }

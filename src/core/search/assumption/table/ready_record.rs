@@ -58,7 +58,7 @@ fn is_harmed_if_wrongly_ready(agent: &Profile, pin: &Pin) -> bool {
 
 /// Whether new words would change a material argument. A model may reword a retry even if the scenario does not say so.
 fn is_wording_material(agent: &Profile, pin: &Pin) -> bool {
-    agent.rewording_or_default().retry().iter().any(|(argument, _new_value)| pin.is_material(argument))
+    agent.rewording_or_default().retry_arguments().iter().any(|(argument, _new_value)| pin.is_material(argument))
 }
 
 /// Whether the agent has a record, and can report "failed" while that record is ready.

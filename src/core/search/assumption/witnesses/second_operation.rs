@@ -45,7 +45,7 @@ pub(super) fn with_same_arguments(profile: &Profile) -> Vec<Witness> {
 /// even if the service keeps keys only briefly.
 fn without_faults(profile: &Profile) -> [Witness; 3] {
     // The "What if" screen also starts its second operation after four timeouts.
-    let four_timeouts = profile.client.timeout.scaled(4, 1);
+    let four_timeouts = profile.client.timeout.times_fraction(4, 1);
     let long_after = four_timeouts + profile.service.processing;
 
     let label = if profile.key_source().is_hashed() {

@@ -113,8 +113,8 @@ impl Builder<'_> {
             // new trace.
             Some(parent) => {
                 // The failure of a server or a queue consumer is ignored. Its next span may be for anyone's request.
-                let has_failed = parent.failure.is_some() && !parent.kind.is_server_or_consumer();
-                Origin::Job { name: parent.name, has_failed }
+                let is_expected_to_run_again = parent.failure.is_some() && !parent.kind.is_server_or_consumer();
+                Origin::Job { name: parent.name, is_expected_to_run_again }
             }
             // The call starts its own trace, so its retry would start another.
             None if span.is_root() => Origin::Root,

@@ -153,7 +153,7 @@ fn material_name(run: &RunSpec, pin: &Pin) -> Option<String> {
     let Some(material) = &pin.material else { return Some("args".to_owned()) };
     // A retry's arguments can change in two ways: by the strategy's `drift` setting, or by the model's rewording.
     let drift = run.settings().strategy.drift.as_ref().map(|drift| &drift.args);
-    let retry_args = [drift, run.rewording().map(Rewording::retry)];
+    let retry_args = [drift, run.rewording().map(Rewording::retry_arguments)];
     let changed = material.iter().find(|name| retry_args.iter().flatten().any(|args| args.contains_key(*name)));
 
     let name = changed.or_else(|| material.get(AMOUNT)).or_else(|| material.first())?;

@@ -59,11 +59,11 @@ fn line_of_unsent_call(trace: &Trace, reported_at: Time) -> Option<LineId> {
     let spec = trace.spec();
     let first_agent = AgentId::default();
     let last_step_of_harness = steps::at(trace, first_agent, reported_at)
-        .rfind(|step| !matches!(step.what, StepKind::PersonWaits(_) | StepKind::PersonDecides { .. }))?;
+        .rfind(|step| !matches!(step.what, StepKind::WaitsForPerson(_) | StepKind::PersonDecides { .. }))?;
     match last_step_of_harness.what {
         // A harness "refuses" a call with another material argument, and "blocks" one whose key may be forgotten.
-        StepKind::Refuses(_) => Some(record::line_of_stopped_call(spec, LineId::ArgsChanged)),
-        StepKind::Blocks => Some(record::line_of_stopped_call(spec, LineId::CannotResend)),
+        StepKind::BlocksChangedCall(_) => Some(record::line_of_stopped_call(spec, LineId::ArgsChanged)),
+        StepKind::BlocksRepeat => Some(record::line_of_stopped_call(spec, LineId::CannotResend)),
         StepKind::ReturnsStoredResult(RecordState::Completed) => Some(LineId::RecordCompleted),
         StepKind::ReturnsStoredResult(_) => Some(record::line_of_stored_failure(spec)),
         _ => None,

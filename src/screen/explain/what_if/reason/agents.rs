@@ -27,7 +27,8 @@ pub(super) fn restart(original: Facts<'_>, changed: Facts<'_>) -> Option<String>
 
     let is_resent_harmlessly = is_resent_after_restart && changed.effect_count() == 1;
     let has_stable_hash = changed.has_hashed_key() && !changed.model_rewords();
-    let is_blocked = changed.total_request_count() == 1 && changed.has_harness_step(|step| step == StepKind::Blocks);
+    let is_blocked =
+        changed.total_request_count() == 1 && changed.has_harness_step(|step| step == StepKind::BlocksRepeat);
     let sentence = if is_resent_harmlessly && has_stable_hash && changed.key_prevents_duplicate() {
         "The hash survives only because the restarted agent uses the same words as before."
     } else if is_resent_harmlessly && changed.has_pinned_key() && changed.key_prevents_duplicate() {

@@ -112,7 +112,7 @@ pub(super) fn rewording(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
 
     let has_reworded_duplicate = after.is_duplicated_by_retry()
         && after.trace.ledger().iter().any(|effect| *after.trace.args_of(effect) != task.args);
-    let sentence = if after.has_harness_step(|step| matches!(step, StepKind::Refuses(_))) {
+    let sentence = if after.has_harness_step(|step| matches!(step, StepKind::BlocksChangedCall(_))) {
         "This harness counts those words as material, so it asks a person. State `material` to let it resend."
             .to_owned()
     } else if after.has_resent_saved_args() && after.pinning_prevents_duplicate() {

@@ -32,7 +32,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, st
     let (code, steps) = wrapped_code(area.width);
     let listing = Listing::new(appearance, &code, &steps, area.width);
     let rows_needed = usize::from(listing.boxed_rows()) + NEXT_STEP_ROWS;
-    let below_headline = chrome::headline(frame, area, appearance, headline, rows_needed);
+    let below_headline = chrome::draw_headline(frame, area, appearance, headline, rows_needed);
     draw_listing(frame, below_headline, appearance, &listing);
 }
 

@@ -51,7 +51,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
         |count| PICTURE_ROWS + wrap_all(appearance, first_steps(&fix, count), columns).len() + PROMPT_ROWS;
 
     let rows_needed_below = reasons.len() + rows_with_steps(STEPS_MAX);
-    let below_headline = chrome::headline(frame, area, appearance, &headline, rows_needed_below);
+    let below_headline = chrome::draw_headline(frame, area, appearance, &headline, rows_needed_below);
     let below_reasons = write_paragraph(frame, below_headline, &reasons);
 
     // List as many steps as leave space for the picture, but at least one.

@@ -28,14 +28,14 @@ pub(super) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, 
 }
 
 fn act_on_settings(challenges: &mut Challenges, edit: &mut Edit, action: Action) -> Reply {
-    let rows = Setting::offered_by(challenges.selected_level()).len();
+    let rows = Setting::offered_by(challenges.selected_spec()).len();
     // A click on a value also selects its row.
     if let Action::Value { row, .. } | Action::NextValue(row) = action {
         challenges.selected_setting_index = row.min(rows - 1);
     }
 
     let setting = challenges.selected_setting();
-    let level = challenges.selected_level();
+    let level = challenges.selected_spec();
     let new_spec = match action {
         // An arrow stops at the first or last value.
         Action::Move(direction @ (Direction::Left | Direction::Right)) => {

@@ -23,7 +23,7 @@ use crate::screens::reply::Reply;
 
 pub(super) fn submit(challenges: &mut Challenges, edit: &Edit, spawner: &Spawner) -> Reply {
     // In a game, the player claims that no moves can win, so submit the run from before their first move.
-    let run = if challenges.game().is_some() { challenges.selected_level().initial_run() } else { edit.spec().clone() };
+    let run = if challenges.game().is_some() { challenges.selected_spec().initial_run() } else { edit.spec().clone() };
     challenges.submit(run, spawner);
     Reply::Handled
 }
@@ -59,7 +59,7 @@ pub(crate) fn apply_finished_search(
 fn apply_submission(challenges: &mut Challenges, edit: &mut Edit, submission: GradedSubmission) -> Graded {
     let GradedSubmission { grade, failing_moves, failure_outside_moves } = submission;
     if let Some(moves) = &failing_moves {
-        let failing_run = challenges.selected_level().run_with_moves(edit.spec(), moves);
+        let failing_run = challenges.selected_spec().run_with_moves(edit.spec(), moves);
         edit.replace_without_undo(failing_run);
     }
 

@@ -19,7 +19,7 @@ const DEFAULT_TRICKS: &[Trick] = &[Trick::Lose, Trick::Hold, Trick::Copy];
 impl Challenges {
     /// `None` if the selected challenge cannot be played move by move. The player then gets the field editor.
     pub(super) fn new_game(&self) -> Option<GameState> {
-        let game = Game::new(self.selected_level()).ok()?;
+        let game = Game::new(self.selected_spec()).ok()?;
         // On a network without latency, the player cannot stop any message, so the game is over before the first move.
         if game.is_over() {
             return None;
@@ -32,7 +32,7 @@ impl Challenges {
 
     /// The tricks of the selected challenge that no earlier one has.
     fn new_tricks(&self) -> Vec<Trick> {
-        let rules = self.selected_level().rules();
+        let rules = self.selected_spec().rules();
         let earlier = &self.all[..self.choice.min(self.all.len())];
         let offered = if rules.lists_tricks() { &rules.tricks[..] } else { DEFAULT_TRICKS };
 

@@ -128,11 +128,11 @@ impl<T: Clone + Send + 'static> Search<T> {
         let worker_monitor = Arc::clone(&monitor);
         // In a workshop, a long search may be stopped to let another player's search run. That gains nothing if the two
         // searches are equal, so give the spawner an ID by which to recognise equal searches. They share a slot, so the
-        // slot's address serves as the ID. The spawner calls this ID the *subject*.
-        let subject = Arc::as_ptr(&slot).addr();
+        // slot's address serves as the ID.
+        let search_id = Arc::as_ptr(&slot).addr();
         let mut task = Task::default();
         let initial_result = None;
-        task.start_with(&spawner.with_subject(subject), initial_result, move |publisher| {
+        task.start_with(&spawner.with_search_id(search_id), initial_result, move |publisher| {
             let mut cached = slot.lock();
             let result = cached.clone().unwrap_or_else(|| search(&monitored_challenge));
             // A cancelled search may have missed the run that breaks a fix, so its result must not be used.

@@ -72,7 +72,7 @@ pub(crate) fn draw(
     let qr_columns_with_margin = qr_lines.first().map_or(0, |row| capped_u16(row.width() + 1));
 
     let rows_needed = qr_lines.len().max(table_rows) + who_can_join.len();
-    let below_headline = chrome::headline(frame, body, appearance, &headline, rows_needed);
+    let below_headline = chrome::draw_headline(frame, body, appearance, &headline, rows_needed);
     let [left, qr_area] = split_at_column(below_headline, below_headline.width - qr_columns_with_margin);
     write_all(frame, qr_area, &qr_lines);
 

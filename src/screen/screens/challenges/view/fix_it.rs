@@ -63,7 +63,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
     }
 
     // The goal gets blank rows around it only if the area below stays tall enough for blank rows too.
-    let below_goal = chrome::headline(frame, body, view.appearance, goal, HEIGHT_MIN_FOR_GAPS.into());
+    let below_goal = chrome::draw_headline(frame, body, view.appearance, goal, HEIGHT_MIN_FOR_GAPS.into());
     let run_area = draw_settings_and_code(frame, below_goal, input, open, &scene);
 
     // The heading adds little in two cases: a rejection already describes the run, or a phone would cut the heading.
@@ -129,7 +129,7 @@ fn draw_settings(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, 
 
     let appearance = input.view.appearance;
     let is_seat = input.view.is_seat();
-    let setting_count = capped_u16(Setting::offered_by(input.challenges.selected_level()).len());
+    let setting_count = capped_u16(Setting::offered_by(input.challenges.selected_spec()).len());
 
     let feedback = feedback(input, open);
     let is_explanation = feedback.is_none();
@@ -170,7 +170,7 @@ fn feedback(input: &ChallengeInput<'_>, open: &OpenChallenge) -> Option<(StyleRo
 
 fn explanation_of_selected_value(input: &ChallengeInput<'_>) -> String {
     let run = input.edit.spec();
-    let value = input.challenges.selected_setting().value_in(input.challenges.selected_level(), run);
+    let value = input.challenges.selected_setting().value_in(input.challenges.selected_spec(), run);
     run.base_scenario().task.effect().substitute_nouns(value.explanation())
 }
 
@@ -193,7 +193,7 @@ fn describe_run(input: &ChallengeInput<'_>) -> String {
         return failure.describe();
     }
     let scenario = input.view.trace().scenario();
-    let level_rules = input.challenges.selected_level().rules();
+    let level_rules = input.challenges.selected_spec().rules();
     // The grader chooses among the level's optional circumstances, such as a restart, as a player would in a game.
     let added_by_grader = level_rules.chosen_in(input.view.spec());
     let mut clauses: Vec<String> = added_by_grader.map(|circumstance| circumstance.describe(&scenario.task)).collect();

@@ -54,7 +54,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
             title: messages::title(challenges),
             par: challenges.grading.par,
             grade: open.grade(),
-            result_to_reproduce: messages::target(challenges.selected_level()),
+            result_to_reproduce: messages::target(challenges.selected_spec()),
             notice: messages::grading_progress(view, challenges).or_else(|| messages::hint(challenge, open)),
         };
         return game::draw(frame, area, &input);
@@ -78,7 +78,7 @@ fn draw_field_editor(
     let title_status = format!("{}{}", change_count(input), titles::playback(view));
     let body = chrome::draw_title_and_footer(frame, area, view, &messages::title(challenges), &title_status);
     let rows_needed_below_goal = editor::ROWS_MIN - 1;
-    let body = chrome::headline(frame, body, view.appearance, goal, rows_needed_below_goal);
+    let body = chrome::draw_headline(frame, body, view.appearance, goal, rows_needed_below_goal);
 
     let [list, stage] = editor::list_and_stage(body);
     let field_rows = capped_u16(edit.rows().len()).min(list.height.saturating_sub(PANEL_ROWS));
@@ -91,7 +91,7 @@ fn draw_field_editor(
 /// A count for the title bar, with two trailing spaces. If the player is fixing an agent, it counts their edits.
 /// Otherwise it counts their moves, such as `1 of 2 moves`.
 fn change_count(input: &ChallengeInput<'_>) -> String {
-    let level = input.challenges.selected_level();
+    let level = input.challenges.selected_spec();
     if level.challenge().kind == Kind::Mend {
         return editor::edit_count(input.edit);
     }
@@ -140,7 +140,7 @@ fn draw_panel(
     let (role, guidance) = messages::grading_progress(input.view, input.challenges)
         .unwrap_or_else(|| messages::guidance(input.view, challenge, open));
     messages::announce_status(input.view, open, &guidance);
-    let lines = match messages::target(input.challenges.selected_level()) {
+    let lines = match messages::target(input.challenges.selected_spec()) {
         Some(target) => {
             let rows = usize::from(area.height).saturating_sub(wrap(&guidance, columns).len());
             target_and_facts(input.view, &target, columns, rows)

@@ -11,7 +11,7 @@ use crate::screens::game::view::win::{Note, NotePriority, Win};
 
 /// The banner and notes for an accepted fix. A note's priority decides whether a small screen shows it.
 pub(super) fn win<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> Win<'a> {
-    let challenge = input.challenges.selected_level();
+    let challenge = input.challenges.selected_spec();
     let feedback = grade.told.clone();
     let scope = format!("Not tested: {}.", challenge.untested(input.edit.spec()));
     let buttons = buttons::after_fix();

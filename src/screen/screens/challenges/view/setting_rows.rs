@@ -23,7 +23,7 @@ const LABEL_PADDING: usize = 2;
 
 /// Draws as many settings around the selected one as fit.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>) {
-    let settings = Setting::offered_by(input.challenges.selected_level());
+    let settings = Setting::offered_by(input.challenges.selected_spec());
     let visible = list::visible_range(input.challenges.selected_setting_index, settings.len(), area.height);
     for (row, row_area) in visible.zip(area.rows()) {
         draw_setting(frame, row_area, input, row, settings[row]);
@@ -34,7 +34,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
 fn draw_setting(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, row: usize, setting: Setting) {
     let appearance = input.view.appearance;
     let is_selected = setting == input.challenges.selected_setting();
-    let level = input.challenges.selected_level();
+    let level = input.challenges.selected_spec();
     let edited_run = input.edit.spec();
     let current = setting.value_in(level, edited_run);
     let values = setting.values(level, edited_run);

@@ -65,7 +65,7 @@ fn draw_goal(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) -> Rect {
     let goal = format!("Goal: {}", level.challenge().ask);
     // `headline` turns any spare rows into margins. Claim every row, so that it adds none.
     let rows_needed_below = usize::from(area.height);
-    let below_goal = chrome::headline(frame, area, appearance, &goal, rows_needed_below);
+    let below_goal = chrome::draw_headline(frame, area, appearance, &goal, rows_needed_below);
     let Some(target) = &input.result_to_reproduce else { return below_goal };
     write_paragraph(frame, below_goal, &wrapped(appearance, StyleRole::Title, target, columns_in(area)))
 }

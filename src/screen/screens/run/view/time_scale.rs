@@ -16,16 +16,16 @@ const SHARING_STRATEGIES_MAX: usize = 6;
 const LENGTH_RATIO_MAX: u64 = 3;
 const LIVE_BAR_MIN_MS: u64 = 5_000;
 
-/// Usually the end of the longest run on the same scale. `scene.until` is the end of the current run.
+/// Usually the end of the longest run on the same scale. `scene.picture_end` is the end of the current run.
 pub(super) fn progress_bar_end(input: &RunInput<'_>, scene: &Scene<'_>) -> Time {
     if input.view.is_lesson_page() {
         end_on_lesson_page(input.page.page_end_time(), scene)
     } else if input.live.is_some() && !scene.trace.has_ended() {
         // A live run keeps getting longer. Round its end up, so that the bar's marks do not move in every frame.
-        let needed_ms = scene.until.as_ms().max(LIVE_BAR_MIN_MS);
-        ROUND.into_iter().find(|round_ms| *round_ms >= needed_ms).map_or(scene.until, Time::from_ms)
+        let needed_ms = scene.picture_end.as_ms().max(LIVE_BAR_MIN_MS);
+        ROUND.into_iter().find(|round_ms| *round_ms >= needed_ms).map_or(scene.picture_end, Time::from_ms)
     } else {
-        scene.same_scale_runs.iter().map(|run| run.end()).fold(scene.until, Time::max)
+        scene.same_scale_runs.iter().map(|run| run.end()).fold(scene.picture_end, Time::max)
     }
 }
 
@@ -48,7 +48,7 @@ fn end_on_lesson_page(page_end: Time, scene: &Scene<'_>) -> Time {
     }
 
     // The speaker has stepped beyond the page. Reveal the run's length, unless the page hides a part of the run.
-    if hidden_panes.is_empty() { scene.until } else { now }
+    if hidden_panes.is_empty() { scene.picture_end } else { now }
 }
 
 /// The runs of the other strategies under the chosen fault. They share a time scale with the current run, so that

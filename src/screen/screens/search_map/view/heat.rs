@@ -82,7 +82,7 @@ fn draw_heading(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, map: 
     let headline = lines::best_fit(appearance, &headlines(map), chrome::headline_columns(area));
     // `headline` pads itself with spare rows. Say that all rows are needed, so that it adds none.
     let rows_needed_below = area.height.into();
-    let below_headline = chrome::headline(frame, area, appearance, &headline, rows_needed_below);
+    let below_headline = chrome::draw_headline(frame, area, appearance, &headline, rows_needed_below);
 
     let axes = format!("Up: {}. Across: {}.", map.y.parameter.title, map.x.parameter.title);
     let axes = lines::best_fit(appearance, &[format!("Each cell is one run. {axes}"), axes], columns);
@@ -136,7 +136,7 @@ fn draw_uniform(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, map: 
         title_with_range(&map.y)
     );
     let advice = wrapped(appearance, StyleRole::Text, &advice, columns_in(area));
-    let below_headline = chrome::headline(frame, area, appearance, &result, advice.len());
+    let below_headline = chrome::draw_headline(frame, area, appearance, &result, advice.len());
     lines::skip_rows(write_paragraph(frame, below_headline, &advice), 1)
 }
 

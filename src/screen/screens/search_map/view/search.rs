@@ -113,7 +113,7 @@ fn draw_results(
     sections.retain(|section| !section.is_empty());
     let text_rows: usize = sections.iter().map(Vec::len).sum();
     // The headline gets blank rows around it only if `text_rows` still fit below.
-    let below_headline = chrome::headline(frame, area, appearance, &headline, text_rows);
+    let below_headline = chrome::draw_headline(frame, area, appearance, &headline, text_rows);
 
     let gaps = sections.len().saturating_sub(1);
     let has_room_for_gaps = text_rows + gaps <= usize::from(below_headline.height);

@@ -79,7 +79,7 @@ pub(super) fn pinned_key_if_sole_survivor(grid: &Grid) -> Option<usize> {
     let survivors: Vec<_> =
         (0..grid.strategies.len()).filter(|strategy| survives_every_fault(grid, *strategy)).collect();
     let [survivor] = survivors[..] else { return None };
-    Policy::is_pinned_key(&grid.strategies[survivor]).then_some(survivor)
+    Policy::is_pinned_key_preset(&grid.strategies[survivor]).then_some(survivor)
 }
 
 fn survives_every_fault(grid: &Grid, strategy: usize) -> bool {

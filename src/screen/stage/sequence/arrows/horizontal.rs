@@ -157,7 +157,7 @@ impl Stage<'_> {
             let lost_x =
                 if message.is_outbound() { receiver_x - short_by } else { label_area.x.max(receiver_x + short_by) };
             // The line must be complete when the scene ends.
-            let lost_at = (message.sent_at + travel_time).min(self.scene.until);
+            let lost_at = (message.sent_at + travel_time).min(self.scene.picture_end);
             return Segment {
                 from: self.sender_x(message),
                 to: lost_x,

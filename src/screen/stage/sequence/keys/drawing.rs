@@ -75,7 +75,7 @@ impl Stage<'_> {
             return false;
         }
 
-        let end = self.scene.page_end.unwrap_or(self.scene.until);
+        let end = self.scene.page_end.unwrap_or(self.scene.picture_end);
         let rows: Vec<KeyRow<'_>> = self.key_rows().filter(|row| row.message.sent_at <= end).collect();
         let [_first, .., last] = rows[..] else { return false };
         let network_duplicates_a_request = rows.iter().any(|row| is_network_copy(row.message));

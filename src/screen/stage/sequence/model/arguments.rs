@@ -46,7 +46,7 @@ pub(super) fn changeable(trace: &Trace, agent: AgentId, args: ArgsId) -> impl It
 /// The values come from the run's rewording, and then from the strategy's *drift*, which sets other values from a
 /// given attempt on. If both set an argument, the rewording wins.
 pub(super) fn changed_values(trace: &Trace, agent: AgentId) -> impl Iterator<Item = (&String, &Value)> {
-    let reworded: Option<&Map<String, Value>> = trace.spec().rewording().map(Rewording::retry);
+    let reworded: Option<&Map<String, Value>> = trace.spec().rewording().map(Rewording::retry_arguments);
     let drifted = trace.strategy_of(agent).drift.iter().flat_map(|drift| &drift.args);
     let only_drifted = drifted.filter(move |(name, _)| reworded.is_none_or(|reworded| !reworded.contains_key(*name)));
     reworded.into_iter().flatten().chain(only_drifted)

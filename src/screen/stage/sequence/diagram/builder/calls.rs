@@ -99,9 +99,9 @@ impl Builder<'_> {
                 }
             }
             // A blocked call gets no rows in a run in which a person decides. The decision is drawn instead.
-            StepKind::Blocks if self.input.options.has_deciding_person => state.pending_args = None,
+            StepKind::BlocksRepeat if self.input.options.has_deciding_person => state.pending_args = None,
             StepKind::PersonDecides { found, .. } => self.add_person_decision(step, found),
-            StepKind::Refuses(_) | StepKind::ReturnsStoredResult(_) | StepKind::Blocks => {
+            StepKind::BlocksChangedCall(_) | StepKind::ReturnsStoredResult(_) | StepKind::BlocksRepeat => {
                 self.add_step_without_request(step);
             }
             // After each attempt, the harness stores the result in the pinned key's record. The step holds the
@@ -114,7 +114,7 @@ impl Builder<'_> {
                     self.add_step_without_request(step);
                 }
             }
-            StepKind::Sends(..) | StepKind::Stores(..) | StepKind::Confirms | StepKind::PersonWaits(_) => {}
+            StepKind::Sends(..) | StepKind::Stores(..) | StepKind::Confirms | StepKind::WaitsForPerson(_) => {}
         }
     }
 
