@@ -58,8 +58,10 @@ pub struct LabOptions {
     faults: Vec<String>,
     /// Number of effects that the client intends
     ///
-    /// The most reliable verdict: with the mock or a count, nothing is inferred about tasks. Counts rows, so a bulk
-    /// request for three rows is 3. The verdict then also sets the exit status without a client command, and with
+    /// This gives the most reliable verdict: with the mock or a count, the lab infers nothing about tasks. Each row is
+    /// one effect, so a bulk request for three rows counts as 3.
+    ///
+    /// With this option, the verdict sets the exit status even if there is no client command. The same holds under
     /// --mcp-stdio.
     #[arg(long, value_name = "N", value_parser = parse_effects, help_heading = MAIN)]
     expect: Option<NonZeroU32>,
@@ -83,11 +85,12 @@ pub struct LabOptions {
     /// Inject one fault, and show the run [default: none]
     #[arg(long, value_name = "FAULT", value_parser = fault_parser(), help_heading = FAULTS)]
     fault: Option<Fault>,
-    // Two of the modes are for MCP. `session` resets the connection and also ends the MCP session. `resume` closes the
-    // response's stream, and sends the response when the client reconnects.
-    /// A lost response is: hold (a timeout), reset, session or resume
+    /// How to lose a response: hold (a timeout), reset, session or resume
     ///
     /// The default is hold. With --faults all, the default is both hold and reset.
+    ///
+    /// Two modes are for MCP. "session" resets the connection and also ends the MCP session. "resume" closes the
+    /// response's stream, and sends the response when the client reconnects.
     #[arg(long, value_name = "HOW", help_heading = FAULTS)]
     lost: Option<LossMode>,
     /// Multiply the lab's delays by FACTOR
@@ -160,26 +163,28 @@ pub struct LabOptions {
     /// JSON pointer to the counted list or number
     #[arg(long, value_name = "POINTER", requires = "counter", help_heading = VERDICT)]
     pointer: Option<String>,
-    // A response "leaves the effect open" if it does not show whether the write happened.
     /// Wait until the count is unchanged for TIME
     ///
-    /// For services that write after responding. By default the lab waits 2 to 10 s, and only if a response leaves the
-    /// effect open. It always waits longer than it has seen an effect lag.
+    /// For services that write after responding. By default the lab waits 2 to 10 s, and only if a response does not
+    /// show whether the write happened. It always waits longer than the slowest effect so far took to appear.
     #[arg(long, value_name = "TIME", requires = "counter", help_heading = VERDICT)]
     settle: Option<SimDuration>,
     /// Also fail on an untested task or retry, or a wrong report
     ///
     /// Exit 1 if no fault touched a task, if a delay provoked no retry, or if the client reported a failure although
-    /// the task took effect. The verdict then also sets the exit status without a client command, and with --mcp-stdio.
+    /// the task took effect.
+    ///
+    /// With this option, the verdict sets the exit status even if there is no client command. The same holds under
+    /// --mcp-stdio.
     #[arg(long, help_heading = VERDICT)]
     strict: bool,
-    // A client reports `completed`, `failed` or `unknown`. Below, `none` is the name of the fault that injects nothing.
     /// For APIs without keys: require at most one effect and a true report
     ///
-    /// A task may then stay undone. The report completed is true only with an effect, failed only without one, and
-    /// unknown always. A delay that provokes no retry fails the run. --faults then includes none, and "all" leaves out
-    /// the faults that copy a request. The mock of --any-path ignores keys, unless --contract is given. A real service
-    /// needs a count.
+    /// A task may stay undone. The client's report "completed" is true only if the task took effect. "failed" is true
+    /// only if it did not. "unknown" is always true. A delay that provokes no retry fails the run.
+    ///
+    /// With this option, --faults includes "none", which injects no fault, and "all" leaves out the faults that copy a
+    /// request. The mock of --any-path ignores keys, unless --contract is given. A real service needs a count.
     #[arg(long, conflicts_with = "watch", help_heading = VERDICT)]
     at_most_once: bool,
 

@@ -11,7 +11,7 @@
 //! - A call is *stopped* if a person cancels it in the client.
 //!
 //! With `--identity create_issue=repo,title`, calls to `create_issue` with the same repository and title are one
-//! operation, which may run only once. If the tool returns an error, that operation's outcome counts as unknown.
+//! operation, which may run only once.
 
 use std::ffi::OsString;
 
@@ -35,8 +35,8 @@ const DEFAULT_CLIENT_TIMEOUT: i64 = 59 * SECOND;
 pub struct Options {
     /// Time after which the client stops waiting [default: 59s]
     ///
-    /// If you set it, a result that arrives later counts as not seen. Set it just below the client's own timeout if the
-    /// client times out without cancelling, or if it waits much longer than 59 s.
+    /// If you set it, the guard assumes that the client does not see a result that arrives later. Set it just below the
+    /// client's own timeout if the client times out without cancelling, or if it waits much longer than 59 s.
     #[arg(long, value_name = "TIME", value_parser = parse_timeout)]
     client_timeout: Option<SimDuration>,
     /// Resend a retry under the first call's key
@@ -52,8 +52,8 @@ pub struct Options {
     pub(super) key: Option<String>,
     /// Arguments that identify an operation of TOOL
     ///
-    /// Calls with equal values run at most once in 7 days, and any error of the tool leaves them unknown. Calls with
-    /// other values are always forwarded. May be repeated for other tools.
+    /// Calls with equal values run at most once in 7 days. If the tool returns any error, the call's outcome counts as
+    /// unknown. Calls with other values are always forwarded. May be repeated for other tools.
     #[arg(long = "identity", value_name = "TOOL=ARG,...", value_parser = parse_identity)]
     identities: Vec<Identity>,
     /// Do not guard tools that match, such as "get_*"
@@ -61,7 +61,7 @@ pub struct Options {
     /// For read tools without `readOnlyHint`. May be repeated.
     #[arg(long = "read-tool", value_name = "PATTERN", value_parser = NonEmptyStringValueParser::new())]
     pub(super) read_tools: Vec<String>,
-    /// Withhold calls until a person resolves the doubt
+    /// Withhold possible retries until a person has checked
     ///
     /// Also treats every error and every stopped call as an unknown outcome.
     #[arg(long)]
