@@ -16,13 +16,15 @@
 
 mod horizontal;
 
+use std::ops::Range;
+
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use retryscope_core::model::Time;
 use retryscope_core::trace::{Message, Trace};
 
 use super::Stage;
-use super::diagram::{Arrow, Lane};
+use super::diagram::{Arrow, Lane, Row};
 use super::label::Label;
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
@@ -48,6 +50,14 @@ impl VisibleLane<'_> {
     pub(super) fn passes(&self, row_index: usize) -> bool {
         // A lane has no `departure_row` if its message left before the first row.
         self.lane.departure_row.is_none_or(|top| top <= row_index) && row_index <= self.last_row
+    }
+
+    /// Whether this lane fills the screen column of `other`, from the top of the view to beyond `other`'s visible end.
+    fn covers(&self, other: &Self, rows_in_view: &Range<usize>) -> bool {
+        // A lane's last row holds a `▼` or a corner instead of the line, so ending in the same row is not enough.
+        let ends_below_other = self.last_row > other.last_row;
+        let ends_below_view = self.last_row >= rows_in_view.end;
+        self.x == other.x && self.passes(rows_in_view.start) && (ends_below_other || ends_below_view)
     }
 }
 
@@ -145,13 +155,13 @@ impl Stage<'_> {
 
     /// The screen column of a lane.
     fn lane_x(&self, lane: &Lane) -> u16 {
-        let area = self.columns.in_flight;
+        let Rect { x: left, width, .. } = self.columns.in_flight;
         // Lanes start a seventh of the way across.
-        let indent = (area.width / 7).max(1);
+        let indent = (width / 7).max(1);
         let name_columns = if self.has_full_agent_names() { AGENT_NAME_COLUMNS } else { 0 };
-        let lane_columns = area.width.saturating_sub(indent + LANE_PITCH + name_columns + LABEL_COLUMNS);
+        let lane_columns = width.saturating_sub(indent + LANE_PITCH + name_columns + LABEL_COLUMNS);
         let position = capped_u16(lane.position).min(lane_columns / LANE_PITCH);
-        area.x + indent + LANE_PITCH * position
+        left + indent + LANE_PITCH * position
     }
 
     /// The revealed parts of the lanes in view. `x_of` gives the screen column of a lane, because runs that are drawn
@@ -173,18 +183,12 @@ impl Stage<'_> {
                 // needs at least one row below its departure, for the `▼`.
                 _ => self.last_reached_row().max(lane.row_below_departure()),
             };
-            let x = x_of(lane);
+            let visible = VisibleLane { lane, x: x_of(lane), last_row, has_turned };
 
-            // If there are too many lanes, several share a screen column. This lane is then left out if the previous
-            // lane would hide it, by starting at the top of the view and going on below this lane's visible end.
-            let row_below_lane = (last_row + 1).min(in_view.end);
-            let is_covered = visible_lanes.last().is_some_and(|previous| {
-                let reaches_top_of_view = previous.passes(in_view.start);
-                let goes_on_below = previous.last_row >= row_below_lane;
-                previous.x == x && reaches_top_of_view && goes_on_below
-            });
+            // If there are too many lanes, several share a screen column. A lane that is covered needs no second line.
+            let is_covered = visible_lanes.last().is_some_and(|previous| previous.covers(&visible, &in_view));
             if !is_covered {
-                visible_lanes.push(VisibleLane { lane, x, last_row, has_turned });
+                visible_lanes.push(visible);
             }
         }
         visible_lanes
@@ -192,18 +196,20 @@ impl Stage<'_> {
 
     /// Whether a message has left its lane and turned towards the receiver, in `landing_row`.
     fn has_turned(&self, message: &Message, landing_row: usize) -> bool {
-        // Everything above `first_unfinished_row` has already happened.
-        let has_landed = landing_row < self.first_unfinished_row;
-        if has_landed {
+        let next_row_to_play = self.first_unfinished_row;
+        if landing_row < next_row_to_play {
             return true;
         }
 
-        // The animation starts the last stretch shortly before the arrival. It must not overtake another event, so the
-        // landing has to be the next event.
-        let rows_between = self.diagram.rows.get(self.first_unfinished_row..landing_row).unwrap_or_default();
-        let is_next_event = rows_between.iter().all(|row| !row.is_event());
-        let animation_time = self.scene.animated_until();
-        is_next_event && starts_crossing_at(self.scene.trace, message) < animation_time
+        // The message stays in its lane while another event, such as a timeout, has yet to play above the landing.
+        let rows_before_landing = self.diagram.rows.get(next_row_to_play..landing_row).unwrap_or_default();
+        if rows_before_landing.iter().any(Row::is_event) {
+            return false;
+        }
+
+        // The landing is the next event. Playback reveals rows in steps, but animates arrows smoothly between those
+        // steps. So a request that lands at 01:30 turns as soon as the animation passes 01:28.
+        starts_crossing_at(self.scene.trace, message) < self.scene.animated_until()
     }
 
     pub(super) fn lane_style(&self, lane: &Lane) -> (StyleRole, Stroke) {
@@ -234,6 +240,7 @@ impl Stage<'_> {
     fn remark(&self, row_index: usize, passing: &[&VisibleLane<'_>]) -> Option<Label> {
         let visible = self.lane_with_remark(row_index, passing)?;
         let message = self.scene.trace.message(visible.lane.message);
+        // The duration counts up with each step of playback, and stops when the message arrives.
         let now = self.scene.revealed_until();
         let duration = message.arrives_at().map_or(now, |arrival| arrival.min(now)).since(message.sent_at);
         let age = precise_duration(duration);

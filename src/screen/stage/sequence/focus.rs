@@ -123,7 +123,7 @@ impl Stage<'_> {
     }
 
     /// Highlights the present row across `columns`. A finished picture has no highlight.
-    pub(super) fn highlight_present_row(&self, frame: &mut Frame<'_>, columns: Rect) {
+    pub(super) fn mark_present_row(&self, frame: &mut Frame<'_>, columns: Rect) {
         if self.scene.is_finished() {
             return;
         }

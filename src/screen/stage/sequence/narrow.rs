@@ -122,7 +122,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
 
     axis_stage.draw_axis(frame, area.x + gutter_columns);
     let total_columns = gutter_columns + run_columns * capped_u16(runs.len());
-    axis_stage.highlight_present_row(frame, Rect { width: total_columns, ..axis_stage.columns.content_area() });
+    axis_stage.mark_present_row(frame, Rect { width: total_columns, ..axis_stage.columns.content_area() });
     if is_scrolled {
         let appearance = longest.appearance;
         put(frame, (area.x + 2, area.y), appearance.arrowhead(UP), 1, appearance.style(StyleRole::Text));

@@ -34,7 +34,8 @@ impl AdviceState {
         let mut error_message = None;
         for answer in indices.into_iter().filter_map(|index| question.answers.get(index)) {
             let Ok(changed) = answered_spec(&self.described_run, &[answer]) else {
-                let answer_text = self.scenario().task.effect().substitute_nouns(&answer.say);
+                // An answer's text says "charge". If the task sends an e-mail, the message must say "e-mail".
+                let answer_text = self.described_run.settings().task.effect().substitute_nouns(&answer.say);
                 error_message
                     .get_or_insert(format!("Skipped \"{answer_text}\", because it contradicts your other answers."));
                 continue;
@@ -48,31 +49,37 @@ impl AdviceState {
 
     /// Replaces the answers about the service with those of the next or previous preset contract.
     pub fn cycle_contract(&mut self, way: StepDirection) {
-        let presets = named_contracts(&self.scenario().contract);
-        let current = presets.iter().position(|preset| preset.name == self.scenario().contract.name);
+        let contract = &self.described_run.settings().contract;
+        let presets = named_contracts(contract);
+        let current = presets.iter().position(|preset| preset.name == contract.name);
         let next_index = current.map_or(0, |index| wrapping_step(index, presets.len(), way));
         let next = &presets[next_index];
 
-        // Each contract has a usual task: a charge, unless the service takes no payments. The task normally changes
-        // along with the contract. But a user who has customised the run keeps their task. Choosing a special key
-        // (pinned or hashed) counts as customising.
-        let has_circumstance_or_special_key = !self.described_run.is_bare_scenario();
-        let is_customised = has_circumstance_or_special_key
-            || self.described_run.base_scenario().task != usual_task(&self.selected_contract);
-
-        // No circumstance should override the new contract, as `key-expires` would with its retention of 20 s.
-        // `flattened` removes such circumstances, by turning them into ordinary settings.
+        // A circumstance can override a contract: `key-expires` makes any service forget keys after 20 s. `flattened`
+        // replaces that circumstance by writing the 20 s into the old contract, which is then thrown away.
         let answered = self.described_run.flattened().with(|parts| {
             parts.base_scenario.contract.clone_from(next);
-            if !is_customised {
+            if self.may_replace_task() {
                 parts.base_scenario.task = usual_task(next);
             }
         });
 
         self.selected_contract.clone_from(next);
         self.set_answers(&answered);
-        // The key retention now comes from the preset, and the user has yet to confirm it.
+        // The preset says how long keys are kept, but the user has yet to confirm that time.
         self.retention_status = RetentionStatus::Assumed;
+    }
+
+    /// Whether a new contract may bring its *usual task* along. For most contracts, the usual task charges a customer.
+    /// For `aws-ec2`, it launches an instance.
+    fn may_replace_task(&self) -> bool {
+        // A *bare* scenario has no circumstance, and no pinned or hashed key. Any other run may depend on its task's
+        // arguments. For example, a pinned key can list `amountCents` as material, and an instance has no amount.
+        if !self.described_run.is_bare_scenario() {
+            return false;
+        }
+        // Replace only the old contract's usual task. Any other task is the user's own.
+        self.described_run.settings().task == usual_task(&self.selected_contract)
     }
 
     /// Replaces the answers. This returns to the questions, and discards the search, its result and any typed text.

@@ -5,11 +5,6 @@
 //!
 //! 1. After each changed answer, the search judges the client: a lost response causes a duplicate.
 //! 2. When the user asks what to change, the search starts again and finds a *fix*, such as sending a key.
-//!
-//! Both stages produce an `Advice`. Two other types wrap it:
-//!
-//! - A `SpecAdvice` adds the `RunSpec` that the advice is about. The search works on this type.
-//! - An `Assessment` adds an example run to draw. The search hands this type to the screen.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -20,40 +15,46 @@ use retryscope_core::internal::advise::SpecAdvice;
 use super::{AdviceState, Assessment};
 use crate::runs::task::Spawner;
 
+/// A background task publishes each result with its completed and total units of work. This search is a single unit.
+const ALL_WORK_DONE: (usize, usize) = (1, 1);
+
 impl AdviceState {
-    /// Starts the search if one is due.
+    /// Starts the search if it is due, as it is after the user has changed an answer or asked for a fix.
     pub(crate) fn start_search_with(&mut self, spawner: &Spawner) {
         if !self.search().is_due() {
             return;
         }
+        let described_run = self.described_run.clone();
+        let stage_one_advice = self.latest_advice().map(|advice| self.spec_advice(advice));
         let needs_fix = self.is_fix_requested();
         self.simulated_runs = Arc::default();
-        let progress = Arc::clone(&self.simulated_runs);
-        let described_run = self.described_run.clone();
+        let run_counter = Arc::clone(&self.simulated_runs);
 
-        // Stage 1 may have finished already. Its assessment is then still valid, because a changed answer would have
-        // discarded it. The search goes straight to stage 2. `start_with` puts the assessment back as the initial
-        // result, so the screen keeps showing it.
-        let earlier_assessment = self.search_mut().latest.take();
-        let earlier_spec_advice = earlier_assessment.as_ref().map(|assessment| self.spec_advice(&assessment.advice));
-
-        self.search_mut().start_with(spawner, earlier_assessment, move |publisher| {
+        let result_to_show_meanwhile = self.search().latest.clone();
+        self.search_mut().start_with(spawner, result_to_show_meanwhile, move |publisher| {
             // A search that would take too long ends without a result, which the screen shows as "Not checked".
             if !SpecAdvice::is_affordable(&described_run) {
                 return;
             }
-            let stop = &publisher.stop;
-            let mut spec_advice =
-                earlier_spec_advice.unwrap_or_else(|| SpecAdvice::judge_with_progress(&described_run, stop, &progress));
+
+            // Stage 1, unless an earlier search has already judged these answers.
+            let mut advice = stage_one_advice
+                .unwrap_or_else(|| SpecAdvice::judge_with_progress(&described_run, &publisher.stop, &run_counter));
+            // Stage 2.
             if needs_fix {
-                spec_advice = spec_advice.with_fix(stop, &progress);
+                advice = advice.with_fix(&publisher.stop, &run_counter);
             }
-            let assessment = Assessment::of(spec_advice);
+
+            let result = Assessment::of(advice);
             if !publisher.is_stopped() {
-                let full_progress = (1, 1);
-                publisher.publish(assessment, full_progress);
+                publisher.publish(result, ALL_WORK_DONE);
             }
         });
+    }
+
+    /// The advice that the search has found so far. Changing an answer discards it.
+    fn latest_advice(&self) -> Option<&Advice> {
+        self.search().latest.as_ref().map(|result| &result.advice)
     }
 
     /// The number of runs that the background search has simulated so far.
@@ -76,11 +77,12 @@ impl AdviceState {
         if !self.is_fix_requested() || !self.search().has_worker_finished() {
             return None;
         }
-        self.search().latest.as_ref().map(|assessment| &assessment.advice)
+        self.latest_advice()
     }
 }
 
 impl Assessment {
+    /// The result that the screen shows: the advice, and an example run to draw.
     fn of(spec_advice: SpecAdvice) -> Self {
         let example_trace = spec_advice.example_run().simulate().ok();
         Self { advice: spec_advice.into_advice(), shown: example_trace }

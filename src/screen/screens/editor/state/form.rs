@@ -41,6 +41,10 @@ pub struct Row {
 }
 
 impl Row {
+    pub(super) fn is_optional(&self) -> bool {
+        self.kind == RowKind::Optional
+    }
+
     pub(super) fn value_or_default(&self) -> Option<&Value> {
         self.value.as_ref().or(self.default.as_ref())
     }

@@ -1,18 +1,25 @@
 //! The values to which the arrow keys step a field of the editor.
 //!
-//! Each field is a `Row`, and `Row::accepts` lists the *kinds* of value that the field accepts: constants, then
-//! durations (`Span`) or numbers, then objects or lists (`Composite`). A step stays within the current kind if it can,
-//! and otherwise goes to the initial value of the adjacent kind. So a field that accepts `forever` or a duration steps
-//! forward from `forever` to `30s`, and then to `40s`.
+//! Each field is a `Row`, and `Row::accepts` lists the *kinds* of value that the field accepts. A step stays within the
+//! current kind if it can, and otherwise goes to the initial value of the adjacent kind. For example, a field that
+//! accepts the constant `forever` or a duration (`Span`) steps forward from `forever` to `30s`, and then to `40s`.
 //!
-//! A `Composite` kind holds its own initial value. Any object that has the same fields belongs to that kind.
+//! The kind for an object or a list is `Composite`, which holds its own initial value. The strategy field accepts
+//! either a preset's name or an object. Suppose that the user edits that object, steps away to a preset, and steps
+//! back. The edits should return, so [`CustomValues`] puts each edited object into `Row::accepts`:
+//!
+//! ```text
+//! at first:                 Constant("naive-retry"), …, Composite(the default object)
+//! after editing strategy A: Constant("naive-retry"), …, Composite(A)
+//! after also editing B:     Constant("naive-retry"), …, Composite(A), Composite(B)
+//! ```
 
 use std::collections::BTreeMap;
 
 use retryscope_core::model::SimDuration;
 use serde_json::Value;
 
-use super::form::{Row, RowKind, ValueKind};
+use super::form::{Row, ValueKind};
 use crate::keys::step::StepDirection;
 
 /// The round durations that a field steps through.
@@ -36,10 +43,10 @@ pub(super) fn candidates(row: &Row, direction: StepDirection) -> Vec<Value> {
 }
 
 fn next_across_kinds(row: &Row, current: &Value, direction: StepDirection) -> Option<Value> {
-    // A row can accept several `Composite`s with the same fields: one for each strategy that the user has edited.
-    // `kind_index` would always find the first, so prefer a `Composite` that holds exactly the current value.
+    // An object belongs to every `Composite` whose fields it has, so strategy B can also match `Composite(A)`. A step
+    // from B must start at `Composite(B)`, so look for an exact match first.
     let exact = row.accepts.iter().position(|kind| matches!(kind, ValueKind::Composite(initial) if initial == current));
-    let current_kind = exact.or_else(|| kind_index(row, current));
+    let current_kind = exact.or_else(|| first_matching_kind(row, current));
     if let Some(index) = current_kind
         && let Some(next) = next_within_kind(&row.accepts[index], current, direction)
     {
@@ -51,14 +58,15 @@ fn next_across_kinds(row: &Row, current: &Value, direction: StepDirection) -> Op
         (StepDirection::Forward, Some(index)) => row.accepts.get(index + 1).map(initial_value),
         // A step back from the first value removes an optional field, unless a default would take its place.
         (StepDirection::Back, None | Some(0)) => {
-            let may_be_absent = row.kind == RowKind::Optional && row.default.is_none();
+            let may_be_absent = row.is_optional() && row.default.is_none();
             if may_be_absent && !current.is_null() { Some(Value::Null) } else { None }
         }
         (StepDirection::Back, Some(index)) => Some(initial_value(&row.accepts[index - 1])),
     }
 }
 
-fn kind_index(row: &Row, value: &Value) -> Option<usize> {
+/// The index in `row.accepts` of the first kind to which `value` belongs.
+fn first_matching_kind(row: &Row, value: &Value) -> Option<usize> {
     row.accepts.iter().position(|kind| is_of_kind(kind, value))
 }
 
@@ -121,30 +129,24 @@ pub(super) fn parse_typed(row: &Row, text: &str) -> Value {
 }
 
 /// The objects and lists that the user has stepped away from.
-///
-/// The user may edit an object, step away to a preset, and step back. The edits should then return, so this type
-/// makes the edited object the initial value. For example, a strategy accepts:
-///
-/// ```text
-/// before an edit:  Constant("naive-retry"), …, Composite(the default object)
-/// after an edit:   Constant("naive-retry"), …, Composite(the edited object)
-/// ```
-///
-/// If the user has edited several strategies, each gets its own `Composite`. The editor stores this updated list in
-/// `Row::accepts` before it calls [`candidates`].
 #[derive(Debug, Default)]
 pub(super) struct CustomValues {
+    /// The values of each field, under that field's path, such as `/strategy`.
     by_json_pointer: BTreeMap<String, Vec<Value>>,
 }
 
 impl CustomValues {
-    /// Saves the row's object or list, in place of an earlier one with the same name and kind.
+    /// Saves the row's object or list, in place of any earlier version of it.
     pub(super) fn remember(&mut self, row: &Row) {
         let Some(current @ (Value::Object(_) | Value::Array(_))) = &row.value else { return };
         let saved = self.by_json_pointer.entry(row.pointer.clone()).or_default();
-        let kind = kind_index(row, current);
-        // A list or an unnamed object has a `["name"]` of null. All such names are equal, so only the kind matters.
-        match saved.iter_mut().find(|earlier| earlier["name"] == current["name"] && kind_index(row, earlier) == kind) {
+        let kind = first_matching_kind(row, current);
+        // Two edited strategies are told apart by the `name` field in their JSON. Values without that field, such as
+        // lists, are told apart only by their kind.
+        let earlier_version = saved
+            .iter_mut()
+            .find(|earlier| earlier["name"] == current["name"] && first_matching_kind(row, earlier) == kind);
+        match earlier_version {
             Some(earlier) => *earlier = current.clone(),
             None => saved.push(current.clone()),
         }

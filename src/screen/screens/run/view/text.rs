@@ -1,9 +1,6 @@
 //! The run screen is a stack of horizontal *bands*. This file draws the band above the stage. It holds a caption or a
 //! lesson page's text, and a code listing if one is asked for.
 //!
-//! The code goes beside the text if it fits there, and otherwise below. The exception is a *snippet*: a listing of only
-//! a few lines on a lesson page. A snippet always goes below the text, and its long lines are wrapped.
-//!
 //! ```text
 //!  Code beside the text          Code below the text
 //!  headline     code             headline
@@ -24,7 +21,7 @@ use crate::lesson::page;
 use crate::stage::scene::Scene;
 use crate::widgets::code;
 use crate::widgets::geometry::{content_area, split_at_column};
-use crate::widgets::lines::{capped_u16, columns_in, skip_rows, write_all, write_paragraph};
+use crate::widgets::lines::{capped_u16, skip_rows, write_all, write_paragraph};
 use crate::widgets::text_block::TextBlock;
 
 /// The columns that the text keeps if code stands beside it.
@@ -61,16 +58,16 @@ impl TextBand {
     /// `usual_rows` is the height that the layout offers. A longer text asks for more in [`Self::reserve_rows`].
     pub(super) fn new(screen: Rect, input: &RunInput<'_>, scene: &Scene<'_>, usual_rows: u16) -> Self {
         let band_columns = content_area(screen).width;
-        let listing = code_to_show(screen, input, scene).map(|code| Listing::new(code, input, band_columns));
+        let listing = Listing::lay_out(input, scene, band_columns);
 
-        let beside_text = match listing {
+        let side_listing_size = match listing {
             Some(Listing { placement: Placement::BesideText, size, .. }) => {
                 Size::new(size.width + CODE_GAP, size.height)
             }
             _ => Size::ZERO,
         };
-        let columns = band_columns.saturating_sub(beside_text.width + 2 * TEXT_MARGIN).into();
-        let rows = usual_rows.max(beside_text.height);
+        let columns = band_columns.saturating_sub(side_listing_size.width + 2 * TEXT_MARGIN).into();
+        let rows = usual_rows.max(side_listing_size.height);
         let block = narration::text(input, scene, narration::Space { columns, rows, screen });
 
         let voting_line =
@@ -95,8 +92,8 @@ impl TextBand {
     pub(super) fn draw(mut self, frame: &mut Frame<'_>, bands: &Bands, input: &RunInput<'_>, scene: &Scene<'_>) {
         // While a lesson page's run plays, an interim text replaces the page's final text and code. The rows were
         // reserved for the final text, so the stage does not move when that text appears.
-        // `is_tall` says whether the window has room for a headline of three rows.
-        if let Some(interim) = page::interim_text(self.block.is_tall, input.page, scene, self.text_columns) {
+        let allows_tall_headline = self.block.is_tall;
+        if let Some(interim) = page::interim_text(allows_tall_headline, input.page, scene, self.text_columns) {
             self.block = interim;
             self.listing = None;
             self.voting_line = None;
@@ -111,7 +108,7 @@ impl TextBand {
         let blank_rows = u16::from(would_touch_stage);
         self.block.fit(band.height.saturating_sub(code_rows_below + blank_rows));
 
-        let [text_area, beside_text] = split_at_column(band, capped_u16(self.text_columns) + 2 * TEXT_MARGIN);
+        let [text_area, side_area] = split_at_column(band, capped_u16(self.text_columns) + 2 * TEXT_MARGIN);
         let text_area = text_area.inner(Margin::new(TEXT_MARGIN, 0));
         write_all(frame, text_area, self.block.lines());
         input.view.add_buttons(text_area, &self.block);
@@ -120,7 +117,7 @@ impl TextBand {
 
         if let Some(Listing { code, size, placement }) = &self.listing {
             let area = match placement {
-                Placement::BesideText => beside_text,
+                Placement::BesideText => side_area,
                 Placement::BelowText => skip_rows(text_area, self.block.rows().into()),
             };
             // No row is reserved for the listing's title. It gets one only if the area has a row to spare.
@@ -134,33 +131,32 @@ impl TextBand {
 }
 
 impl Listing {
-    /// Measures the code, and decides whether it goes beside or below the text.
-    fn new(code: CodeView, input: &RunInput<'_>, band_columns: u16) -> Self {
-        // Outside a lesson, code is generated from the settings. It gets a minimum width, so that the text beside it
-        // stays in place when the strategy changes.
-        let has_minimum_width = !input.view.is_lesson_page();
+    /// The code to show, with its size and placement. `None` if no code is to be shown.
+    fn lay_out(input: &RunInput<'_>, scene: &Scene<'_>, band_columns: u16) -> Option<Self> {
+        // The answer to a question, including its code, is revealed only after its run has played.
+        if !input.page.shows_code || input.page.is_playing_answer {
+            return None;
+        }
+        let mut code = input.state.code(input.page.lesson_on_screen(), input.view.grid, &scene.snapshot)?;
+        let is_lesson_page = input.view.is_lesson_page();
+
+        // A lesson page wraps wide lines, but only in a short listing. A long one would leave no rows for the stage.
+        if is_lesson_page && code.lines.len() <= SNIPPET_LINES_MAX {
+            let columns =
+                usize::from(band_columns.saturating_sub(2 * TEXT_MARGIN)).saturating_sub(code::MARKER_COLUMNS);
+            code.lines = code.lines.iter().flat_map(|line| code::break_wide_line(line, columns)).collect();
+        }
+
+        // Outside a lesson, the code changes whenever the user picks another strategy. A minimum width keeps the text
+        // beside the code from moving each time.
+        let has_minimum_width = !is_lesson_page;
         let size = code::size(&code, has_minimum_width);
 
-        // Long lines have already been wrapped. A snippet that has grown past the limit is placed like any other
-        // listing.
-        let is_snippet = input.view.is_lesson_page() && usize::from(size.height) <= SNIPPET_LINES_MAX;
+        // On a lesson page, a listing that is still short after wrapping goes below the text. Any other listing goes
+        // beside the text if it fits there.
+        let prefers_below = is_lesson_page && usize::from(size.height) <= SNIPPET_LINES_MAX;
         let fits_beside = size.height > 0 && TEXT_COLUMNS_MIN + size.width <= band_columns;
-        let placement = if fits_beside && !is_snippet { Placement::BesideText } else { Placement::BelowText };
-        Self { code, size, placement }
+        let placement = if prefers_below || !fits_beside { Placement::BelowText } else { Placement::BesideText };
+        Some(Self { code, size, placement })
     }
-}
-
-/// The code listing, if one is asked for. A snippet's long lines are wrapped to fit the window.
-fn code_to_show(screen: Rect, input: &RunInput<'_>, scene: &Scene<'_>) -> Option<CodeView> {
-    // The answer to a question, including its code, is revealed only after its run has played.
-    if !input.page.shows_code || input.page.is_playing_answer {
-        return None;
-    }
-
-    let mut code = input.state.code(input.page.lesson_on_screen(), input.view.grid, &scene.snapshot)?;
-    if input.view.is_lesson_page() && code.lines.len() <= SNIPPET_LINES_MAX {
-        let columns = columns_in(content_area(screen)).saturating_sub(code::MARKER_COLUMNS);
-        code.lines = code.lines.iter().flat_map(|line| code::break_wide_line(line, columns)).collect();
-    }
-    Some(code)
 }

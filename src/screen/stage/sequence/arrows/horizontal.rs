@@ -86,56 +86,58 @@ impl Stage<'_> {
 
         // With several agents, a label can leave out the agent's name if the Agent column has it in the same row.
         let row_names_agent = row.agent_cell.is_some_and(|cell| cell.agent == message.agent);
-        let label = self.message_label(message, arrow, segment.role, row_names_agent).omitting_parts_that_overflow();
+        let mut label =
+            self.message_label(message, arrow, segment.role, row_names_agent).omitting_parts_that_overflow();
+        let mut free_columns = label_area.width;
 
-        // The Why screen numbers the causes of the outcome. A message normally has its number in its label, but a lost
-        // message has it beyond the end of its line. `Pane::Wire` is the In flight column.
-        let label = if is_lost(message) { label } else { self.with_cause_numbers(label, index, Pane::Wire) };
-        let number_beyond_line = if is_lost(message) { self.lowest_cause_number_in(index, Pane::Wire) } else { None };
-        if let Some(number) = number_beyond_line {
-            self.draw_cause_number_of_loss(frame, span, message, number);
+        // The Why screen puts a number on each message that is a cause of the outcome. `Pane::Wire` is this column.
+        if !is_lost(message) {
+            label = self.with_cause_numbers(label, index, Pane::Wire);
+        } else if let Some(number) = self.lowest_cause_number_in(index, Pane::Wire) {
+            // A lost message has its number in the gap before the receiver: `│ 1  × response lost┤`.
+            let x = if message.is_outbound() { span.right() - CAUSE_NUMBER_COLUMNS } else { span.x };
+            let style = self.scene.appearance.filled(StyleRole::WARNING);
+            put(frame, (x, span.y), &format!(" {number} "), CAUSE_NUMBER_COLUMNS.into(), style);
+            free_columns = free_columns.saturating_sub(CAUSE_NUMBER_COLUMNS);
         }
-        let number_columns = if number_beyond_line.is_some() { CAUSE_NUMBER_COLUMNS } else { 0 };
 
-        // A request's departure ends at its lane, so its label is beside the line: `┝━━┓ req 1`.
-        let is_label_beside_line = segment.from.max(segment.to) < label_area.x;
-        let reserved_columns =
-            if is_label_beside_line { 0 } else { self.columns_around_label(message, &segment, label_area) };
-        let label = label.fit(label_area.width.saturating_sub(reserved_columns + number_columns));
-        if is_label_beside_line {
+        let ends_before_label_area = segment.from.max(segment.to) < label_area.x;
+        if ends_before_label_area {
+            // The label is beside the line: `┝━━┓ req 1`.
             self.draw_segment(frame, span.y, &segment, segment.to);
-            write(frame, label_area, &label.line());
+            write(frame, label_area, &label.fit(free_columns).line());
         } else {
-            self.draw_labelled(frame, label_area, &segment, label);
+            // The label is inside the line: `├── req 2 ─▶`.
+            let label_columns = free_columns.saturating_sub(self.columns_around_label(message, &segment, label_area));
+            self.draw_labelled(frame, label_area, &segment, label.fit(label_columns));
         }
+
         if let (Arrow::SingleRow(_), Payload::Request { copy_of: Some(original), .. }) = (arrow, message.payload) {
             self.join_copy_to_original(frame, index, original, &segment);
         }
         true
     }
 
-    /// Draws the number in the gap between the end of a lost message's line and the receiver.
-    fn draw_cause_number_of_loss(&self, frame: &mut Frame<'_>, span: Rect, message: &Message, number: usize) {
-        let x = if message.is_outbound() { span.right() - CAUSE_NUMBER_COLUMNS } else { span.x };
-        let style = self.scene.appearance.filled(StyleRole::WARNING);
-        put(frame, (x, span.y), &format!(" {number} "), CAUSE_NUMBER_COLUMNS.into(), style);
-    }
-
     fn is_arrow_visible(&self, message: &Message, arrow: Arrow, index: usize, row: &Row) -> bool {
-        let has_started = match arrow {
+        let has_been_sent = self.scene.shows_departure(message);
+        // A request is withheld if its key would give away the answer to a lesson's question.
+        if !has_been_sent || self.is_key_withheld(message) {
+            return false;
+        }
+
+        match arrow {
             Arrow::Departure(_) => true,
             // The message *turns* when it leaves its lane towards the receiver.
             Arrow::Landing(_) => self.has_turned(message, index),
+            // Playback reveals rows in steps, but animates arrows smoothly between those steps.
             Arrow::SingleRow(_) => {
-                // A response is drawn in the row of its arrival, and starts to move before that row is revealed.
-                let has_moved = starts_crossing_at(self.scene.trace, message) < self.scene.animated_until();
-                // A request is drawn in the row of its departure, and appears with that row, before it has moved.
+                // A request is drawn in the row of its departure, and appears with that row.
                 let is_row_revealed = row.at <= self.scene.revealed_until();
-                has_moved || is_row_revealed
+                // A response is drawn in the row of its arrival, so it starts to move before its row is revealed.
+                let has_moved = starts_crossing_at(self.scene.trace, message) < self.scene.animated_until();
+                is_row_revealed || has_moved
             }
-        };
-        // A request is withheld if its key would give away the answer to a lesson's question.
-        has_started && self.scene.shows_departure(message) && !self.is_key_withheld(message)
+        }
     }
 
     /// The line of a quick or a lost message.
@@ -156,7 +158,7 @@ impl Stage<'_> {
             // A response travels left, towards the lanes, and also has to stop before those.
             let lost_x =
                 if message.is_outbound() { receiver_x - short_by } else { label_area.x.max(receiver_x + short_by) };
-            // The line must be complete when the scene ends.
+            // Playback stops at `picture_end`, and must not leave the line half drawn.
             let lost_at = (message.sent_at + travel_time).min(self.scene.picture_end);
             return Segment {
                 from: self.sender_x(message),
@@ -187,35 +189,35 @@ impl Stage<'_> {
         Segment { from, to: receiver_x, tail, head: self.head_symbol(message), is_lost: false, progress, role, stroke }
     }
 
-    /// The columns of `label_area` that a label inside its line has to leave free.
-    ///
-    /// A line's tail is normally outside `label_area`, on the sender's border. These two tails can be inside the area:
-    ///
-    /// ```text
-    /// │  └─── copy ────▶│   a copy starts in the network
-    /// │◀─── refused ────│   the error of a refused connection starts in the last column, and not on the border
-    /// ```
+    /// The columns of `label_area` that a label inside its line has to leave free: for the ends of the arrow, for a
+    /// little of the line, and for padding.
     fn columns_around_label(&self, message: &Message, segment: &Segment, label_area: Rect) -> u16 {
         const VISIBLE_LINE: u16 = 2;
         const HEAD: u16 = 1;
         const TAIL: u16 = 1;
 
-        let mut columns = LABEL_PADDING;
-        if message.is_outbound() {
-            // This is zero if the tail is to the left of `label_area`, as it usually is.
-            let up_to_end_of_tail = (segment.from + TAIL).saturating_sub(label_area.x);
-            columns += up_to_end_of_tail + HEAD;
-        }
-        if is_connection_refusal(message) {
-            columns += TAIL;
-        }
+        // `label_area` includes the last column between the borders, but never the first. In the sketches, `^` marks
+        // the columns that the ends take from `label_area`.
+        let end_columns = if message.is_outbound() {
+            // ├──── req 1 ─────▶│      │  └─── copy ────▶│
+            //                  ^         ^^             ^
+            let columns_through_tail = (segment.from + TAIL).saturating_sub(label_area.x);
+            columns_through_tail + HEAD
+        } else if is_connection_refusal(message) {
+            // │◀─── refused ────│      The tail is in the last column.
+            //                  ^
+            TAIL
+        } else {
+            // │◀─── charged ────┤      The head is in the first column, and the tail is on the border.
+            0
+        };
 
         // Keep some of the line visible, unless the label needs the room, as for a lost message, a resend or a copy.
         let has_long_label = is_lost(message) || names::is_repeat(self.scene.trace, message.id);
-        if label_area.width >= KEEPS_LINE_VISIBLE_FROM && !has_long_label {
-            columns += VISIBLE_LINE;
-        }
-        columns
+        let line_columns =
+            if label_area.width >= KEEPS_LINE_VISIBLE_FROM && !has_long_label { VISIBLE_LINE } else { 0 };
+
+        end_columns + line_columns + LABEL_PADDING
     }
 
     /// Joins a copy to its original, if that is the arrow directly above:
