@@ -24,8 +24,8 @@ use super::arguments::{Arguments, LabelKind};
 use super::payload::Fingerprints;
 use super::{Fingerprint, Source};
 
-/// How long after a failure a call with the same payload in another [`LoggedCall::scope`] counts as its retry.
-pub(crate) const PAYLOAD_WINDOW_NS: u64 = 3_600_000_000_000;
+/// How long after a failure a call with the same payload in another scope counts as its retry: one hour.
+pub(crate) const PAYLOAD_WINDOW_NS: u64 = 3_600 * 1_000_000_000;
 
 /// The facts about one call that decide which task it belongs to. Times are nanoseconds.
 #[derive(Clone, Copy, Debug)]
@@ -34,9 +34,11 @@ pub(crate) struct LoggedCall<'a> {
     pub route: Fingerprint,
     /// The route without caller-generated IDs, such as `client_order_id`, if its query has any.
     pub route_without_ids: Option<Fingerprint>,
+    /// The host in the URL that the client called.
     pub host: Option<Fingerprint>,
     /// The calling service. `None` if only the server's side was logged.
     pub client: Option<Fingerprint>,
+    /// The service that handled the call. `None` if only the client's side was logged.
     pub server: Option<Fingerprint>,
     /// A name that all attempts at the task share, and no other task has.
     pub name: Option<Fingerprint>,
@@ -82,9 +84,9 @@ pub(crate) enum Link {
     Rerun,
     /// It followed a failure, with the same payload.
     Payload,
-    /// The same payload, although the earlier call had not failed.
+    /// The same payload, although the earlier call had succeeded or was still running.
     Repeat,
-    /// It came next in time after a failure on the same route, and nothing tells the two apart.
+    /// It was the next call on the route after a failure. This finds a retry even if the log has no payloads.
     NextCall,
     /// It followed a failure, and differs only in an ID that the caller made up. It may be another task.
     NewId,
@@ -163,7 +165,7 @@ struct History<'a> {
     links: Vec<Option<Link>>,
     /// Whether a later call is linked to each call.
     is_retried: Vec<bool>,
-    /// Whether another call has the same idempotency key. `comparison` uses this to judge a new key.
+    /// Whether another call has the same idempotency key.
     has_repeated_key: Vec<bool>,
     /// Whether a limit kept each call from being compared with one that may be its retry.
     is_search_incomplete: Vec<bool>,
@@ -174,17 +176,17 @@ impl LoggedCall<'_> {
         self.arguments?.fingerprints
     }
 
-    /// The payload without volatile fields and free text, such as `timestamp` and `note`.
-    ///
-    /// If no payload was logged, the attributes (*labels*) stand in for it. One label must then name the object, as
-    /// `order.id` (`Object`) or `client_order_id` (`MadeUpId`) does.
+    /// A hash of what the call writes. It ignores fields that a retry may change, such as `timestamp` and `note`.
     fn content(&self) -> Option<Fingerprint> {
         if let Some(payload) = self.payload() {
             return Some(payload.essential);
         }
+
+        // The log has no payload, but it may label the call with values such as `order.id=7` or `customer=ann`.
+        // Many tasks share a customer, so the labels are only useful if they include an ID like the order's.
         let labels = &self.arguments?.labels;
-        let names_object = labels.iter().any(|label| matches!(label.kind, LabelKind::Object | LabelKind::MadeUpId));
-        names_object.then(|| Fingerprint::of(labels))
+        let has_id = labels.iter().any(|label| matches!(label.kind, LabelKind::Object | LabelKind::MadeUpId));
+        has_id.then(|| Fingerprint::of(labels))
     }
 
     /// The route and the content, apart from the IDs that the caller made up. `None` if the call has no such ID.
@@ -250,7 +252,7 @@ impl History<'_> {
             let sides = [("client", call.client), ("server", call.server)];
             for side in sides.into_iter().filter(|(_, service)| service.is_some()) {
                 let lookup = Fingerprint::of((side, call.route, call.name, key));
-                // `insert` returns the previous call with this key. Prefer one that also has the same content.
+                // Each `insert` returns the previous matching call. A call with the same content is the better match.
                 let earlier_with_same_content =
                     latest_by_key_and_content.insert(Fingerprint::of((lookup, call.content())), index);
                 let earlier_with_same_key = latest_by_key.insert(lookup, index);
@@ -277,7 +279,7 @@ impl History<'_> {
             let lookup = Fingerprint::of((call.route, call.client, call.scope, content));
             if let Some(earlier) = latest.insert(lookup, index)
                 && self.links[index].is_none()
-                && let Some(link) = link_for_same_payload(&self.calls[earlier], call)
+                && let Some(link) = link_for_same_content(&self.calls[earlier], call)
             {
                 self.link(earlier, index, link);
             }
@@ -327,32 +329,38 @@ impl History<'_> {
     }
 }
 
-/// How two calls in one scope relate if their payloads differ at most in volatile fields and free text.
-/// `None` if they are separate tasks.
-fn link_for_same_payload(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<Link> {
+/// Two calls in one scope have the same content, such as an order for a book. Returns `None` if they are two tasks.
+fn link_for_same_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<Link> {
     let is_other_host = known_to_differ(earlier.host, later.host);
-    let overlaps = later.sent_at < earlier.ended_at;
-    let follows_failure = !earlier.succeeded && !overlaps;
-    if follows_failure {
+    let was_still_running = later.sent_at < earlier.ended_at;
+
+    // The ordinary retry: the order failed, and the client then sent it again.
+    if !earlier.succeeded && !was_still_running {
         return Some(if is_other_host { Link::Possible } else { Link::Payload });
     }
 
-    // The caller had seen no failure when it sent the later call, so only an exact copy can be the same task.
+    // Two cases are left: the earlier call had succeeded, or it was still running. The client had no failure to react
+    // to, so any difference, even in a `note`, means a second order.
     let exact_payload = |call: &LoggedCall<'_>| call.payload().map(|payload| payload.exact);
     if is_other_host || exact_payload(earlier) != exact_payload(later) {
         return None;
     }
 
-    let is_soon = later.sent_at.saturating_sub(earlier.ended_at) <= later.repeat_window;
+    // The first order succeeded, and the same book is ordered much later, or for another prompt.
+    let is_much_later = later.sent_at.saturating_sub(earlier.ended_at) > later.repeat_window;
     let is_same_turn = earlier.turn.is_some() && earlier.turn == later.turn;
-    if earlier.succeeded && !(is_soon && is_same_turn) {
+    if earlier.succeeded && (is_much_later || !is_same_turn) {
         return None;
     }
 
-    // After a success, a new key means a new task. But if the calls overlap, the later one may be a hedged request:
-    // a second attempt, sent because the first is slow.
-    if known_to_differ(earlier.key, later.key) {
-        return if overlaps { Some(Link::Possible) } else { None };
+    let has_new_key = known_to_differ(earlier.key, later.key);
+    if !has_new_key {
+        Some(Link::Repeat)
+    } else if was_still_running {
+        // Despite the new key, this may be a second attempt, sent because the first was slow.
+        Some(Link::Possible)
+    } else {
+        // The client had its success, and made a new key for a new order.
+        None
     }
-    Some(Link::Repeat)
 }

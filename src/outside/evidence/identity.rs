@@ -1,23 +1,16 @@
 //! The parts of a request that decide which task it belongs to.
 //!
-//! A retry need not equal its first attempt. Four kinds of value may change:
+//! Each part is kept as a hash, or *fingerprint*. A repeat need not equal its first attempt, so the payload has several
+//! fingerprints. Each one recognises another kind of repeat:
 //!
-//! - A *volatile* field, such as `attempt`, is known by its name to change with each attempt.
-//! - *Free text*, such as a `note`, may be reworded.
-//! - A *clock reading* is a value that is close to the current time, whatever its field is called.
-//! - A *run ID* is a UUID in a field such as `run_id`, which may change if a job runs again.
+//! | The repeat | What changes | The fingerprint that stays the same |
+//! |---|---|---|
+//! | A client retries | A *volatile* field, such as the counter `attempt` | `payload.stable` |
+//! | A model rewords its retry | *Free text*, such as a `note` | `payload.essential` |
+//! | A job runs again | A *clock reading*: the current time, in any field | `outline.without_clock_readings` |
+//! | A job runs again under a new ID | The time, and the UUID in a field such as `run_id` | `outline.without_run_ids` |
 //!
-//! So a request gets several hashes, or *fingerprints*, which ignore different values:
-//!
-//! | Fingerprint | Volatile fields | Free text | Clock readings | Run IDs |
-//! |---|---|---|---|---|
-//! | `payload.stable` | ignored | kept | kept | kept |
-//! | `payload.essential` | ignored | ignored | kept | kept |
-//! | `outline.without_clock_readings` | ignored, except `card_token` | kept | ignored | kept |
-//! | `outline.without_run_ids` | ignored, except `card_token` | kept | ignored | ignored |
-//!
-//! The last two fingerprints also cover the route. They keep `card_token`, because a job that runs again reuses its
-//! token, whereas another payer has a different token.
+//! All four ignore a field such as `attempt`. The two `outline` fingerprints cover the route as well as the payload.
 
 use serde_json::Value;
 
@@ -27,6 +20,7 @@ use super::payload::{self, Fingerprint, Fingerprints};
 /// A request's caller, route, idempotency key and payload, as fingerprints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Identity {
+    /// Who sent the request, judging by its credentials.
     pub(super) caller: Option<Fingerprint>,
     /// A method and path, or a tool.
     pub(super) route: Fingerprint,
@@ -113,7 +107,7 @@ impl Identity {
 
     /// Makes all of a customer's requests one task, unless the request already has a task name.
     ///
-    /// Requests from different callers never share a task. So the customer also replaces the caller.
+    /// The customer also replaces the caller. Otherwise, one customer's requests from two callers would be two tasks.
     pub fn with_customer(self, customer: Option<&str>) -> Self {
         let Some(customer) = customer.map(|customer| Fingerprint::of(customer.to_lowercase())) else { return self };
         Self { caller: Some(customer), name: self.name.or(Some(TaskName::Customer(customer))), ..self }
@@ -129,7 +123,7 @@ impl Identity {
         Some(self.key? == other.key?)
     }
 
-    /// Whether the payloads differ at most in volatile fields, and in either free text or clock readings.
+    /// Whether `other` could be this request with a reworded `note`, or this request with a new time in it.
     pub(crate) fn resembles(&self, other: &Self) -> bool {
         let is_equal_without_free_text = self.payload.essential == other.payload.essential;
         let is_equal_without_clock_readings =
@@ -150,9 +144,9 @@ impl Identity {
 
     /// The value by which a service may deduplicate: the idempotency key, or else the field that the user named.
     pub(super) const fn deduplication_key(&self) -> Option<Fingerprint> {
-        match (self.key, self.name) {
-            (Some(key), _) | (None, Some(TaskName::Field(key))) => Some(key),
-            _ => None,
+        match self.key {
+            Some(key) => Some(key),
+            None => self.name_from_user(),
         }
     }
 
@@ -173,7 +167,8 @@ impl Identity {
         Fingerprint::of((caller, self.name, content))
     }
 
-    /// The route is left out. `None` without a [`Self::deduplication_key`].
+    /// A value that stays the same if this request is resent to another route, such as a backup URL.
+    /// `None` without a [`Self::deduplication_key`].
     pub(super) fn caller_key_and_payload(&self) -> Option<Fingerprint> {
         Some(Fingerprint::of((self.caller, self.deduplication_key()?, self.payload.stable)))
     }

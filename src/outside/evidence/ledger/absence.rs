@@ -1,4 +1,4 @@
-//! Explains why a task has no effect. Not every such task is missing. If the lab counts a service's orders:
+//! Explains why a task of a lab run has no effect. It need not be a lost write. If the lab counts a service's orders:
 //!
 //! | The request | Explanation |
 //! |---|---|
@@ -8,14 +8,16 @@
 //! | An order reuses the key of a completed order, and gets that order's response | `MistakenForOtherTask` |
 //! | An order gets 500, and a different order then takes effect | `Unknown` |
 //!
-//! A *task* here is a group of requests that look alike. If a retry has other credentials or wording, the lab lists the
-//! original and the retry as two tasks, and only one of them needs an effect:
+//! A *task* here is a group of requests that look alike. If a retry has a new access token or new wording, the lab
+//! lists the original and the retry as two tasks. Only one of the two needs an effect, so this file looks both ways:
 //!
-//! - The original orders a book, but its response is lost. The service deduplicates the retry, which has no effect.
-//! - The original gets a 500, and has no effect. The retry then orders the book.
+//! - `possible_original_took_effect`: an original ordered the book, but its response was lost. The task without an
+//!   effect is the retry, which the service deduplicated.
+//! - `possible_retry_took_effect`: the task without an effect is the original, which got a 500. Its retry then ordered
+//!   the book.
 //!
-//! So the task without an effect can have either role. In both cases, the original has *failed*: its client received no
-//! success. A [`Link`] says what the original and the retry must have in common.
+//! Each question takes a [`Link`], which says what the two tasks must have in common, such as their idempotency key.
+//! They may also share a *name*: the value of a field that the user has chosen to identify operations, like `order_id`.
 
 mod success;
 
@@ -62,11 +64,11 @@ impl Judge<'_> {
 
     /// This task may be a retry. The original took effect, and the service then recognised the idempotency key.
     fn explain_as_deduplicated_retry(&self, retry: usize) -> Option<Absence> {
-        if self.links.matches_failed_task_with_effect(retry, Link::SameNameKeyRouteAndPayload) {
+        if self.links.possible_original_took_effect(retry, Link::SameKeyRouteAndPayload) {
             return Some(self.explain_same_key_and_payload(retry));
         }
         // Under one key, "a book" may be followed by the retry "one book", or by a new order for "a lamp".
-        if self.links.matches_failed_task_with_effect(retry, Link::SameCallerAndKey) {
+        if self.links.possible_original_took_effect(retry, Link::SameCallerAndKey) {
             return Some(Absence::Unknown(Doubt::PossibleRetry));
         }
         None
@@ -78,7 +80,7 @@ impl Judge<'_> {
         if !self.ledger.failed_for_client(original) {
             return None;
         }
-        if self.links.possible_retry_took_effect(original, Link::SameNameKeyRouteAndPayload) {
+        if self.links.possible_retry_took_effect(original, Link::SameKeyRouteAndPayload) {
             return Some(self.explain_same_key_and_payload(original));
         }
         if self.links.possible_retry_took_effect(original, Link::SameCallerAndKey) {
@@ -87,13 +89,14 @@ impl Judge<'_> {
         None
     }
 
-    /// Another task with the same key and payload took effect. The lab normally lists such requests as two tasks only
-    /// if their credentials differ. That may be a retry with a refreshed token, or another customer whose key collides.
+    /// Another task with the same key and payload took effect. It normally differs from this task only in its token.
     fn explain_same_key_and_payload(&self, task: usize) -> Absence {
-        // With `--key order_id`, the user gives each task a *name*: the value of its `order_id` field. The two tasks
-        // then match only if their names are equal too, and an equal name proves a retry.
-        let is_named = self.ledger.identity(task).is_named_by_user();
-        if is_named { Absence::Retried } else { Absence::Unknown(Doubt::PossibleRetry) }
+        // A match by key also requires equal names. So both tasks are for one `order_id`, which proves a retry.
+        if self.ledger.identity(task).is_named_by_user() {
+            return Absence::Retried;
+        }
+        // The client may have refreshed its token for a retry. Or two customers may have picked the same key.
+        Absence::Unknown(Doubt::PossibleRetry)
     }
 
     fn explain_task_without_success(&self, task: usize) -> Absence {
@@ -101,7 +104,7 @@ impl Judge<'_> {
         if self.was_resent_with_credentials_or_input(task) {
             return Absence::Retried;
         }
-        if self.links.possible_retry_took_effect(task, Link::SameNameKeyRouteAndPayload) {
+        if self.links.possible_retry_took_effect(task, Link::SameKeyRouteAndPayload) {
             return self.explain_same_key_and_payload(task);
         }
 
@@ -110,11 +113,11 @@ impl Judge<'_> {
         }
 
         // A retry may look quite different. For example, "a book" got a 500, and "one book" then took effect.
-        if self.links.may_have_been_retried(task) {
+        if self.links.any_possible_retry_took_effect(task) {
             return Absence::Unknown(Doubt::PossibleRetry);
         }
-        // This task may itself be the retry of an order that took effect under the same order number.
-        if self.links.matches_failed_task_with_effect(task, Link::SameName) {
+        // This task may itself be the retry of an order that took effect under the same `order_id`.
+        if self.links.possible_original_took_effect(task, Link::SameName) {
             return Absence::Unknown(Doubt::PossibleRetry);
         }
         // A job may have run again, and sent a completed order with a new key or timestamp.
@@ -130,8 +133,8 @@ impl Judge<'_> {
             return false;
         }
         let link = if self.ledger.tasks.all[task].client_saw_rejection() {
-            // A client that has received a 401 may resend with a new token, so the caller may differ. The payload must
-            // then be equal even in free text, such as a `note`.
+            // After a 401, the client may resend with a new token. The lab tells callers apart by their tokens, so
+            // it cannot require the same caller. Instead, it requires that even free text, like a `note`, is equal.
             Link::SameRouteAndPayloadWithFreeText
         } else {
             // The 401 was lost on its way, or the service only asked for more input. Either way, the client had no

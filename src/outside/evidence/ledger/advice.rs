@@ -7,8 +7,8 @@ use super::Ledger;
 use crate::evidence::Fingerprint;
 use crate::evidence::tasks::Task;
 
-/// How the *names* of two calls compare. With `--key order_id`, the user says that the field `order_id` identifies each
-/// operation. The value of that field is the call's name.
+/// Whether two calls have the same *name*: the value of a field that the user has chosen to identify operations, such
+/// as `order_id`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NameComparison {
     Same,
@@ -66,20 +66,25 @@ impl Ledger {
         self.expectation.is_some_and(|expectation| tasks_with_effect > expectation.effects())
     }
 
-    /// `None` if either call has no name, or has an idempotency key.
-    pub(crate) fn compare_names(&self, calls: [usize; 2]) -> Option<NameComparison> {
-        let [first, second] = calls.map(|call| self.name_in_place_of_key(call));
-        Some(if first? == second? { NameComparison::Same } else { NameComparison::Different })
+    /// Two calls caused a duplicate. Could the service have recognised the repeat by its name?
+    ///
+    /// Returns `None` if either call has no name. Also returns `None` if the client sent an idempotency key, because
+    /// the service is then expected to go by that key.
+    pub(crate) fn compare_names(&self, [first, second]: [usize; 2]) -> Option<NameComparison> {
+        let is_same = self.name_in_place_of_key(first)? == self.name_in_place_of_key(second)?;
+        Some(if is_same { NameComparison::Same } else { NameComparison::Different })
     }
 
-    /// A call's name, unless that call or its task's first call has an idempotency key.
     fn name_in_place_of_key(&self, call: usize) -> Option<Fingerprint> {
         let call = &self.tasks.calls[call];
-        let first_call = self.identity(call.task);
-        let name = first_call.name_from_user()?;
-        // A call is deduplicated by its name only if it has no idempotency key.
-        let is_deduplicated_by_name = call.deduplication_key == Some(name);
-        (is_deduplicated_by_name && first_call.key.is_none()).then_some(name)
+        // All calls of a task have the same name, so the name is stored with the task.
+        let task = self.identity(call.task);
+        let name = task.name_from_user()?;
+
+        let task_began_with_key = task.key.is_some();
+        // `deduplication_key` holds the call's idempotency key if it has one, and otherwise its name.
+        let call_has_key = call.deduplication_key != Some(name);
+        if task_began_with_key || call_has_key { None } else { Some(name) }
     }
 
     pub(crate) fn have_same_caller(&self, calls: [usize; 2]) -> bool {

@@ -2,18 +2,18 @@
 //! This file *credits* each rise of that count to the *delivery* that probably caused it. A delivery is one arrival of
 //! a request at the service.
 //!
-//! For example, a client has ordered a book. Its retry now runs beside a first order for a lamp. Both succeed, and the
-//! count rises by one. Such overlapping deliveries are a *batch*. A batch ends when the lab takes a count while no
-//! delivery is running.
+//! Deliveries that overlap in time form a *batch*. The batch ends when the lab takes a count while no delivery is
+//! running. For example, a book has been ordered, and its retry now runs beside a first order for a lamp:
 //!
-//! 1. When a delivery finishes, it is credited at once if it is the clear cause of an effect. Otherwise it becomes a
-//!    *candidate*. It remains a candidate in later batches, because a service may write after it has responded.
-//! 2. When a batch ends, each remaining effect is credited to the candidate with the best [`Claim`]. Roughly, a task
-//!    that has no effect yet comes first, then a repeat, then a rejected request, and then a likely read.
+//! 1. The lamp's order succeeds, and the count has risen by one. The lamp has no effect yet, so its delivery is the
+//!    likely cause, and is credited at once. That is a *guess*, because the effect could also be a second book.
+//! 2. The book's retry succeeds, and the count has risen again. The book already has its effect, so the retry only
+//!    becomes a *candidate*.
+//! 3. The batch ends with one effect left over. That effect goes to the candidate with the best [`Claim`], which is
+//!    here the book's retry.
 //!
-//! So the lamp is credited with the effect. Under either rule, that is a guess, because the effect could also be a
-//! second book. Each task has an *account* of its effects, and the lamp's account records the guess. Whether a guess
-//! matters is decided after the run.
+//! A candidate that gets no effect is kept for later batches, because a service may write after it has responded.
+//! Each task has an *account*, which holds its effects and says whether any of them was a guess.
 
 mod candidates;
 mod lone_request;
@@ -25,13 +25,12 @@ use super::effects::Cause;
 use super::{Delivery, DeliveryId, Effect, Ledger};
 use crate::evidence::{Doubt, Fingerprint, Outcome, Remark};
 
-/// The most effects taken from one count. A total that jumps further is not counting rows.
+/// The most effects taken from one count. A number that jumps further is not counting rows.
 const GROWTH_MAX: u64 = 10_000;
 
 #[derive(Debug, Default)]
 pub(super) struct Attribution {
-    /// The latest count. `None` before the first.
-    pub total: Option<u64>,
+    pub latest_count: Option<u64>,
     /// The effects that have been counted, but not yet credited to a delivery.
     uncredited_effects: u64,
     candidates: Candidates,
@@ -46,7 +45,7 @@ pub(super) struct Attribution {
 }
 
 impl Attribution {
-    /// Whether only one task can have raised the total. The batch must have no other task, and the service must never
+    /// Whether only one task can have raised the count. The batch must have no other task, and the service must never
     /// have been seen to write late.
     const fn is_task_alone(&self) -> bool {
         !self.batch_has_several_tasks && !self.service_writes_late
@@ -54,10 +53,10 @@ impl Attribution {
 }
 
 impl Ledger {
-    /// Records the service's total between deliveries. The first one is the baseline. Returns the newly credited
+    /// Records the service's count between deliveries. The first one is the baseline. Returns the newly credited
     /// effects.
     pub fn record_count(&mut self, total: u64) -> Vec<Effect> {
-        self.update_total(total);
+        self.update_count(total);
         if self.is_idle() {
             // Growth while no delivery is running is taken for a write that came after its response.
             self.attribution.service_writes_late |= self.attribution.uncredited_effects > 0;
@@ -67,17 +66,17 @@ impl Ledger {
     }
 
     pub const fn has_baseline(&self) -> bool {
-        self.attribution.total.is_some()
+        self.attribution.latest_count.is_some()
     }
 
-    fn update_total(&mut self, total: u64) {
-        let before = self.attribution.total.replace(total).unwrap_or(total);
-        if total < before {
+    fn update_count(&mut self, count: u64) {
+        let before = self.attribution.latest_count.replace(count).unwrap_or(count);
+        if count < before {
             self.doubts.insert(Doubt::CountFell);
         }
         // Growth before the first delivery cannot be this run's.
         if !self.deliveries.is_empty() {
-            self.attribution.uncredited_effects += total.saturating_sub(before).min(GROWTH_MAX);
+            self.attribution.uncredited_effects += count.saturating_sub(before).min(GROWTH_MAX);
         }
     }
 
@@ -86,26 +85,26 @@ impl Ledger {
             self.deliveries[self.attribution.batch_start].task != self.deliveries[id].task;
     }
 
-    /// Credits a finished delivery, or makes it a candidate. `total` is `None` if the service was not counted after it.
-    pub(super) fn credit_after_delivery(&mut self, id: DeliveryId, total: Option<u64>) {
+    /// Credits a finished delivery, or makes it a candidate. `count` is `None` if the service was not counted after it.
+    pub(super) fn credit_after_delivery(&mut self, id: DeliveryId, count: Option<u64>) {
         // "202 Accepted" says that the write is still to come.
         self.attribution.service_writes_late |= self.deliveries[id].response.outcome == Outcome::Accepted;
-        if let Some(total) = total {
-            self.update_total(total);
+        if let Some(count) = count {
+            self.update_count(count);
         }
 
-        if self.attribution.uncredited_effects > 0 && self.is_clear_cause(id) {
+        if self.attribution.uncredited_effects > 0 && self.is_likely_cause(id) {
             self.credit_counted_effect(id);
         } else {
             self.add_candidate(id);
         }
 
-        if self.is_idle() && total.is_some() {
+        if self.is_idle() && count.is_some() {
             self.close_batch();
         }
     }
 
-    fn is_clear_cause(&self, id: DeliveryId) -> bool {
+    fn is_likely_cause(&self, id: DeliveryId) -> bool {
         let Delivery { task, response, .. } = self.deliveries[id];
         if response.outcome != Outcome::Success {
             return false;
@@ -124,7 +123,7 @@ impl Ledger {
     /// Credits every remaining effect, and starts the next batch.
     fn close_batch(&mut self) {
         while self.attribution.uncredited_effects > 0 {
-            // A request for several items may cause several effects, so it comes before the candidates.
+            // If the batch is a single request for several items, the remaining effects may be its other items.
             match self.lone_bulk_request().or_else(|| self.take_best_candidate()) {
                 Some(cause) => self.credit_counted_effect(cause),
                 None => self.credit_without_candidate(),
@@ -149,7 +148,7 @@ impl Ledger {
         self.credit_counted_effect(latest_with_effect.unwrap_or(latest));
     }
 
-    /// Saves two facts from which the verdict later decides whether a guess may have hidden a lost task.
+    /// Saves two facts from which the verdict later decides whether a wrong guess may hide a dropped write.
     fn record_batch_for_verdict(&mut self) {
         for delivery in &mut self.deliveries[self.attribution.batch_start..] {
             // If tasks overlapped, one task may have been credited with the effect of another.
@@ -163,7 +162,8 @@ impl Ledger {
 
     /// Credits one counted effect to a delivery, and records how sure that is.
     fn credit_counted_effect(&mut self, id: DeliveryId) {
-        if self.may_be_duplicate_of_other_task(id) {
+        // An implausible guess raises a doubt at once. Other guesses are only noted, and are reviewed after the run.
+        if self.is_implausible_first_effect(id) {
             self.doubts.insert(Doubt::Attribution);
         }
 
@@ -180,13 +180,13 @@ impl Ledger {
 
         self.attribution.uncredited_effects -= 1;
         self.credit_effect(id, Cause::ThisDelivery);
-        // The endpoint has now written, so its other candidates no longer rank as likely reads.
+        // This endpoint is now known to write, which may improve the claims of other requests to it.
         self.rerank_candidates_of(endpoint);
     }
 
-    /// Whether the effect that is about to be credited to this delivery may well be another task's duplicate.
-    fn may_be_duplicate_of_other_task(&self, id: DeliveryId) -> bool {
-        // A wrong guess hides a duplicate only if it passes the effect off as the first effect of a task.
+    /// Whether a task's first effect is about to go to a delivery that seems to have written nothing. The effect may
+    /// then really be another task's duplicate.
+    fn is_implausible_first_effect(&self, id: DeliveryId) -> bool {
         if self.has_effect(self.deliveries[id].task) {
             return false;
         }

@@ -90,7 +90,7 @@ impl Ledger {
     }
 
     /// Whether a bulk request in this run seems to have had several effects, one for each item.
-    pub(super) fn has_request_with_several_effects(&self) -> bool {
+    pub(super) fn any_request_had_several_effects(&self) -> bool {
         self.doubts.contains(&Doubt::SeveralEffects)
     }
 }

@@ -38,22 +38,25 @@ impl Ledger {
     /// Returns the count if it seems to cover only the first page of a list. For example, the service confirms a new
     /// order, but the count stays at 20, which is a usual page size.
     pub(crate) fn count_stuck_at_page_size(&self) -> Option<u64> {
-        let total = self.attribution.total?;
-        let is_page_size = total > 0 && (total.is_multiple_of(5) || PAGE_SIZES.contains(&total));
-        if !is_page_size {
-            return None;
+        let count = self.attribution.latest_count?;
+        let is_page_size = count > 0 && (count.is_multiple_of(5) || PAGE_SIZES.contains(&count));
+        (is_page_size && self.count_missed_successful_write()).then_some(count)
+    }
+
+    fn count_missed_successful_write(&self) -> bool {
+        let mut uncounted_successes = self
+            .deliveries
+            .iter()
+            .filter(|delivery| delivery.is_success_without_sign_of_replay() && !self.has_effect(delivery.task));
+
+        // The client received a success for every task, so no failure can explain why the count stood still.
+        if self.is_fully_acknowledged() {
+            return uncounted_successes.next().is_some();
         }
 
-        // A success that names no object may be only a login, while the real write failed. But if no task failed,
-        // the write must be among the successes.
-        let has_no_failed_task = self.is_fully_acknowledged();
-        let has_uncounted_write = self.deliveries.iter().any(|delivery| {
-            let names_object = delivery.response.status == Some(201) || delivery.response.id_and_body().is_some();
-            let succeeded_without_effect =
-                delivery.is_success_without_sign_of_replay() && !self.has_effect(delivery.task);
-            let is_taken_for_write = names_object || has_no_failed_task;
-            succeeded_without_effect && is_taken_for_write
-        });
-        has_uncounted_write.then_some(total)
+        // Some task failed. If the order failed and only a login succeeded, the count was right to stand still. So the
+        // success must look like a write: it is a "201 Created", or it returns an id.
+        uncounted_successes
+            .any(|success| success.response.status == Some(201) || success.response.id_and_body().is_some())
     }
 }

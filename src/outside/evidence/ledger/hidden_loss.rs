@@ -45,9 +45,13 @@ impl Judge<'_> {
             return false;
         }
 
-        // A loss alone would lower the count, so there must also be a sign of a duplicate that made up for the loss.
-        // Either the book has two effects, or a repeat of the book could have caused the effect credited to the lamp.
-        self.has_task_that_wrote_twice() || self.may_have_credited_wrong_task()
+        // The late effect can only be a second book if the service writes again for a repeat. A longer run may have
+        // shown that it does: for example, a pen's order and its retry each raised the count.
+        if self.has_task_that_wrote_twice() {
+            return true;
+        }
+        // Otherwise, the run must have a repeat that could have raised the count in the lamp's place.
+        self.may_have_credited_wrong_task()
     }
 
     /// Whether a task without an effect may be a lost order, although it could pass for a retry.
@@ -61,15 +65,18 @@ impl Judge<'_> {
     /// | An effect                | "a lamp"                    | "one book" is a duplicate  |
     /// | No effect                | "one book" is deduplicated  | "a lamp" is lost           |
     fn retry_may_hide_loss(&self, may_have_duplicate: bool) -> bool {
-        // If calls overlap, the lab guesses which call raised the count. If that guess may be wrong, the lab cannot
-        // rule out a duplicate, so any write whose lack of an effect is unexplained raises the doubt.
+        // The last row needs a task without an effect that is not clearly a retry. If the lab may have credited
+        // effects to the wrong tasks, it cannot check the other rows, so any such task raises the doubt.
         if self.may_have_credited_wrong_task() {
-            return self.unexplained_writes_without_effect().next().is_some();
+            return self.tasks_without_effect_except_retries().next().is_some();
         }
 
+        // In the bad run, the effects in the first two rows belong to one operation.
+        if !may_have_duplicate {
+            return false;
+        }
         let last_call_with_effect = self.ledger.calls_with_effect.iter().copied().max();
-        may_have_duplicate
-            && self.unexplained_writes_without_effect().any(|task| self.looks_lost(task, last_call_with_effect))
+        self.tasks_without_effect_except_retries().any(|task| self.looks_lost(task, last_call_with_effect))
     }
 
     /// Whether a task without an effect seems to have stayed undone, because no retry made up for it.
@@ -86,9 +93,9 @@ impl Judge<'_> {
         self.ledger.failed_for_client(task) && only_earlier_calls_took_effect
     }
 
-    /// The writes without an effect, apart from recognisable retries. A retry is recognisable if it got a replayed
-    /// response, or if it has the idempotency key or the name of a task that took effect.
-    fn unexplained_writes_without_effect(&self) -> impl Iterator<Item = TaskId> {
+    /// A task is clearly a retry if it got a replayed response, or if it has the idempotency key or the name of a task
+    /// that took effect.
+    fn tasks_without_effect_except_retries(&self) -> impl Iterator<Item = TaskId> {
         let tasks = &self.ledger.tasks.all;
         let mut tasks_with_effect_per_key: HashMap<_, usize> = HashMap::new();
         let mut names_with_effect = HashSet::new();
@@ -102,6 +109,7 @@ impl Judge<'_> {
             }
         }
 
+        // Start from the tasks that have no effect and may have needed one, unlike a login.
         self.possibly_lost_writes().filter(move |&task| {
             let identity = &tasks[task].identity;
             // A key under which several tasks took effect identifies none of them.
@@ -168,6 +176,25 @@ mod tests {
 
     /// The book and the lamp run side by side, and each takes effect once. The book gets a 500, and the lamp succeeds.
     /// The book's reworded retry is rejected, so it looks like a third order that was lost.
+    fn assess_rejected_retry([book_name, lamp_name]: [Option<&str>; 2]) -> Assessment {
+        let [book, lamp, reworded_book] = [0, 1, 2];
+        let mut ledger = ledger_expecting_two_orders();
+
+        ledger.add_call(&order("book").with_name(book_name));
+        ledger.add_call(&order("lamp").with_name(lamp_name));
+        let [book_delivery, lamp_delivery] = [book, lamp].map(|call| ledger.start_delivery(call));
+        ledger.finish_delivery(book_delivery, Response::new(Outcome::Ambiguous), TWO_ORDERS_COUNTED);
+        ledger.end_call(book, FAILED);
+        ledger.finish_delivery(lamp_delivery, Response::new(Outcome::Success), TWO_ORDERS_COUNTED);
+        ledger.end_call(lamp, SUCCEEDED);
+
+        ledger.add_call(&order("one book").with_name(book_name));
+        let retry = ledger.start_delivery(reworded_book);
+        ledger.finish_delivery(retry, Response::new(Outcome::Rejected), TWO_ORDERS_COUNTED);
+        ledger.reject_call(reworded_book);
+        ledger.assess()
+    }
+
     #[test]
     fn the_retry_of_a_concurrent_task_is_in_doubt_until_tasks_are_named() {
         let assessment = assess_rejected_retry([None, None]);
@@ -194,24 +221,5 @@ mod tests {
         }
         let assessment = ledger.assess();
         assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::IdenticalTasks].into()));
-    }
-
-    fn assess_rejected_retry([book_name, lamp_name]: [Option<&str>; 2]) -> Assessment {
-        let [book, lamp, reworded_book] = [0, 1, 2];
-        let mut ledger = ledger_expecting_two_orders();
-
-        ledger.add_call(&order("book").with_name(book_name));
-        ledger.add_call(&order("lamp").with_name(lamp_name));
-        let [book_delivery, lamp_delivery] = [book, lamp].map(|call| ledger.start_delivery(call));
-        ledger.finish_delivery(book_delivery, Response::new(Outcome::Ambiguous), TWO_ORDERS_COUNTED);
-        ledger.end_call(book, FAILED);
-        ledger.finish_delivery(lamp_delivery, Response::new(Outcome::Success), TWO_ORDERS_COUNTED);
-        ledger.end_call(lamp, SUCCEEDED);
-
-        ledger.add_call(&order("one book").with_name(book_name));
-        let retry = ledger.start_delivery(reworded_book);
-        ledger.finish_delivery(retry, Response::new(Outcome::Rejected), TWO_ORDERS_COUNTED);
-        ledger.reject_call(reworded_book);
-        ledger.assess()
     }
 }

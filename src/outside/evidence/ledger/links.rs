@@ -2,47 +2,39 @@
 //!
 //! For example, an order *fails*: its client receives no success. The client resends it under the same key with a
 //! refreshed token. The caller looks different, so the lab lists the retry as a second task. But both tasks have the
-//! same fingerprint (a hash) for `Link::SameNameKeyRouteAndPayload`, so one lookup shows whether the retry took effect.
+//! same fingerprint (a hash) for `Link::SameKeyRouteAndPayload`, so one lookup shows whether the retry took effect.
 //!
-//! In this file, a *key* is always an idempotency key. A task may also have a *name*: a value that identifies its
-//! operation, such as an order number.
+//! In this file, a *key* is always an idempotency key. A task may also have a *name*, which identifies its operation.
+//! The name comes from a field that the user has chosen, such as `order_id`, or else from the customer in the mock API.
 
 use std::collections::{HashMap, HashSet};
 
 use super::Ledger;
 use crate::evidence::{Fingerprint, Identity};
 
-/// What two tasks must have in common to be linked. Anything that a variant does not mention may differ.
-///
-/// Payloads are always compared without fields that change in each attempt, such as `timestamp`. *Free text* is a field
-/// that a model may reword, such as `note`.
+/// What two tasks must have in common to be linked. Each variant finds another kind of retry, and
+/// [`Link::fingerprint`] lists exactly what it compares.
 #[derive(Clone, Copy, Hash)]
 pub(super) enum Link {
-    /// Nothing has to match. This catches a retry that changed everything.
+    /// A retry that changed everything.
     AnyTask,
-    /// Nothing has to match, but the later task must have no name.
+    /// A retry that changed everything, and has no name.
     AnyUnnamedTask,
-    /// The same name. This catches any retry that kept its order number.
+    /// A retry that kept its `order_id`.
     SameName,
-    /// The same route and payload, apart from free text. This catches a retry with a new token and a new key.
+    /// A retry with a new token and a new key. Its *free text*, such as a `note`, may be reworded.
     SameRouteAndPayload,
-    /// The same route and payload, including free text.
+    /// A retry with a new token and a new key, whose free text is unchanged.
     SameRouteAndPayloadWithFreeText,
-    /// The same caller, route and payload, apart from free text. This catches a retry with a reworded `note`.
+    /// A retry with the same token, whose free text may be reworded.
     SameCallerRouteAndPayload,
-    /// The same caller, route and payload, apart from UUIDs and the current time. This catches a retry with a new ID.
+    /// A retry with a newly generated UUID in its payload.
     SameExceptUuids,
-    /// The same name, key, route and payload, apart from free text. This catches a retry with a refreshed token.
-    ///
-    /// Two tasks without a name also match. Tasks that the user has named need no key.
-    SameNameKeyRouteAndPayload,
-    /// The same caller, key and payload, including free text. This catches a retry to a backup URL.
-    ///
-    /// If a task has no key, the name that the user gave it is compared instead.
+    /// A retry with a refreshed token, under the same key.
+    SameKeyRouteAndPayload,
+    /// A retry to a backup URL.
     SameKeyAndPayloadOnAnyRoute,
-    /// The same caller and key, on routes that differ at most in an id. This catches "a book" retried as "one book".
-    ///
-    /// If the tasks have names, the names must be equal too.
+    /// A retry under the same key with another payload, such as "one book" after "a book".
     SameCallerAndKey,
 }
 
@@ -55,31 +47,33 @@ impl Link {
         Self::SameRouteAndPayloadWithFreeText,
         Self::SameCallerRouteAndPayload,
         Self::SameExceptUuids,
-        Self::SameNameKeyRouteAndPayload,
+        Self::SameKeyRouteAndPayload,
         Self::SameKeyAndPayloadOnAnyRoute,
         Self::SameCallerAndKey,
     ];
 
     /// A value that is equal for linked tasks. `None` if the request lacks the key or name that this link needs.
     pub(super) fn fingerprint(self, identity: &Identity) -> Option<Fingerprint> {
+        let Identity { caller, route, endpoint, key, name, payload, outline, .. } = *identity;
         let shared = match self {
             Self::AnyTask | Self::AnyUnnamedTask => Fingerprint::of(()),
-            Self::SameName => Fingerprint::of(identity.name?),
+            Self::SameName => Fingerprint::of(name?),
+            // The essential payload leaves out free text, and fields that change in each attempt, such as `timestamp`.
             Self::SameRouteAndPayload => identity.route_and_essential_payload(),
-            Self::SameRouteAndPayloadWithFreeText => Fingerprint::of((identity.route, identity.payload.stable)),
-            Self::SameCallerRouteAndPayload => {
-                Fingerprint::of((identity.caller, identity.route_and_essential_payload()))
-            }
-            // `without_uuids` is a hash of both the route and the payload.
-            Self::SameExceptUuids => Fingerprint::of((identity.caller, identity.outline.without_uuids)),
-            Self::SameNameKeyRouteAndPayload => {
-                let key_or_name = identity.deduplication_key()?;
-                Fingerprint::of((key_or_name, identity.name, identity.route_and_essential_payload()))
+            // The stable payload leaves out `timestamp` too, but keeps free text.
+            Self::SameRouteAndPayloadWithFreeText => Fingerprint::of((route, payload.stable)),
+            Self::SameCallerRouteAndPayload => Fingerprint::of((caller, identity.route_and_essential_payload())),
+            // This outline covers the route and the payload, apart from UUIDs and values that are the current time.
+            Self::SameExceptUuids => Fingerprint::of((caller, outline.without_uuids)),
+            Self::SameKeyRouteAndPayload => {
+                // If a request has no key, the user's `order_id` serves as its key.
+                let key = identity.deduplication_key()?;
+                // Orders 1 and 2 are two operations even under one key, so the names must be equal, or both absent.
+                Fingerprint::of((key, name, identity.route_and_essential_payload()))
             }
             Self::SameKeyAndPayloadOnAnyRoute => identity.caller_key_and_payload()?,
-            Self::SameCallerAndKey => {
-                Fingerprint::of((identity.caller, identity.endpoint, identity.name, identity.key?))
-            }
+            // An endpoint is a route without its ids, so `PUT /orders/1` matches `PUT /orders/2`.
+            Self::SameCallerAndKey => Fingerprint::of((caller, endpoint, name, key?)),
         };
         Some(Fingerprint::of((self, shared)))
     }
@@ -169,7 +163,7 @@ impl<'a> Links<'a> {
 
     /// Whether a linked task took effect, although its client received no success. That task may be the original
     /// attempt, and `task` its retry. The order in which the two tasks started is not checked.
-    pub(super) fn matches_failed_task_with_effect(&self, task: usize, link: Link) -> bool {
+    pub(super) fn possible_original_took_effect(&self, task: usize, link: Link) -> bool {
         self.fingerprint(task, link).is_some_and(|fingerprint| self.failed_with_effect.contains(&fingerprint))
     }
 
@@ -178,8 +172,8 @@ impl<'a> Links<'a> {
         self.fingerprint(task, link).is_some_and(|fingerprint| self.failed_under_fault.contains(&fingerprint))
     }
 
-    /// Whether a later task with an effect may be this failed task's retry.
-    pub(super) fn may_have_been_retried(&self, task: usize) -> bool {
+    /// Like [`Self::possible_retry_took_effect`], but allows for every way in which a retry may have changed.
+    pub(super) fn any_possible_retry_took_effect(&self, task: usize) -> bool {
         // A retry can change its payload, its credentials and even its route. So without a name to compare, any later
         // task may be the retry.
         if self.ledger.identity(task).name.is_none() {

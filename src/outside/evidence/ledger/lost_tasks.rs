@@ -110,7 +110,7 @@ impl Judge<'_> {
             let same_caller_resent_it = took_effect_later_with(Link::SameCallerRouteAndPayload);
             // Ann's idempotency key identifies her retry even after a new login. But an equal key proves nothing if
             // the client uses one key for several orders.
-            let key_proves_retry = each_effect_has_own_key && took_effect_later_with(Link::SameNameKeyRouteAndPayload);
+            let key_proves_retry = each_effect_has_own_key && took_effect_later_with(Link::SameKeyRouteAndPayload);
             anyone_resent_it && !same_caller_resent_it && !key_proves_retry
         })
     }

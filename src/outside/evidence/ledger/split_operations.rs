@@ -36,7 +36,7 @@ impl Judge<'_> {
             return self.links.possible_retry_took_effect(failed_task, Link::SameRouteAndPayload)
                 || self.links.possible_retry_took_effect(failed_task, Link::SameCallerAndKey);
         }
-        self.may_itself_be_retry(failed_task) || self.links.may_have_been_retried(failed_task)
+        self.may_itself_be_retry(failed_task) || self.links.any_possible_retry_took_effect(failed_task)
     }
 
     /// Whether this failed task may itself be the retry of an earlier failed task.

@@ -36,8 +36,8 @@ impl Judge<'_> {
         // A task's *name* is a value that identifies its operation, such as an order number in a header.
         let link = if self.ledger.identity(task).name.is_some() {
             // For example, order 7 is resent with a refreshed token. The new token looks like another caller, so the
-            // lab lists a second task. The order number shows that both tasks are one operation.
-            Link::SameNameKeyRouteAndPayload
+            // lab lists a second task. This link compares the names too, and so shows that both tasks are order 7.
+            Link::SameKeyRouteAndPayload
         } else {
             // For example, an order is resent with a new key and a reworded `note`, so the lab lists a second task.
             // Without an order number, only the caller's credentials tell this retry from another customer's order.

@@ -44,12 +44,12 @@ impl Judge<'_> {
     }
 
     fn looks_like_read(&self, task: usize) -> bool {
-        // A service replays writes that it has skipped, so a request that got a replay is not taken for a read. A
-        // *marked* replay has a header such as `Idempotent-Replayed: true`.
+        // A service replays writes that it has skipped, so a request that got a replay is not taken for a read.
         let got_replay = self.got_only_marked_replays(task) || self.got_response_of_other_task(task);
         self.has_uncounted_endpoint(task) && !got_replay
     }
 
+    /// Whether the task's successes all had a header such as `Idempotent-Replayed: true`.
     fn got_only_marked_replays(&self, task: usize) -> bool {
         self.has_outcome(task, Outcome::Replay) && !self.has_outcome(task, Outcome::Success)
     }
@@ -59,10 +59,10 @@ impl Judge<'_> {
     /// But the service may be right. If a client changes its request for a retry, the lab lists one operation as two
     /// tasks. The same can happen if the client repeats an operation that is already complete.
     fn explain_confusion_with_other_task(&self, task: usize) -> Absence {
-        if self.may_be_original_or_retry_of_other_task(task) {
+        if self.may_be_changed_retry(task) || self.may_be_original_of_changed_retry(task) {
             return Absence::Unknown(Doubt::PossibleRetry);
         }
-        // The client's job may have run again, and sent a completed request with a new key or timestamp.
+        // An equal request took effect, and the client's job may then have run again.
         if self.is_rerun_of_task_with_effect(task) {
             return Absence::Unknown(Doubt::PossibleRepeat);
         }
@@ -73,30 +73,30 @@ impl Judge<'_> {
         Absence::MistakenForOtherTask
     }
 
-    /// A client retries a task that has *failed*, which means that the client received no success for it.
-    fn may_be_original_or_retry_of_other_task(&self, task: usize) -> bool {
-        // A name is a value that identifies an operation, such as an order number.
-        let has_name = self.ledger.identity(task).name.is_some();
-
-        // Without a name, timing alone is enough. If this task began while another task was waiting for a retry, this
-        // task may be that retry.
-        if !has_name && self.ledger.tasks.all[task].follows_failure {
-            return true;
+    /// For example, an order for "a book" timed out, and this task orders "one book".
+    fn may_be_changed_retry(&self, task: usize) -> bool {
+        // A name, such as an order number, identifies the operation. The original must have the same name.
+        if self.ledger.identity(task).name.is_some() {
+            return self.links.possible_original_took_effect(task, Link::SameName);
         }
+        // There is no name to compare, so any task for which the client had no success could be the original.
+        let began_while_retry_was_due = self.ledger.tasks.all[task].follows_failure;
+        began_while_retry_was_due || self.links.possible_original_took_effect(task, Link::AnyTask)
+    }
 
-        // Otherwise, the other task must have taken effect. If this task has a name, the other task must share it.
-        let required_link = if has_name { Link::SameName } else { Link::AnyTask };
-        let may_be_retry = self.links.matches_failed_task_with_effect(task, required_link);
-        if may_be_retry {
-            return true;
+    /// For example, this task orders "a book" and is delayed. The client times out, and "one book" takes effect first.
+    fn may_be_original_of_changed_retry(&self, task: usize) -> bool {
+        // A client that received this task's success had no reason to retry.
+        if !self.ledger.failed_for_client(task) {
+            return false;
         }
-        // This task may instead be the original, if its own success never reached the client.
-        self.ledger.failed_for_client(task) && self.links.possible_retry_took_effect(task, required_link)
+        let link = if self.ledger.identity(task).name.is_some() { Link::SameName } else { Link::AnyTask };
+        self.links.possible_retry_took_effect(task, link)
     }
 
     /// A task got only replays. The doubt depends on where their original response came from.
     fn doubt_about_replays(&self, task: usize) -> Doubt {
-        // A job may have run again, and the service has rightly recognised an order that was already complete.
+        // The original response went to an equal request, before the client's job ran again.
         if self.is_rerun_of_task_with_effect(task) {
             return Doubt::PossibleRepeat;
         }

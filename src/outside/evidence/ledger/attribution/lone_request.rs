@@ -38,7 +38,7 @@ impl Ledger {
         let [lone_delivery] = &self.deliveries[id..] else { return None };
 
         // The run must already have shown that one request can have several effects.
-        let may_be_bulk_request = lone_delivery.effects > 0 && self.has_request_with_several_effects();
+        let may_be_bulk_request = lone_delivery.effects > 0 && self.any_request_had_several_effects();
         // If the service is known to write after it responds, the effect may really be the lamp's.
         let writes_promptly = !self.attribution.service_writes_late;
         (self.has_expect_option() && may_be_bulk_request && writes_promptly).then_some(id)

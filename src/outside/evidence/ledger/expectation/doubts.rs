@@ -1,6 +1,6 @@
 //! Revises a run's doubts once the lab knows how many effects the client intended.
 //!
-//! A [`Doubt`] makes the verdict unknown. "Was this request a retry or a second order?" is settled by the intended
+//! A [`Doubt`] makes the verdict unknown. "Was this request a retry or a second order?" is answered by the intended
 //! number. "Will queued work still take effect?" is not. A [`Remark`] is only a note beside the verdict.
 //!
 //! The number comes from the user's `--expect`, or from a run without a fault. `--expect` removes more doubts.
@@ -39,13 +39,13 @@ impl Judge<'_> {
         match doubt {
             // These ask how many effects the client meant to have, which the number answers.
             Doubt::PossibleRetry | Doubt::PossibleRepeat | Doubt::ChangedPayload | Doubt::SeveralEffects => false,
-            // The responses suggest more writes than were counted. `report_surplus_ids` makes a narrower check instead.
+            // The responses suggest more writes than were counted. The count is normally believed over the responses.
+            // If it is unreliable, `report_surplus_ids` can raise this doubt again.
             Doubt::CountIncomplete => false,
             // The total differs from a fault-free run's. The comparison with the intended number replaces that.
             Doubt::CountDiffers => false,
-            // An effect may belong to either of two tasks. With `--expect`, checking the total is normally enough. The
-            // exception is a repeat that the service queued as a new job, whose duplicate may be part of that total.
-            Doubt::Attribution => !is_stated_by_user || self.has_repeat_queued_as_new_job(),
+            // An effect may belong to either of two tasks. With `--expect`, checking the total is normally enough.
+            Doubt::Attribution => !is_stated_by_user || self.queued_retry_may_hide_in_total(),
             // The total leaves out a write: an email that the count does not cover, or an order that the lab refused as
             // too large. A run without a fault would leave it out as well. Only with `--expect` does the user confirm
             // that the remaining effects are all that matters.
@@ -64,10 +64,13 @@ impl Judge<'_> {
         }
     }
 
-    fn has_repeat_queued_as_new_job(&self) -> bool {
+    /// For example, the book's order gets "202 Accepted" as job 1, and its retry as job 2. The lab credits no effect to
+    /// the retry, and one to the lamp. But that effect may be job 2's, so two books would pass for a book and a lamp.
+    fn queued_retry_may_hide_in_total(&self) -> bool {
         self.ledger.deliveries.iter().any(|delivery| {
-            let task_got_another_id_before = delivery.returned_object == ReturnedObject::New;
-            delivery.response.outcome == Outcome::Accepted && task_got_another_id_before && delivery.effects == 0
+            let is_second_job =
+                delivery.response.outcome == Outcome::Accepted && delivery.returned_object == ReturnedObject::New;
+            is_second_job && delivery.effects == 0
         })
     }
 
@@ -105,6 +108,7 @@ impl Judge<'_> {
         let doubts = || self.tasks_with_effect().filter_map(|task| self.doubt_about_further_effects(task));
 
         if !self.is_count_reliable() {
+            // One doubt is enough to make the verdict unknown.
             assessment.doubts.extend(doubts().next());
         }
         // A run with the right total may pass, so tell the user about the ids.

@@ -52,7 +52,7 @@ impl Judge<'_> {
 
     /// Whether one task has two effects while another operation has none: two books, and no lamp.
     fn duplicate_replaced_other_operation(&self) -> bool {
-        let run_has_bulk_request = self.ledger.has_request_with_several_effects();
+        let run_has_bulk_request = self.ledger.any_request_had_several_effects();
         let has_credible_duplicate = self.ledger.accounts.iter().any(|account| {
             // A bulk request, such as one for a pen and a cup, has an effect for each item. If the lab had to guess, it
             // may have mistaken the cup for a second book.

@@ -46,8 +46,8 @@ impl Judge<'_> {
     /// Whether this task is a deduplicated retry: it matches a task that failed for its client, but took effect.
     fn its_first_attempt_took_effect(&self, task: usize, no_tasks_share_an_id: bool) -> bool {
         // These links compare the idempotency key, or a name such as the order number. Either identifies an operation.
-        let strong_links = [Link::SameNameKeyRouteAndPayload, Link::SameKeyAndPayloadOnAnyRoute, Link::SameName];
-        if strong_links.into_iter().any(|link| self.links.matches_failed_task_with_effect(task, link)) {
+        let strong_links = [Link::SameKeyRouteAndPayload, Link::SameKeyAndPayloadOnAnyRoute, Link::SameName];
+        if strong_links.into_iter().any(|link| self.links.possible_original_took_effect(task, link)) {
             return true;
         }
 
@@ -58,7 +58,7 @@ impl Judge<'_> {
         if received_new_id {
             return false;
         }
-        self.links.matches_failed_task_with_effect(task, Link::SameCallerRouteAndPayload)
+        self.links.possible_original_took_effect(task, Link::SameCallerRouteAndPayload)
     }
 
     /// Whether the service never returned the same object, such as order 1, to two tasks.

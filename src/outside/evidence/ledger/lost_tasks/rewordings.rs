@@ -64,7 +64,7 @@ impl Judge<'_> {
     /// Whether the task may be a first attempt whose reworded retry took effect. For example, "a lamp" fails without an
     /// effect, and "one lamp" then takes effect.
     fn may_be_first_wording(&self, task: usize) -> bool {
-        self.ledger.failed_for_client(task) && self.links.may_have_been_retried(task)
+        self.ledger.failed_for_client(task) && self.links.any_possible_retry_took_effect(task)
     }
 
     /// Whether the task has the idempotency key of a failed task that took effect.
@@ -74,7 +74,7 @@ impl Judge<'_> {
         if has_constant_key && !self.ledger.tasks.all[task].follows_failure_under_key {
             return false;
         }
-        self.links.matches_failed_task_with_effect(task, Link::SameCallerAndKey)
+        self.links.possible_original_took_effect(task, Link::SameCallerAndKey)
     }
 
     /// Whether the task comes right after a failed task, or got the kind of response that a retry gets.

@@ -49,7 +49,7 @@ impl Judge<'_> {
     }
 
     fn has_key_of_failed_request(&self, task: usize) -> bool {
-        let has_key_of_original = self.links.matches_failed_task_with_effect(task, Link::SameCallerAndKey);
+        let has_key_of_original = self.links.possible_original_took_effect(task, Link::SameCallerAndKey);
         // A single request can fail although its task succeeds through another request. Its key counts as well.
         let previous_request_with_key_failed = self.ledger.tasks.all[task].follows_failure_under_key;
         has_key_of_original || previous_request_with_key_failed
