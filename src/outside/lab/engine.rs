@@ -360,7 +360,7 @@ impl Engine {
     /// would then test nothing. So if an earlier run had a write, the lab checks this run for missing writes.
     pub(super) fn expect_earlier_writes_again(&self) {
         let mut state = self.lock();
-        state.current.should_repeat_earlier_writes = state.has_write_in_earlier_run;
+        state.current.expects_earlier_writes_again = state.has_write_in_earlier_run;
     }
 
     /// The number of the current run, which each reset increments.

@@ -135,7 +135,7 @@ impl Attempts {
     }
 
     fn end(&mut self, id: u64, ending: Ending, hints: &TaskHints<'_>) {
-        self.suspicions.end_retry(id, ending);
+        self.suspicions.revise_after_response(id, ending);
         if let Some(index) = self.entries.iter().position(|entry| entry.id == id) {
             self.entries[index].ending = Some(ending);
             // After a timeout, the retry can arrive before the lab notices that the first attempt has failed. So

@@ -51,7 +51,7 @@ impl State {
 
     /// Whether the client left out a write that it had sent in an earlier run, as if it remembered the result.
     pub(super) fn has_skipped_write(&self) -> bool {
-        if !self.current.should_repeat_earlier_writes {
+        if !self.current.expects_earlier_writes_again {
             return false;
         }
         // If the client sent no write at all, no baseline is needed to see that one is missing.

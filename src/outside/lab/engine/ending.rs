@@ -1,14 +1,19 @@
-//! Ends a run: waits for delayed requests, then for the upstream's responses, then for the final count.
+//! Ends a run, once the requests in flight have had their chance to take effect.
 //!
-//! A simulator, `state.live`, holds each delayed request until it is due. The lab either waits for that moment in real
-//! time, or skips the simulator's clock ahead.
+//! Suppose that a fault delays a request by 90 s, and the client exits after 5 s. The request can still cause a
+//! duplicate, so the lab takes three steps before it judges the run:
+//!
+//! 1. It delivers the request. A simulated network, `state.live`, holds the request until it is due. The lab either
+//!    waits the remaining 85 s and shows a countdown, or skips the simulator's clock ahead.
+//! 2. It waits for the response of the *upstream*, the real service behind the lab's proxy.
+//! 3. It counts the upstream's effects.
+//!
+//! With a mock service, there is no upstream, and the lab always skips ahead.
 //!
 //! These methods block, so they must not be called on the server's thread.
-//!
-//! The *upstream* is the real service behind the proxy. A request has *landed* once the service has handled it. The
-//! *horizon* is the scenario's limit on how long to wait, so a request that is due after it never lands.
 
 use std::sync::mpsc::{TryRecvError, channel};
+use std::task::Poll;
 use std::time::{Duration, Instant};
 
 use retryscope_core::model::number::counted;
@@ -16,7 +21,7 @@ use retryscope_core::model::{SimDuration, Time};
 
 use super::Engine;
 use super::state::State;
-use super::upstream::{IN_FLIGHT_TIMEOUT, UNANSWERED_QUIET_PERIOD};
+use super::upstream::{IN_FLIGHT_TIMEOUT, LONGEST_DEFAULT_QUIET_PERIOD};
 use crate::count::settle_limit;
 
 /// How long the upstream may take to respond and be counted after the user has asked to exit.
@@ -24,8 +29,8 @@ const INTERRUPT_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 impl Engine {
-    /// Ends `run`, if it is the current run. New calls are refused at once, and the run is judged once everything in
-    /// flight has landed.
+    /// Ends `run`, if it is the current run. New calls are refused at once, and the run is judged once the service has
+    /// handled the requests in flight.
     pub fn finish(&self, run: u32) {
         self.update_run(run, |state| state.current.is_closed = true);
         let Some(end_time) = self.drain(run) else { return };
@@ -36,8 +41,8 @@ impl Engine {
         });
     }
 
-    /// Waits until everything in flight has landed, without ending the run. Returns the run's elapsed time when the
-    /// wait began.
+    /// Waits until the service has handled the requests in flight, without ending the run. Returns the run's elapsed
+    /// time when the wait began.
     pub(in crate::lab) fn wait_for_requests_in_flight(&self) -> Duration {
         let elapsed = Duration::from_millis(self.lock().now().as_ms());
         self.drain(self.run_number());
@@ -52,7 +57,7 @@ impl Engine {
     /// The time left until a delayed request arrives, while the end of the run is waiting for one.
     pub fn countdown(&self) -> Option<SimDuration> {
         let state = self.lock();
-        state.current.awaited_arrival.map(|at| at.since(state.now()))
+        state.current.countdown_target.map(|at| at.since(state.now()))
     }
 
     /// Asks the proxy to count the upstream's effects, and waits until that count has stopped changing. The lab also
@@ -66,8 +71,8 @@ impl Engine {
             None => drop(done),
         }
 
-        let has_finished =
-            self.wait_until(|| self.final_count_timeout(), || finished.try_recv() != Err(TryRecvError::Empty));
+        let is_done_or_closed = || matches!(finished.try_recv(), Ok(()) | Err(TryRecvError::Disconnected));
+        let has_finished = self.wait_until(|| self.final_count_timeout(), is_done_or_closed);
         if !has_finished {
             self.update_run(run, |state| state.record_fatal_error("the final count did not finish".to_owned()));
         }
@@ -78,8 +83,8 @@ impl Engine {
     /// A count is final once it has stayed unchanged for a *quiet period*. The timeout must allow for the longest quiet
     /// period that the lab may choose.
     fn final_count_timeout(&self) -> Duration {
-        // The user can set the period with `--settle`. The longest default is the one after an unanswered request.
-        let base_period = self.options().settle.unwrap_or(UNANSWERED_QUIET_PERIOD);
+        // The user can set the period with `--settle`.
+        let base_period = self.options().settle.unwrap_or(LONGEST_DEFAULT_QUIET_PERIOD);
 
         // The *lag* is the longest time that an effect has taken to appear in the count. The lab may extend the period
         // to 1.5 times the lag, so twice the lag is a safe bound.
@@ -91,16 +96,17 @@ impl Engine {
         time_to_settle + IN_FLIGHT_TIMEOUT
     }
 
-    /// Lets the requests in flight land, and counts their effects. Returns the run's end time on the simulator's clock,
-    /// or `None` if another run has started in the meantime.
+    /// Delivers the delayed requests, waits for the responses, and counts the effects.
+    ///
+    /// Returns the time up to which the simulator may still process events, such as a delayed response. Returns `None`
+    /// if another run has started in the meantime.
     fn drain(&self, run: u32) -> Option<Time> {
+        // The scenario's `horizon` limits the wait. A request that is due any later is never delivered.
         let deadline = self.update_run(run, |state| state.live.now() + state.setup.scenario.horizon)?;
         let is_real_time = self.options().real_time && self.lock().upstream.is_some();
         loop {
             if is_real_time {
-                while self.update_run(run, |state| state.poll_delayed_request(deadline))? {
-                    std::thread::sleep(POLL_INTERVAL);
-                }
+                self.await_delayed_requests(run, deadline)?;
             } else {
                 self.update_run(run, |state| state.fast_forward(deadline))?;
             }
@@ -109,10 +115,9 @@ impl Engine {
             if !has_responded {
                 break;
             }
-            // Some faults deliver a request again if the service is slow to handle it. Such a copy may have been
-            // scheduled during the wait for responses, so check once more.
-            let is_request_due = self.update_run(run, |state| state.poll_delayed_request(deadline))?;
-            if !is_request_due {
+            // Some faults send a request again if the service is slow to respond. Such a copy needs another round.
+            let needs_another_round = self.update_run(run, |state| state.poll_countdown(deadline))?.is_pending();
+            if !needs_another_round {
                 break;
             }
         }
@@ -122,13 +127,20 @@ impl Engine {
             state.record_connection_and_count_errors();
             if is_real_time {
                 state.mark_unknown_if_undelivered(deadline);
-                // The clock must not skip ahead, so the run ends now.
+                // Any later time would make the simulator's clock skip ahead.
                 state.live.now()
             } else {
-                // The clock may skip ahead to the remaining events, such as delayed responses.
                 deadline.max(state.live.now())
             }
         })
+    }
+
+    /// Sleeps while the simulator delivers the delayed requests. Returns `None` if another run has started.
+    fn await_delayed_requests(&self, run: u32, deadline: Time) -> Option<()> {
+        while self.update_run(run, |state| state.poll_countdown(deadline))?.is_pending() {
+            std::thread::sleep(POLL_INTERVAL);
+        }
+        Some(())
     }
 
     /// Returns whether the upstream responded to everything in time.
@@ -161,26 +173,29 @@ impl Engine {
 }
 
 impl State {
-    /// Updates the countdown, and returns whether to keep waiting for a delayed request.
-    fn poll_delayed_request(&mut self, deadline: Time) -> bool {
-        self.current.awaited_arrival = self.arrival_to_wait_for(deadline);
-        self.current.awaited_arrival.is_some()
+    /// Updates the countdown to the last delayed request. It is `Pending` as long as the lab should wait.
+    fn poll_countdown(&mut self, deadline: Time) -> Poll<()> {
+        if self.should_keep_waiting(deadline) {
+            self.current.countdown_target = self.live.last_request_due();
+            Poll::Pending
+        } else {
+            self.current.countdown_target = None;
+            Poll::Ready(())
+        }
     }
 
-    /// When the last delayed request is due. `None` if there is no such request, or the lab should stop waiting.
-    fn arrival_to_wait_for(&self, deadline: Time) -> Option<Time> {
-        if self.is_interrupted {
-            return None;
-        }
-        // Keep waiting as long as anything is due by the deadline, even if the last request will come too late.
-        let next_event = self.live.next_wake()?;
-        if next_event <= deadline { self.live.last_request_due() } else { None }
+    fn should_keep_waiting(&self, deadline: Time) -> bool {
+        let has_undelivered_request = self.live.last_request_due().is_some();
+        // Even if the last request is due after the deadline, an earlier request may still arrive in time.
+        let is_anything_due_in_time = self.live.next_wake().is_some_and(|next_event| next_event <= deadline);
+        has_undelivered_request && is_anything_due_in_time && !self.is_interrupted
     }
 
     /// A delayed request that never reached the upstream might have caused a duplicate.
     fn mark_unknown_if_undelivered(&mut self, deadline: Time) {
         let Some(due) = self.live.last_request_due() else { return };
         let remedy = if due > deadline { "Raise the scenario's horizon" } else { "Let the lab wait" };
+        // `--time-scale` multiplies the delays by a factor, such as 0.1.
         let has_default_time_scale = (self.setup.time_scale - 1.0).abs() < f64::EPSILON;
         let shorten_delay = if has_default_time_scale { "pass --time-scale" } else { "lower --time-scale" };
         self.live.warn(&format!(

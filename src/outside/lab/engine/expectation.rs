@@ -1,10 +1,12 @@
 //! How many effects a run should have. The user states that with `--expect`, or a run without a fault shows it.
 //!
-//! The `Ledger`, the lab's record of requests and effects, needs this number for the verdict.
+//! Suppose that one charge is expected. The client charges "March invoice", times out, and retries with "Invoice for
+//! March". The changed retry can look like a second task. Only the expected number then reveals the duplicate. Two
+//! parts of the lab need that number:
 //!
-//! The simulator, `live`, needs the number to mark duplicates in the trace. A reworded retry looks like a new task, so
-//! its effect would not be marked. The simulator therefore gets a *task limit*. If the client intends one effect, the
-//! limit is 1. The effect of what seems to be a second task is then marked as a duplicate.
+//! - The `ledger` decides the verdict. It has recorded two effects instead of one, so the run fails.
+//! - `live` builds the trace that the user sees. It takes the number as its *task limit*: once that many tasks have had
+//!   an effect, it marks every further effect as a duplicate.
 
 use std::num::NonZeroU32;
 
@@ -47,7 +49,7 @@ impl State {
     /// Recomputes the task limit, which also depends on the effects so far. Call this before each write request.
     pub(super) fn refresh_duplicate_marking(&mut self) {
         let Some(evidence) = &mut self.evidence else { return };
-        evidence.sync_mock_effects(&self.live);
+        evidence.copy_mock_effects_to_ledger(&self.live);
         self.live.limit_tasks(self.task_limit());
     }
 
@@ -61,7 +63,7 @@ impl State {
         };
 
         // `--count` tells the lab how to read a real service's number of effects. Without it, the lab only guesses the
-        // effects from the responses.
+        // effects from the responses, and may count too many.
         let lacks_count = self.upstream.as_ref().is_some_and(|link| link.counting != Counting::Total);
         if lacks_count {
             return None;
@@ -72,9 +74,12 @@ impl State {
             return Some(limit);
         }
 
-        // Suppose that the client has two tasks, A and B. A takes effect, and so does a reworded retry of A. These
-        // look like two tasks, and use up the limit. The correct effect of B would now be marked as the duplicate.
-        let has_retry_counted_as_task = ledger.has_latest_changed_retry_duplicated_effect();
-        if has_retry_counted_as_task { None } else { Some(limit) }
+        // With several tasks, a changed retry can use up the limit. Suppose that the limit is 2, for the invoices of
+        // March and April. March has just been charged twice, by what look like two tasks. The limit would now mark
+        // the correct charge for April as the duplicate.
+        if ledger.has_latest_changed_retry_duplicated_effect() {
+            return None;
+        }
+        Some(limit)
     }
 }

@@ -1,18 +1,11 @@
-//! Finds a request's idempotency key, for the mocks, the proxy and the comparison of retries.
+//! Finds a request's idempotency key, and decides whether the service would read it there.
 //!
-//! By default, a key is *accepted* in any *usual place*: a header, body field or query parameter with a well-known name
-//! such as `Idempotency-Key`. A [`KeyRule`] can name particular places instead. For example, a vendor may read only a
-//! header. A key in the body is then *misplaced*, and the lab assumes that the service ignores it.
+//! A *place* is a header, a field of the body or a query parameter. A *usual place* has a well-known name for a key,
+//! such as `Idempotency-Key` or `idempotency_key`.
 //!
-//! The option `--key NAME` names a header or field by which the lab tells tasks apart. For some services, the lab also
-//! reads the idempotency key from there:
-//!
-//! | Service | Is the idempotency key read from `NAME`? |
-//! |---|---|
-//! | One with a vendor's contract | No. The contract says where the key is. |
-//! | A real service | Only if `NAME` is a well-known name for a key, such as `idempotency_key`. |
-//! | The mock of `--any-path`, which stands in for any API | Yes, unless `NAME` is business data, such as `order_id`. |
-//! | The same mock with `--contract keyed` | Yes. |
+//! Suppose that a client sends `{"idempotency_key": "k1"}`. That is a usual place, so by default the key is *accepted*.
+//! But if the service is known to read only a header, the key is *misplaced*. The lab then assumes that the service
+//! ignores the key, and tells the user where it belongs.
 
 mod candidates;
 mod places;
@@ -30,32 +23,36 @@ pub(crate) use self::vendors::{STANDARD_HEADER, VendorRule};
 use crate::evidence::{fields, words};
 use crate::lab::config::options::Options;
 
-/// The nouns with which `--key` names a task or its caller, as in `order_id`. Few services deduplicate by such a value.
+/// Nouns that name a task or its caller, as in `order_id`. Few services deduplicate by such a value.
 const TASK_NOUNS: &str = "order invoice customer user account ticket task job item product sku cart booking to from \
     recipient email phone channel title subject name text body content note description amount authorization cookie session";
 /// The words that may follow such a noun.
 const IDENTIFIER_WORDS: &str = "id number no name";
 
 /// The places in which a key is accepted.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct KeyRule {
-    /// If this list is empty, every usual place is accepted. Otherwise, the lab advises moving a misplaced key to the
-    /// first place in the list.
+#[derive(Clone, Debug)]
+pub(crate) enum KeyRule {
+    UsualPlaces,
+    UsualPlacesThen(NamedPlaces),
+    Only(NamedPlaces),
+}
+
+/// The places that the user or a vendor's contract has named.
+#[derive(Clone, Debug)]
+pub(crate) struct NamedPlaces {
+    /// At least one place, with the preferred one first.
     places: Vec<KeyPlace>,
     matching: NameMatching,
-    /// Whether `places` is only a fallback, for a request that has no key in a usual place.
-    prefers_usual_places: bool,
 }
 
 /// How the name of a place is compared with a request's fields.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum NameMatching {
-    /// A field at the top level, with exactly that name. Vendors' contracts use this.
+    /// `token` matches only a top-level field with exactly that name.
     Exact,
-    /// A path from the top level, in any letter case.
-    Path,
-    /// A name or a path at any depth. Used in front of a real service, which decides for itself where it reads the key.
-    #[default]
+    /// `meta.token` matches `{"meta": {"token": …}}`, in any letter case.
+    FromTopLevel,
+    /// Even `token` alone matches `{"meta": {"token": …}}`.
     AnyDepth,
 }
 
@@ -74,46 +71,83 @@ enum Placement {
 }
 
 impl KeyRule {
-    /// The rule for a lab's HTTP requests. A vendor's contract overrides `--key`.
+    /// The rule for a lab's HTTP requests.
+    ///
+    /// The option `--key` names the header or field by which the lab tells tasks apart. That may be an idempotency key
+    /// (`--key Idempotency-Key`) or business data (`--key order_id`), so the lab has to judge by the name.
     pub(crate) fn of(options: &Options, contract: &Contract) -> Cow<'static, Self> {
+        // A vendor's contract says where the key is, whatever `--key` names.
         if let Some(vendor) = VendorRule::of(contract) {
             return Cow::Borrowed(vendor.rule());
         }
         Cow::Owned(match options.key.as_deref() {
-            Some(name) if options.any_path.is_some() => Self::for_any_path(name, options),
+            Some(name) if options.any_path.is_some() => Self::for_generic_mock(name, options),
             name => Self::for_service(name),
         })
     }
 
-    /// The rule in front of a real service. `key_name` is the value of `--key`.
-    pub(crate) fn for_service(key_name: Option<&str>) -> Self {
-        match key_name {
-            Some(name) if fields::is_key(name) => Self::named(name, NameMatching::AnyDepth),
-            _ => Self::default(),
+    /// The rule in front of a real service. `key_option` is the value of `--key`.
+    pub(crate) fn for_service(key_option: Option<&str>) -> Self {
+        match key_option {
+            // A well-known name, as in `--key idempotency_key`. Only the service knows how deeply that field is nested.
+            Some(name) if fields::is_key(name) => Self::Only(NamedPlaces::guess(name, NameMatching::AnyDepth)),
+            _ => Self::UsualPlaces,
         }
     }
 
-    /// The rule for the mock of `--any-path`, which stands in for any API, if the user has passed `--key name`.
-    fn for_any_path(name: &str, options: &Options) -> Self {
+    /// The rule for the mock of `--any-path`, which stands in for any API. `name` is the value of `--key`.
+    fn for_generic_mock(name: &str, options: &Options) -> Self {
+        // `--key meta.request_id`: take this for the place in which the imitated API reads its keys.
         if !names_task_or_caller(name) {
-            return Self::named(name, NameMatching::Path);
+            return Self::Only(NamedPlaces::guess(name, NameMatching::FromTopLevel));
         }
-        // Every retry repeats a field such as `order_id`, so deduplicating by it would pass a client that sends no
-        // idempotency key. The mock does so only if the user has asked for it with `--contract keyed`. Even then, a
-        // real key in a usual place takes precedence.
+        // `--key order_id --contract keyed`: the user explicitly asks the mock to deduplicate, so the order's ID serves
+        // as the key of a request that has no other.
         if options.has_explicit_keyed_contract {
-            Self { prefers_usual_places: true, ..Self::named(name, NameMatching::Path) }
-        } else {
-            Self::default()
+            return Self::UsualPlacesThen(NamedPlaces::guess(name, NameMatching::FromTopLevel));
         }
+        // `--key order_id` alone: every retry repeats that ID. If the mock accepted it as a key, a client that sends no
+        // idempotency key would pass the test.
+        Self::UsualPlaces
     }
 
-    /// The rule for `--key name`. The option does not say whether `name` is a header, a field or a query parameter, so
-    /// the rule lists the possible places, with the likeliest first.
-    fn named(name: &str, matching: NameMatching) -> Self {
+    /// The accepted key, or else a misplaced one.
+    pub(crate) fn find(&self, request: KeySources<'_>) -> Option<FoundKey> {
+        self.find_accepted(request).or_else(|| self.find_misplaced(request))
+    }
+
+    fn find_accepted(&self, request: KeySources<'_>) -> Option<FoundKey> {
+        let (place, value) = match self {
+            Self::UsualPlaces => request.read_usual_places()?,
+            Self::UsualPlacesThen(named) => request.read_usual_places().or_else(|| named.read(request))?,
+            Self::Only(named) => named.read(request)?,
+        };
+        Some(FoundKey { value, place, placement: Placement::Accepted })
+    }
+
+    /// Looks for a key that has the right name at the wrong depth, or that is in a usual place which the rule excludes.
+    fn find_misplaced(&self, request: KeySources<'_>) -> Option<FoundKey> {
+        let Self::Only(NamedPlaces { places, .. }) = self else { return None };
+        let at_wrong_depth = places.iter().find_map(|place| request.read(place, NameMatching::AnyDepth));
+        let (place, value) = at_wrong_depth.or_else(|| request.read_usual_places())?;
+        Some(FoundKey { value, place, placement: Placement::Misplaced { belongs_in: places[0].clone() } })
+    }
+
+    fn named_places(&self) -> &[KeyPlace] {
+        match self {
+            Self::UsualPlaces => &[],
+            Self::UsualPlacesThen(named) | Self::Only(named) => &named.places,
+        }
+    }
+}
+
+impl NamedPlaces {
+    /// `--key` does not say whether `name` is a header, a field or a query parameter. This lists the possible places,
+    /// with the likeliest first.
+    fn guess(name: &str, matching: NameMatching) -> Self {
         use KeyPlace::{Field, Header, Query};
 
-        // `X-Request-Id` looks like a header, but `meta.request-id` is a path to a field.
+        // `X-Request-Id` looks like a header, but `meta.request-id` is a nested field.
         let looks_like_header = name.contains('-') && !name.contains(['.', '[', '/']);
         let places = if !looks_like_header {
             vec![Field(name.into()), Query(name.into()), Header(name.into())]
@@ -124,28 +158,11 @@ impl KeyRule {
         } else {
             vec![Header(name.into()), Query(name.into()), Field(name.into())]
         };
-        Self { places, matching, prefers_usual_places: false }
+        Self { places, matching }
     }
 
-    /// The accepted key, or else a misplaced one.
-    pub(crate) fn find(&self, request: KeySources<'_>) -> Option<FoundKey> {
-        let read_named_places = |matching| self.places.iter().find_map(|place| request.read(place, matching));
-        if self.prefers_usual_places {
-            let (place, value) = request.read_usual_places().or_else(|| read_named_places(self.matching))?;
-            return Some(FoundKey { value, place, placement: Placement::Accepted });
-        }
-        if let Some((place, value)) = read_named_places(self.matching) {
-            return Some(FoundKey { value, place, placement: Placement::Accepted });
-        }
-
-        // Search more widely: for the rule's names at any depth, and then in the usual places. A key found this way is
-        // misplaced, unless the rule names no places at all.
-        let (place, value) = read_named_places(NameMatching::AnyDepth).or_else(|| request.read_usual_places())?;
-        let placement = match self.places.first() {
-            Some(right_place) => Placement::Misplaced { belongs_in: right_place.clone() },
-            None => Placement::Accepted,
-        };
-        Some(FoundKey { value, place, placement })
+    fn read(&self, request: KeySources<'_>) -> Option<(KeyPlace, String)> {
+        self.places.iter().find_map(|place| request.read(place, self.matching))
     }
 }
 

@@ -1,15 +1,11 @@
 //! Keeps the client's secrets out of the trace, which is the list of events behind every screen, saved file and report.
 //!
-//! A write request (a *call*) is masked as it enters the run. For example, the value of a `password` field is replaced
-//! with a placeholder. That changes no verdict:
+//! A write request (a *call*) is masked as it enters the run: `{"password": "hunter22"}` becomes
+//! `{"password": "[secret-1]"}`. Each secret has its own placeholder, so a mock service can still check that a retry
+//! has the same arguments as its first attempt.
 //!
-//! - Tasks are identified from the original request.
-//! - A mock service checks that a repeated key comes with the same arguments. It sees only the placeholders, but two
-//!   placeholders are equal exactly if their secrets are.
-//!
-//! The lab has two mocks. The mock payment API returns a charge's arguments to the client, who must see the real
-//! values. So its original arguments are kept here, outside the trace. The other mock (`--any-path`) stands in for any
-//! API. It never returns the arguments, and needs no originals.
+//! The lab's mock payment API needs one more step. Its response repeats the arguments of the charge, and the client
+//! must get `hunter22` back. So the original arguments of a payment are kept here, outside the trace.
 
 use std::collections::HashMap;
 
@@ -22,8 +18,7 @@ use crate::evidence::Fingerprint;
 use crate::evidence::secrets::Masker;
 use crate::http::key::truncate_key;
 
-/// The ledger of the mock payment API looks up charges by these arguments, so they are never masked. A call to any
-/// other service has none of them at the top level, because its payload is nested under `body` or `arguments`.
+/// The top-level arguments that are never masked, because the ledger looks up charges by them.
 const LEDGER_FIELDS: [&str; 4] = ["customer", "amountCents", "object", "payment_intent"];
 
 /// The secrets of one run.
@@ -36,35 +31,40 @@ pub(super) struct Secrets {
 }
 
 impl Secrets {
-    /// Masks a call to a real service or to the mock of `--any-path`.
+    /// Masks a call to any service other than the mock payment API.
+    ///
+    /// The masker remembers the secrets of these calls. Once it has seen the password `hunter22`, it also masks that
+    /// word in a later `{"note": "try hunter22"}`.
     pub(super) fn mask_call(&mut self, call: &mut Call) {
+        // Suppose that the client sends the note, then the password, and then retries the note. Masking only the retry
+        // would make it look like a changed request. So the masker recognises a retry by its idempotency key, and
+        // ignores the secrets that it has remembered since the first attempt.
+        let idempotency_key = call.shown_key.as_ref().map(Fingerprint::of);
         let mut args = call.args.to_value();
-        // The masker remembers each secret, and also masks it in later calls. If it learned a secret between two
-        // attempts, an identical retry could be masked differently, and look like a changed request. So the masker gets
-        // the key, and uses only the remembered secrets that it had at the first call with that key.
-        let key_fingerprint = call.shown_key.as_ref().map(Fingerprint::of);
+
         // The masker runs this closure once to collect the secrets, and again to replace them.
-        let has_secret = self.masker.mask_and_remember(key_fingerprint, |pass| {
+        let has_secret = self.masker.mask_and_remember(idempotency_key, |pass| {
             match &mut call.shown_key {
-                // The user can choose a header that identifies a task, and the trace shows its value as the key. With
-                // `--key Authorization`, that whole value is a credential.
+                // `--key Authorization` tells tasks apart by that header. The trace then shows the header's value in
+                // place of a missing idempotency key, and that whole value is a credential.
                 Some(key) if call.key_kind == KeyKind::SecretTaskName => pass.mask_whole(key),
                 Some(key) => pass.mask_idempotency_key(key),
                 None => {}
             }
             pass.mask_json(&mut args);
-            // The trace has no headers, but the arguments may repeat a credential from one.
+            // The arguments may repeat a credential from a header, so the masker must know those credentials too.
             call.credentials.iter().for_each(|credential| pass.collect_header_credential(credential));
         });
         if has_secret {
-            // A placeholder may be longer than the secret that it replaces.
+            // A placeholder may be longer than the secret that it replaces, and keys have a length limit.
             call.shown_key = call.shown_key.as_deref().map(truncate_key);
-            call.args = with_ledger_fields(args, &call.args);
+            call.args = masked_args(args, &call.args);
         }
     }
 
-    /// Masks a call to the mock payment API, and keeps its arguments for [`Self::restore`]. Returns `Full` if the kept
-    /// arguments exceed their size limit.
+    /// Masks a call to the mock payment API. Only the secrets that this call itself reveals are masked.
+    ///
+    /// Keeps the original arguments for [`Self::unmask_charge`], or returns `Full` if there is no room for them.
     pub(super) fn mask_payment(&mut self, call: &mut Call) -> Result<(), Full> {
         if call.args.map().keys().all(|name| LEDGER_FIELDS.contains(&name.as_str())) {
             return Ok(());
@@ -75,7 +75,7 @@ impl Secrets {
             return Ok(());
         }
 
-        let masked = with_ledger_fields(args, &call.args);
+        let masked = masked_args(args, &call.args);
         let fingerprint = Fingerprint::of(masked.map());
         if !self.originals.contains_key(&fingerprint) {
             self.original_bytes += call.args.to_value().to_string().len();
@@ -89,7 +89,7 @@ impl Secrets {
     }
 
     /// The charge as its client made it.
-    pub(super) fn restore(&self, mut charge: Charge) -> Charge {
+    pub(super) fn unmask_charge(&self, mut charge: Charge) -> Charge {
         if !self.originals.is_empty()
             && let Some(original) = self.originals.get(&Fingerprint::of(charge.args.map()))
         {
@@ -99,13 +99,14 @@ impl Secrets {
     }
 }
 
-/// The masked arguments, with the original values of the fields by which the ledger looks up charges.
-fn with_ledger_fields(masked: Value, original: &Args) -> Args {
+/// Turns masked JSON back into `Args`. Any of the [`LEDGER_FIELDS`] in it get their original values back.
+fn masked_args(masked: Value, original: &Args) -> Args {
     let Value::Object(mut fields) = masked else { unreachable!("masking keeps an object") };
     for name in LEDGER_FIELDS {
         if let Some(value) = original.map().get(name) {
             fields.insert(name.to_owned(), value.clone());
         }
     }
+    // `Args::new` validates only `customer` and `amountCents`.
     Args::new(fields).expect("the validated fields are unchanged")
 }

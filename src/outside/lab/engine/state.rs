@@ -1,12 +1,12 @@
 //! The engine's mutable state, and how a reset starts the next run.
 //!
-//! A *call* is one write request. It goes through these steps:
+//! The lab injects faults by passing a real client's requests through a simulated network. A write request, such as
+//! `POST /orders`, is a *call*. Each child module handles one part of its way:
 //!
-//! 1. `requests` hands the call to the simulator, and stores its client as a `Waiter`.
-//! 2. The simulator emits what becomes of the call. `Engine::update` passes that on through `responses`, which calls
-//!    `losses` if a fault has lost the response.
-//! 3. The waiter is removed when its client gets a response or a connection reset, or disconnects. A delayed request
-//!    can still reach the service after that.
+//! - The module [`requests`] hands the call to the simulator.
+//! - The module [`waiter`] holds the client while it waits.
+//! - The module [`responses`] sends the client the response, if the simulator delivers it.
+//! - The module [`losses`] decides what the client sees if a fault loses the response.
 
 mod losses;
 mod requests;
@@ -31,7 +31,7 @@ use super::judgement::Evidence;
 use super::key::KeyPlaces;
 use super::masking::Secrets;
 use super::unmatched::Unmatched;
-use super::upstream::{Forwarded, UNANSWERED_QUIET_PERIOD, UpstreamLink};
+use super::upstream::{Forwarded, LONGEST_DEFAULT_QUIET_PERIOD, UpstreamLink};
 use super::{Baseline, Dispatch, EVENTS_KEPT, InvalidRequests, LookupResponse, Setup};
 use crate::evidence::{Counting, Fingerprint, Ledger};
 use crate::lab::config::faults::{LostResponseSubstitute, substitute, with_overlapping_copies};
@@ -57,8 +57,8 @@ pub(super) struct State {
     pub upstream: Option<UpstreamLink>,
     /// Whether the user has asked the program to exit.
     pub is_interrupted: bool,
-    /// While the lab runs, the user can *arm* a fault for the next call. This is what that fault sends in place of a
-    /// lost response, such as a gateway's 502.
+    /// Some faults send the client a *substitute* for its lost response, such as a gateway's 502. While the lab runs,
+    /// the user can *arm* a fault, so that the next call gets it. This field holds the armed fault's substitute.
     pub armed_substitute: Option<LostResponseSubstitute>,
     /// The number of effects that every run expects at its start, from `--expect`.
     pub default_expected_effects: Option<NonZeroU32>,
@@ -91,18 +91,21 @@ pub(super) struct RunState {
     /// Whether the run is ending, and refuses new calls.
     pub is_closed: bool,
     /// The arrival time of the delayed request that the end of the run is waiting for.
-    pub awaited_arrival: Option<Time>,
+    pub countdown_target: Option<Time>,
 
     // For passing requests and responses along.
     /// The clients that wait for a response, by call.
     waiters: BTreeMap<u32, Waiter>,
+    /// The clients that wait for the result of a lookup, which searches the mock's charges.
     pub lookup_responders: BTreeMap<MessageId, oneshot::Sender<LookupResponse>>,
-    /// The forwarding hooks of calls that may still be delivered.
+    /// For each call, the function that sends it to the real service. The function runs whenever the simulator
+    /// delivers a copy of the call, which the `Dispatch` identifies.
     pub forwarders: BTreeMap<u32, Box<dyn Fn(Dispatch) + Send>>,
-    /// The forwarded requests, indexed by the ledger's delivery id.
+    /// The requests that were sent to the real service, in the order in which the ledger numbers them.
     pub deliveries: Vec<Forwarded>,
     /// Steers the fault past requests that write nothing, such as a login.
     pub aim: Aim,
+    /// Masks passwords and other secrets before a call enters the simulator and its trace.
     secrets: Secrets,
 
     // For judging whether the fault tested anything.
@@ -110,12 +113,12 @@ pub(super) struct RunState {
     pub earlier_baseline: Option<Baseline>,
     /// Set if the lab starts the client's command again after a run that had a write. The same command should send its
     /// writes again.
-    pub should_repeat_earlier_writes: bool,
+    pub expects_earlier_writes_again: bool,
     /// The kinds of request, such as `POST /login`, that were taken for writes although `--match` did not name them.
     pub request_kinds_taken_for_writes: HashSet<Fingerprint>,
     /// How long the client waited for each delayed call whose response it received.
     pub outlasted_delays: BTreeMap<u32, SimDuration>,
-    /// Whether every delayed request had reached the service when the client reported.
+    /// Whether every delayed request had reached the service when the client reported its final status.
     pub had_all_requests_arrived_at_report: bool,
     /// The requests that the lab itself rejected, for example as malformed.
     pub invalid: InvalidRequests,
@@ -131,8 +134,8 @@ pub(super) struct RunState {
     pub key_places: KeyPlaces,
     /// The latest refusal of a key by the mock's contract.
     pub key_refusal: Option<Refusal>,
-    /// The URL and body of each call that is a PUT with a query, under `--any-path`. The mock counts a repeat of one as
-    /// a second effect, which the report has to explain.
+    /// A hash of each call such as `PUT /files/a?append=1`. Repeating a PUT is normally harmless, but a query may
+    /// change that. So the mock of `--any-path` counts a second effect, and the report has to explain why.
     pub puts_with_query: BTreeMap<u32, Fingerprint>,
     /// The calls whose client stopped waiting before a response.
     pub abandoned_calls: BTreeSet<u32>,
@@ -177,11 +180,10 @@ impl State {
         self.has_write_in_earlier_run |= self.live.calls() > 0;
         self.current = RunState::default();
         if let Some(upstream) = &mut self.upstream {
-            // `lag` estimates how long an effect takes to appear in the count. The larger it is, the longer the lab
-            // waits at the end of a run. A long gap between two counts inflates the estimate, so cap it for the next
-            // run.
-            let longest_default_wait = UNANSWERED_QUIET_PERIOD;
-            upstream.lag = upstream.lag.min(longest_default_wait);
+            // `lag` estimates how long an effect takes to appear in the service's count. At the end of a run, the lab
+            // waits until the count has stayed unchanged for a *quiet period*, which grows with `lag`. Cap the estimate
+            // at 10 s, so that one overestimate does not slow down every later run.
+            upstream.lag = upstream.lag.min(LONGEST_DEFAULT_QUIET_PERIOD);
         }
         self.evidence = self.evidence.take().map(|evidence| Evidence::new(evidence.ledger.next_run()));
         self.live = self.simulator_for_next_run();
@@ -208,6 +210,7 @@ impl State {
     /// The time since the first request. `live.now()` is only the time up to which the simulator has advanced.
     pub(super) fn now(&self) -> Time {
         let elapsed_ms = self.current.started.map_or(0, |started| started.elapsed().as_millis());
+        // The conversion cannot fail in practice. Its fallback leaves room to add a delay without overflow.
         let wall_time = Time::from_ms(u64::try_from(elapsed_ms).unwrap_or(u64::MAX / 2));
         self.manual_time.unwrap_or(wall_time).max(self.live.now())
     }
@@ -229,9 +232,10 @@ impl State {
         if self.live.is_armed() { self.armed_substitute } else { substitute(&self.setup.scenario.fault) }
     }
 
-    /// A charge as the mock returns it to its client.
+    /// A charge as the mock returns it to its client. The simulator's copy is masked, but the client must get its own
+    /// values back.
     pub(super) fn charge(&self, id: ChargeId) -> Option<Charge> {
-        self.live.charge(id).map(|charge| self.current.secrets.restore(charge))
+        self.live.charge(id).map(|charge| self.current.secrets.unmask_charge(charge))
     }
 }
 

@@ -23,7 +23,7 @@ pub(crate) const IN_FLIGHT_TIMEOUT: Duration = Duration::from_secs(30);
 /// Without `--settle`, how long the count must stay unchanged if a request may still take effect.
 const DEFAULT_QUIET_PERIOD: Duration = Duration::from_secs(2);
 /// The same if the service may still be working on a request that timed out or got no response.
-pub(super) const UNANSWERED_QUIET_PERIOD: Duration = Duration::from_secs(10);
+pub(super) const LONGEST_DEFAULT_QUIET_PERIOD: Duration = Duration::from_secs(10);
 
 /// The engine's instruction to deliver a call to the upstream once.
 #[derive(Clone, Copy, Debug)]
@@ -157,7 +157,7 @@ impl Engine {
             let Some(ledger) = state.ledger() else { return Duration::ZERO };
             let quiet = match self.options().settle {
                 Some(stated) => stated,
-                None if ledger.has_unanswered_work() => UNANSWERED_QUIET_PERIOD,
+                None if ledger.has_unanswered_work() => LONGEST_DEFAULT_QUIET_PERIOD,
                 None if ledger.may_grow() => DEFAULT_QUIET_PERIOD,
                 None => Duration::ZERO,
             };

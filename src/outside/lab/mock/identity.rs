@@ -20,23 +20,32 @@ use crate::lab::engine::{CallEnd, CallError, CallHooks, CallResult, ChargeRespon
 /// The arguments in which a request can name its card.
 const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_method_data"];
 
+/// The field that [`Identity`] treats as an ID which a retry may replace, as it would a single-use card token. If two
+/// requests differ only in this field, the second may be either a retry or a new task.
+const REPLACEABLE_ID_FIELD: &str = "card_token";
+
 /// Who pays for a charge.
+///
+/// A Stripe client that retries its whole checkout may create the same person twice, as `cus_1` and `cus_2`. So the
+/// Stripe mock recognises the customers that it has created by their email addresses.
 #[derive(Debug)]
 pub(super) enum Payer {
-    /// A customer whom the lab can recognise in a retry. If this run created the customer, the string is the email
-    /// address. Otherwise it is the name or id in the request.
-    Customer(String),
-    /// A Stripe customer that this run created without an email address. A retry may create it again under a new id.
+    Customer {
+        /// What stays the same in a retry: the email address if the mock knows it, or else the argument `customer`.
+        stable_name: String,
+    },
+    /// A customer that the Stripe mock has created, but cannot recognise in a retry.
     CustomerWithoutEmail,
     NoCustomer,
 }
 
 impl Payer {
+    /// The payer of a request outside the Stripe mock, where clients cannot create customers.
     pub(super) fn from_args(args: &Args) -> Self {
-        args.map()
-            .get("customer")
-            .and_then(Value::as_str)
-            .map_or(Self::NoCustomer, |name| Self::Customer(name.to_owned()))
+        match args.map().get("customer").and_then(Value::as_str) {
+            Some(name) => Self::Customer { stable_name: name.to_owned() },
+            None => Self::NoCustomer,
+        }
     }
 }
 
@@ -50,7 +59,7 @@ pub(super) fn charge_call(
 ) -> Call {
     let task_field = engine.options().task_field();
     let name = task_field.and_then(|field| task_name(field, headers, idempotency_key.as_deref(), &args));
-    let customer = if let Payer::Customer(customer) = payer { Some(customer.as_str()) } else { None };
+    let customer = if let Payer::Customer { stable_name } = payer { Some(stable_name.as_str()) } else { None };
     let identity = Identity::new("charge", &comparable_payload(&args, payer))
         .with_key(idempotency_key.as_deref())
         .with_name(name.as_deref())
@@ -68,25 +77,22 @@ pub(super) fn charge_call(
 }
 
 /// The arguments, in the form in which a retry is compared with its first attempt.
-///
-/// A client that retries its whole checkout may create a new Stripe payment intent, customer and card token. Their new
-/// ids must not rule out a retry. So the intent's id is dropped. The payer's id cannot simply be dropped, because a new
-/// one may also mean that another person pays.
-///
-/// [`Identity`] already has a suitable rule for a field called `card_token`: two requests that differ only there are
-/// not identical, but the second may be a retry. So the payer's id moves to that field, even if it is not a card's.
-/// For example, `{"customer": "cus_2", "amountCents": 500}` becomes `{"card_token": "cus_2", "amountCents": 500}`.
 fn comparable_payload(args: &Args, payer: &Payer) -> Value {
+    // A retried checkout may have a new payment intent, customer ID and card token. Take all three out, so that they do
+    // not rule out a retry.
     let mut payload = args.map().clone();
     payload.remove("payment_intent");
-
     let customer_id = payload.remove("customer").unwrap_or_default();
-    let card: Value = CARD_FIELDS.iter().filter_map(|field| payload.remove(*field)).collect();
-    let payer_id = match payer {
-        Payer::NoCustomer => card,
-        Payer::Customer(_) | Payer::CustomerWithoutEmail => customer_id,
+    let card_values: Value = CARD_FIELDS.iter().filter_map(|field| payload.remove(*field)).collect();
+
+    // Now two people who pay the same amount would look identical. So add one value that says who pays.
+    let who_pays = match payer {
+        // `{"customer": "cus_2", "source": "tok_2"}` gives `"cus_2"`. The card does not matter.
+        Payer::Customer { .. } | Payer::CustomerWithoutEmail => customer_id,
+        // `{"source": "tok_2"}` gives `["tok_2"]`.
+        Payer::NoCustomer => card_values,
     };
-    payload.insert("card_token".to_owned(), payer_id);
+    payload.insert(REPLACEABLE_ID_FIELD.to_owned(), who_pays);
     payload.into()
 }
 

@@ -101,7 +101,7 @@ impl Attempts {
             lacks_credentials: first.has_credentials() && !retry.has_credentials(),
         });
         if let Some(ending) = retry.ending {
-            self.suspicions.end_retry(retry.id, ending);
+            self.suspicions.revise_after_response(retry.id, ending);
         }
     }
 }

@@ -1,20 +1,12 @@
-//! Decides which suspicions fail the run. A *suspicion* is a request that looks like a retry with something missing.
+//! Decides whether a run fails because the client sent a defective retry.
 //!
-//! For example, the order `{item, address}` fails, and the next request has only `{item}`. That may be a defective
-//! retry, or a correct request for another task. The lower the [`Certainty`] that it is a retry, the more proof is
-//! needed:
+//! Suppose that the order `{item, address}` gets a 503, and the next request has only `{item}`. That request may be a
+//! retry with a *defect*, such as a lost field, header or idempotency key. It may also be a correct request for another
+//! task. So the lab only records a *suspicion*, with the [`Certainty`] that the request is a retry. From weakest to
+//! strongest, the levels are `Possible`, `Likely`, `AlmostCertain` and `Certain`. For example, a request for another
+//! item is only a `Possible` retry, and one with the order's idempotency key is a `Certain` retry.
 //!
-//! | Certainty | Example | The suspicion fails the run |
-//! |---|---|---|
-//! | `Certain` | The same idempotency key | Always |
-//! | `AlmostCertain` | The same item | If the order is never resent in full |
-//! | `Likely` | The same item, but the client has several tasks | As above, and only if the effects support it |
-//! | `Possible` | Another item | As for `Likely` |
-//!
-//! For example, the effects support the suspicion if the failed order had no effect, and yet the run has as many
-//! effects as expected. The request with only `{item}` has then probably taken the order's place.
-//!
-//! The response to the suspected request can still change its certainty.
+//! Later responses and requests can revise or clear a suspicion. [`Suspicion::fails_run`] judges each one that is left.
 
 use std::collections::HashSet;
 
@@ -27,16 +19,67 @@ use crate::lab::engine::retry::{Certainty, DefectKind, RetryDefect};
 const SUSPICIONS_MAX: usize = 256;
 
 pub(super) struct Suspicion {
-    /// The ids of the failed request and of the later one.
+    /// The request that failed.
     pub first_id: u64,
+    /// The suspected retry.
     pub retry_id: u64,
-    /// The index of the later request among the run's *calls*, which are the writes that the engine has accepted.
+    /// The index of the suspected retry among the run's *calls*, which are the writes that the engine has accepted.
     pub retry_call: Option<usize>,
     pub defect: RetryDefect,
     pub certainty: Certainty,
     pub has_blank_body: bool,
-    /// Whether the first request had credentials, and the later one has none.
+    /// Whether the failed request had credentials, and the suspected retry has none.
     pub lacks_credentials: bool,
+}
+
+/// What took effect in a run.
+#[derive(Clone, Copy)]
+pub(in crate::lab::engine) struct RunEffects<'a> {
+    /// The verdict by the number of effects alone. `ExactlyOnce` means that there are as many as expected.
+    pub verdict: Option<Verdict>,
+    /// Whether some task neither succeeded for the client nor took effect.
+    pub has_abandoned_task: bool,
+    /// The lab's log of this run: which calls got an injected fault, and which had an effect.
+    pub live: &'a Live,
+}
+
+impl Suspicion {
+    fn is_strong(&self) -> bool {
+        matches!(self.certainty, Certainty::AlmostCertain | Certainty::Certain)
+    }
+
+    /// A strong suspicion always fails the run. A weak one does so only if it would explain the run's effects.
+    fn fails_run(&self, effects: RunEffects<'_>) -> bool {
+        if self.is_strong() {
+            return true;
+        }
+        match effects.verdict {
+            // No effect is missing. If the failed order `{item, address}` had no effect of its own, then the
+            // request with only `{item}` has probably taken the order's place.
+            Some(Verdict::ExactlyOnce) => self.failed_request_probably_had_no_effect(effects),
+            // Of all defects, only a lost idempotency key explains a duplicate.
+            Some(Verdict::Duplicate) => self.defect.kind() == DefectKind::Key,
+            Some(Verdict::Missing) | None => false,
+        }
+    }
+
+    /// This is a guess from the run as a whole, based on what may have made the request fail.
+    fn failed_request_probably_had_no_effect(&self, effects: RunEffects<'_>) -> bool {
+        // The lab injected no fault, so the service itself failed the request. Assume that the service wrote nothing.
+        if effects.live.faulted_calls().next().is_none() {
+            return true;
+        }
+
+        // An injected fault kept a call from taking effect. Assume that this call was the failed request.
+        let calls_with_effect: HashSet<u32> = effects.live.charges().iter().map(|entry| entry.call).collect();
+        if effects.live.faulted_calls().any(|call| !calls_with_effect.contains(&call)) {
+            return true;
+        }
+
+        // Every call with an injected fault took effect, but the service may have failed another request. An abandoned
+        // task hints at that. The task may also be unrelated, so the hint is not enough for a merely `Possible` retry.
+        effects.has_abandoned_task && self.certainty > Certainty::Possible
+    }
 }
 
 #[derive(Default)]
@@ -53,7 +96,7 @@ impl Suspicions {
     }
 
     /// Revises the suspicions about a request by the response that it got.
-    pub(super) fn end_retry(&mut self, retry_id: u64, ending: Ending) {
+    pub(super) fn revise_after_response(&mut self, retry_id: u64, ending: Ending) {
         // Some clients first send each request without credentials, and often without its body, only to fetch the
         // authentication challenge in a 401 or 407. The real retry comes afterwards.
         let got_challenge = ending == Ending::NeedsCredentials;
@@ -67,14 +110,15 @@ impl Suspicions {
             suspicion.certainty = match suspicion.certainty {
                 // Less certain: the real retry may still follow, with its credentials.
                 Certainty::Certain if got_challenge || failed_without_credentials => Certainty::AlmostCertain,
-                // More certain: the service did not accept the request as a task of its own.
+                // More certain: a correct request for another task would probably have been accepted.
                 Certainty::Likely if ending == Ending::Refused => Certainty::AlmostCertain,
                 unchanged => unchanged,
             };
         }
     }
 
-    /// Call this when the failed request `first_id` has been resent in full.
+    /// Call this when the failed request `first_id` has been resent in full. That was the real retry, so the
+    /// suspected requests were probably for other tasks.
     pub(super) fn clear_unless_certain(&mut self, first_id: u64) {
         self.0.retain(|suspicion| {
             let is_cleared = suspicion.first_id == first_id && suspicion.certainty < Certainty::Certain;
@@ -88,60 +132,19 @@ impl Suspicions {
         }
     }
 
-    /// The suspicions that fail the run whatever its effects are.
-    fn conclusive(&self) -> impl Iterator<Item = &Suspicion> {
-        self.0.iter().filter(|suspicion| suspicion.certainty >= Certainty::AlmostCertain)
+    fn strong(&self) -> impl Iterator<Item = &Suspicion> {
+        self.0.iter().filter(|suspicion| suspicion.is_strong())
     }
 
-    /// The suspicion that the report names. `None` if no suspicion fails the run.
+    /// The one suspicion that the report names, preferably a strong one. `None` if no suspicion fails the run.
     pub(super) fn reported(&self, effects: RunEffects<'_>) -> Option<&Suspicion> {
-        self.conclusive().next().or_else(|| self.0.iter().find(|suspicion| effects.support(suspicion)))
+        self.strong().next().or_else(|| self.0.iter().find(|suspicion| suspicion.fails_run(effects)))
     }
 
     /// The calls that the report treats as defective retries, and so does not list as tasks of their own.
     pub(in crate::lab::engine) fn defective_retry_calls(&self, effects: RunEffects<'_>) -> HashSet<usize> {
-        // The reported suspicion need not be conclusive. Include it anyway, or the report could describe one request
-        // both as a retry and as a separate task.
-        self.conclusive().chain(self.reported(effects)).filter_map(|suspicion| suspicion.retry_call).collect()
-    }
-}
-
-/// What took effect in a run.
-#[derive(Clone, Copy)]
-pub(in crate::lab::engine) struct RunEffects<'a> {
-    /// The verdict by the number of effects alone.
-    pub verdict: Option<Verdict>,
-    /// Whether some task neither succeeded for the client nor took effect.
-    pub has_abandoned_task: bool,
-    /// The lab's log of this run: which calls got an injected fault, and which had an effect.
-    pub live: &'a Live,
-}
-
-impl RunEffects<'_> {
-    /// Whether the effects suggest that the suspected request was a retry.
-    fn support(self, suspicion: &Suspicion) -> bool {
-        match self.verdict {
-            // The run has the expected number of effects. If a request failed without an effect, another request must
-            // have taken its place. The suspected request is the obvious candidate.
-            Some(Verdict::ExactlyOnce) => {
-                // An abandoned task is a weaker sign of such a failure, because that task may be unrelated. It is not
-                // enough for a retry that is merely `Possible`.
-                let is_likely_retry = suspicion.certainty == Certainty::Likely;
-                self.run_has_failure_without_effect() || (self.has_abandoned_task && is_likely_retry)
-            }
-            // Of all defects, only a dropped idempotency key can cause a duplicate.
-            Some(Verdict::Duplicate) => suspicion.defect.kind() == DefectKind::Key,
-            Some(Verdict::Missing) | None => false,
-        }
-    }
-
-    fn run_has_failure_without_effect(self) -> bool {
-        // Every suspicion starts with a failed request. If the lab injected no fault, the service itself failed that
-        // request. Assume that the service wrote nothing.
-        if self.live.faulted_calls().next().is_none() {
-            return true;
-        }
-        let calls_with_effect: HashSet<u32> = self.live.charges().iter().map(|entry| entry.call).collect();
-        self.live.faulted_calls().any(|call| !calls_with_effect.contains(&call))
+        // Include the reported suspicion even if it is weak. Otherwise the report could describe one request both as a
+        // retry and as a separate task.
+        self.strong().chain(self.reported(effects)).filter_map(|suspicion| suspicion.retry_call).collect()
     }
 }

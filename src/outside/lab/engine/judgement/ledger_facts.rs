@@ -123,7 +123,7 @@ impl Evidence {
 
     /// Tells the ledger what only the simulator knows: the mock's effects, the faults and the client's status.
     fn update_ledger(&mut self, live: &Live) {
-        self.sync_mock_effects(live);
+        self.copy_mock_effects_to_ledger(live);
         for call in live.faulted_calls() {
             self.ledger.mark_tested(call_index(call));
         }
@@ -133,7 +133,7 @@ impl Evidence {
     }
 
     /// Gives the ledger the charges that the mock has made since the last time.
-    pub(in crate::lab::engine) fn sync_mock_effects(&mut self, live: &Live) {
+    pub(in crate::lab::engine) fn copy_mock_effects_to_ledger(&mut self, live: &Live) {
         if is_mock(live) {
             for entry in &live.charges()[self.synced_charges..] {
                 self.ledger.record_effect(call_index(entry.call));

@@ -8,7 +8,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::sources::unquote;
-use super::{KeyPlace, KeyRule, KeySources, NameMatching};
+use super::{KeyPlace, KeyRule, KeySources, NameMatching, NamedPlaces};
 use crate::http::ApiError;
 use crate::http::key::KEY_BYTES_MAX;
 
@@ -22,7 +22,7 @@ pub(crate) struct VendorRule {
     allows_unicode: bool,
 }
 
-/// An entry of `vendor-keys.json`.
+/// An entry of `vendor-keys.json`. It must name a header or a field.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase", deny_unknown_fields)]
 struct Entry {
@@ -44,7 +44,7 @@ impl From<Entry> for VendorRule {
             places.extend(entry.fields.into_iter().map(KeyPlace::Query));
         }
         Self {
-            rule: KeyRule { places, matching: NameMatching::Exact, prefers_usual_places: false },
+            rule: KeyRule::Only(NamedPlaces { places, matching: NameMatching::Exact }),
             bytes_max: entry.max_length.unwrap_or(KEY_BYTES_MAX),
             allows_unicode: entry.unicode,
         }
@@ -74,14 +74,14 @@ impl VendorRule {
 
     /// The fields of the body that may hold the key.
     pub(crate) fn fields(&self) -> impl Iterator<Item = &str> {
-        self.rule.places.iter().filter(|place| matches!(place, KeyPlace::Field(_))).map(KeyPlace::name)
+        self.rule.named_places().iter().filter(|place| matches!(place, KeyPlace::Field(_))).map(KeyPlace::name)
     }
 
     /// Refuses a request whose key is empty, too long or has a forbidden character, or that has two keys.
     /// `self` is `'static` because an `ApiError` borrows the name of the key's place.
     pub(crate) fn validate(&'static self, request: KeySources<'_>) -> Result<(), ApiError> {
         let mut keys = BTreeSet::new();
-        for place in &self.rule.places {
+        for place in self.rule.named_places() {
             let name = place.name();
             let key = match place {
                 KeyPlace::Header(_) if request.headers.get_all(name).iter().count() > 1 => {
@@ -104,7 +104,7 @@ impl VendorRule {
 
         if keys.len() > 1 {
             let message = "the request has two different idempotency keys; send one";
-            return Err(ApiError::param(self.rule.places[0].name(), message));
+            return Err(ApiError::param(self.rule.named_places()[0].name(), message));
         }
         Ok(())
     }

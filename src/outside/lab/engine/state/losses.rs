@@ -1,11 +1,10 @@
-//! What a real client sees when the simulator (`live`) loses the response to a *call*, which is one write request:
-//! silence, a connection reset, a gateway's error or a part of the response.
+//! What a real client sees if it does not get the whole response to its *call*, a write request such as `POST /orders`.
 //!
-//! A *waiter* is the client that waits for that response.
+//! The call passes through a simulated network (`live`), while the lab holds the real client as a *waiter*. If a fault
+//! loses the response, the client gets silence, a gateway's error, a connection reset or only a part of the response.
 //!
-//! The simulator has no partial responses. To the simulator, a reset and half a response are both a broken connection.
-//! So each waiter has a field `on_break`, which says what the real client gets. `State::respond` acts on that field
-//! when the simulator reports the broken connection.
+//! The simulator cannot send a part of a response. It can only break a connection. So sending a part takes two steps:
+//! store what to send in the waiter's field `on_break`, and then break the simulated connection.
 
 use hyper::StatusCode;
 use retryscope_core::internal::live::{fail_at_gateway, lost_response};
@@ -15,64 +14,71 @@ use super::waiter::OnBreak;
 use crate::lab::config::faults::LostResponseSubstitute;
 use crate::lab::engine::{CallError, CallHooks, LossMode};
 
-const BROKEN_RESPONSE: &str =
+const UPSTREAM_BROKE_OFF_WARNING: &str =
     "The service sent a broken response: its connection ended within the body. The lab passed on the part that it got.";
 
 impl State {
-    /// Records that a real service broke off its own response. The lab's proxy holds the bytes that did arrive, and the
-    /// client should get them. The caller must then break the simulated connection.
-    pub(in crate::lab::engine) fn record_broken_upstream_response(&mut self, call: u32) {
-        if let Some(waiter) = self.current.waiters.get_mut(&call) {
-            waiter.on_break = OnBreak::RelayUpstreamBytes;
-        }
-        self.live.warn(BROKEN_RESPONSE);
-    }
-
-    /// Lets a client experience the loss of its response. Some faults send a *substitute*, such as a gateway's 502. For
-    /// the other faults, the option `--lost` chooses between silence and a reset.
+    /// Call this when a fault has lost the response to `call`.
     pub(super) fn show_loss_to_client(&mut self, call: u32) {
-        // Undo `record_broken_upstream_response`, if it was called. The fault loses a broken response too.
+        // The whole response is lost, so discard any part of it that was already stored for the client.
         if let Some(waiter) = self.current.waiters.get_mut(&call) {
             waiter.on_break = OnBreak::Reset;
         }
 
+        // Some faults send the client a substitute for the response. Otherwise, the user's option `--lost` decides.
         let substitute = self.current.waiters.get(&call).and_then(|waiter| waiter.substitute);
         match substitute {
             Some(LostResponseSubstitute::GatewayError(status)) => self.send_gateway_error(call, status),
-            Some(LostResponseSubstitute::BrokenResponse) => self.break_response(call),
-            // The connection stays open until the client times out.
+            Some(LostResponseSubstitute::BrokenResponse) => {
+                self.prepare_partial_response(call);
+                self.break_connection(call);
+            }
+            // Silence: the connection stays open until the client times out.
             None if self.setup.lost == LossMode::Hold => {}
             None => self.break_connection(call),
-        }
-    }
-
-    fn break_connection(&mut self, call: u32) {
-        match self.hooks(call).and_then(CallHooks::take_stream_closer) {
-            // This MCP client can reconnect to its event stream. Close only the stream, and leave the call open.
-            Some(close_stream) => close_stream(),
-            // Break the simulated connection. The real client then gets what `on_break` says.
-            None => self.live.reset_connection(call),
         }
     }
 
     fn send_gateway_error(&mut self, call: u32, status: StatusCode) {
         fail_at_gateway(&mut self.live, call);
         if let Some(waiter) = self.current.waiters.remove(&call) {
+            // If no call follows, the report says that the client stopped after an error.
             self.current.last_error_call = Some(call);
             _ = waiter.responder.send(Err(CallError::Gateway(status)));
         }
     }
 
-    /// Sends the client only the beginning of the lost response.
-    fn break_response(&mut self, call: u32) {
-        // A *breaker* is a switch that makes an HTTP body end early. An event stream that has already begun has no
-        // breaker, because ending its connection is enough to cut it short.
-        if let Some(waiter) = self.current.waiters.get_mut(&call)
-            && let Some(breaker) = &waiter.breaker
-        {
-            breaker.trip();
-            waiter.on_break = lost_response(&self.live, call).map_or(OnBreak::Reset, OnBreak::SendStartOf);
+    /// Arranges for the lab's HTTP server to start sending the lost response, and to stop within its body.
+    fn prepare_partial_response(&mut self, call: u32) {
+        let Some(waiter) = self.current.waiters.get_mut(&call) else { return };
+
+        // The *breaker* is the switch that makes the server stop early. An event stream that has already begun has no
+        // breaker, and needs none: its client already has a part of the response.
+        let Some(breaker) = &waiter.breaker else { return };
+        breaker.trip();
+
+        // The server also needs a response to send. The simulator keeps the lost one as long as the client waits.
+        if let Some(whole_response) = lost_response(&self.live, call) {
+            waiter.on_break = OnBreak::SendUntilBreakerCuts(whole_response);
         }
-        self.break_connection(call);
+    }
+
+    fn break_connection(&mut self, call: u32) {
+        // Some MCP clients can reconnect to their event stream. Close only the stream, and leave the call open.
+        if let Some(close_stream) = self.hooks(call).and_then(CallHooks::take_stream_closer) {
+            close_stream();
+            return;
+        }
+        // Break the simulated connection. `State::respond` then gives the real client what `on_break` says.
+        self.live.reset_connection(call);
+    }
+
+    /// Call this if a real service broke off its own response, and then break the simulated connection. The client gets
+    /// the bytes that the lab's proxy has received from the service.
+    pub(in crate::lab::engine) fn record_broken_upstream_response(&mut self, call: u32) {
+        if let Some(waiter) = self.current.waiters.get_mut(&call) {
+            waiter.on_break = OnBreak::RelayUpstreamBytes;
+        }
+        self.live.warn(UPSTREAM_BROKE_OFF_WARNING);
     }
 }

@@ -64,7 +64,7 @@ impl State {
                 // Dropping the waiter without a response resets the client's connection.
                 OnBreak::Reset => return,
                 // The HTTP layer has been told to cut this response short.
-                OnBreak::SendStartOf(whole_response) => whole_response,
+                OnBreak::SendUntilBreakerCuts(whole_response) => whole_response,
                 // The real service broke off its response. This value only wakes the proxy, which then sends the
                 // client the bytes that it got from the service.
                 OnBreak::RelayUpstreamBytes => Response::Broken { refused: false },

@@ -86,10 +86,10 @@ impl Account {
     /// customer created in this run is identified by email address, not by id.
     pub(super) fn payer(&self, params: &Params) -> Payer {
         let Some(id) = params.text("customer") else { return Payer::NoCustomer };
-        let Ok(customer) = self.customers.get(id) else { return Payer::Customer(id.to_owned()) };
+        let Ok(customer) = self.customers.get(id) else { return Payer::Customer { stable_name: id.to_owned() } };
         match customer["email"].as_str() {
             None | Some("") => Payer::CustomerWithoutEmail,
-            Some(email) => Payer::Customer(email.to_owned()),
+            Some(email) => Payer::Customer { stable_name: email.to_owned() },
         }
     }
 }
