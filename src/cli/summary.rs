@@ -86,16 +86,17 @@ fn columns(selected: &SetOptions, base: &RunSpec) -> Vec<RunSpec> {
 }
 
 /// `base` with another strategy, and with the kind of key that belongs to that strategy, such as a hashed key.
-///
-/// The strategy `pinned-intent-key` is a special case. By itself, it repeats its key, but saves no record of the first
-/// arguments. The summary normally adds that record, so that the harness can resend those arguments after a rewording.
 fn column(base: &RunSpec, strategy: &Strategy) -> RunSpec {
-    // A *bare* run is a `Scenario` and nothing more. It has no circumstance, hashed key or pinned key.
-    // The table for a bare base must stay the same as in earlier releases, which added no record.
+    // The two branches differ only for the older strategy `pinned-intent-key`, which has no record of its own.
     if base.is_bare_scenario() {
-        return base.with_strategy_and_its_key(strategy);
+        // This is the usual case. A *bare* base has no circumstance, hashed key or pinned key. Its table must stay as
+        // in earlier releases, so `pinned-intent-key` runs without a record.
+        base.with_strategy_and_its_key(strategy)
+    } else {
+        // Here `pinned-intent-key` gets a record. If the model rewords its retry, for example, the harness needs that
+        // record to resend the first arguments.
+        base.with_strategy_adding_record(strategy)
     }
-    base.with_strategy_adding_record(strategy)
 }
 
 /// The base if the user gave no file. It is a cell of the first row, so it adds no extra column or row.
@@ -104,10 +105,7 @@ pub(super) fn default_base(selected: &SetOptions, contract: Option<Contract>) ->
     let mut first_row =
         selected.strategies().into_iter().map(|strategy| first_cell.with_strategy_and_its_key(&strategy));
 
-    // Prefer a bare cell, so that the order of the columns does not change their results.
-    //
-    // For example, with `--strategies hashed-key,pinned-intent-key`, the first cell has a hashed key, and is not bare.
-    // With that cell as the base, `pinned-intent-key` would get a record. If the user listed `pinned-intent-key` first,
-    // it would get no record.
+    // A cell of `hashed-key` is not bare, so as the base it would give `pinned-intent-key` a record. Prefer a bare
+    // cell, so that `--strategies hashed-key,pinned-intent-key` has the same results as the opposite order.
     first_row.find(RunSpec::is_bare_scenario).unwrap_or(first_cell)
 }

@@ -5,7 +5,8 @@
 //! `{"role": "tool", "tool_call_id": "a", "content": "OK"}` becomes an `Entry::Result`, which ends the call `a`.
 //!
 //! A *conversation* is one agent's messages in one file. A *session* may have several, because each subagent has its
-//! own. A session may also go on in another file, so files are joined by the session id in their records.
+//! own. A *container* is a JSON object or array that holds messages, such as one chat in a list of chats. Each
+//! container in a file has a number.
 //!
 //! The platforms Langfuse and `LangSmith` export each action of an agent as a *traced step*. An export may show one
 //! tool call twice: as a traced step, and in the model's messages. The import then ignores the messages.
@@ -53,16 +54,18 @@ pub(super) struct Transcripts {
     conversations: Vec<Conversation>,
     /// The index in `conversations` for each agent of each session.
     conversation_by_agent: HashMap<Fingerprint, usize>,
-    /// Claude Code repeats earlier lines when it resumes a session.
+    /// A hash of each line's `uuid` and message. Claude Code logs earlier lines again when it resumes a session, and
+    /// those copies must be skipped.
     seen_lines: HashSet<Fingerprint>,
-    /// The conversation of each line, by its `uuid` alone, because that is how a resumed session refers to the line.
+    /// The index in `conversations` for each line's `uuid`. A resumed session names the line from which it continues.
     conversation_by_line: HashMap<Fingerprint, usize>,
     /// The session of a log that names it only on its first line.
     declared_session_id: Option<String>,
-    /// Whether the agent has replaced earlier messages with a summary, and has made no call since. That explains a
-    /// result whose call is not in the conversation.
+    /// Whether the agent has replaced earlier messages with a summary, and has made no call since. A result may then
+    /// belong to a call that the summary replaced.
     follows_summary: bool,
     traced_steps: TracedSteps,
+    /// Counts the tool calls that no reader understood, so that the import can warn about them.
     unread: UnreadCalls,
     pub understood_any_record: bool,
 }
@@ -91,6 +94,73 @@ impl Transcripts {
 
         let is_new_line = self.insert_line(&record);
         if is_new_line { self.add_to_conversation(parsed, &record, place, options) } else { MemoryUsage::default() }
+    }
+
+    /// Reads a traced step. Returns the memory that it adds.
+    pub(super) fn add_traced_step(
+        &mut self,
+        record: Map<String, Value>,
+        line: usize,
+        options: &TrackedOptions,
+    ) -> MemoryUsage {
+        let usage = self.traced_steps.add(Value::Object(record), line, options);
+        self.understood_any_record |= usage.is_some();
+        usage.unwrap_or_default()
+    }
+
+    /// Takes a JSON field that is outside every record, such as `{"metadata": ...}` beside the list of messages. Any
+    /// tool calls in that field are not imported. They are only counted, so that the import can warn about them.
+    pub(super) fn add_non_record(&mut self, member: &Value) {
+        self.unread.add_non_record(member);
+    }
+
+    /// Takes the session id of a container that has just ended, such as `{"messages": [...], "session_id": "s1"}`.
+    /// If the latest conversation came from that container, the id becomes its name.
+    pub(super) fn name_conversation(&mut self, container: usize, session: &str) {
+        if let Some(conversation) = self.conversations.last_mut().filter(|last| last.container == container) {
+            conversation.session_name = session.into();
+        }
+    }
+
+    /// Passes each task of the file with index `file` to `emit`, and returns the number of tool calls.
+    ///
+    /// If several conversations have a copy of a call, `owners` says which one reports it. If a call was too large or
+    /// too deeply nested to read in full, the limit that it reached is appended to `limit_hits`.
+    pub(super) fn analyze(
+        self,
+        file: usize,
+        owners: &Owners,
+        options: &TrackedOptions,
+        limit_hits: &mut Vec<LimitHit>,
+        emit: &mut dyn FnMut(Task),
+    ) -> usize {
+        let mut conversations = self.conversations;
+        let has_traced_tools = self.traced_steps.has_tools();
+        conversations.retain(|conversation| !is_copy_of_traced_steps(conversation, has_traced_tools));
+        if has_traced_tools {
+            conversations.extend(self.traced_steps.into_conversations(options));
+        }
+
+        let mut tool_calls = 0;
+        for (position, conversation) in conversations.into_iter().enumerate() {
+            // With `--trace ID`, the user can restrict the import to one session.
+            if options.selects_trace(&conversation.session_name) {
+                limit_hits.extend(conversation.limits.iter().map(|&(limit, line)| LimitHit { limit, file, line }));
+                tool_calls += conversation.analyze(ConversationId { file, position }, owners, emit);
+            }
+        }
+        tool_calls
+    }
+
+    pub(super) fn has_calls(&self) -> bool {
+        self.traced_steps.has_tools()
+            || self.conversations.iter().any(|conversation| !conversation.call_identities.is_empty())
+    }
+
+    /// The conversations in which the import looks for duplicates.
+    fn conversations_to_check(&self) -> impl Iterator<Item = &Conversation> {
+        let has_traced_tools = self.traced_steps.has_tools();
+        self.conversations.iter().filter(move |conversation| !is_copy_of_traced_steps(conversation, has_traced_tools))
     }
 
     /// Remembers a line. Returns false for a copy of an earlier line, which has the same `uuid` and the same message.
@@ -131,36 +201,11 @@ impl Transcripts {
         added
     }
 
-    /// Where and when a record was logged.
-    fn stamp(&self, record: &Value, line: usize) -> Stamp {
-        let time = time::any_timestamp(&record["timestamp"]);
-        Stamp {
-            line,
-            time,
-            // This id helps to recognise a copy of a call, even in another file. It includes the time, because
-            // unrelated lines can share a `uuid`.
-            line_id: record["uuid"].as_str().map(|uuid| Fingerprint::of((uuid, time))),
-            has_session_id: self.session_id(record).is_some(),
-            follows_summary: self.follows_summary,
-        }
-    }
-
-    /// Counts the tool calls in a part of the file that no reader was given. `member` is one skipped field, wrapped
-    /// in an object.
-    pub(super) fn add_non_record(&mut self, member: &Value) {
-        self.unread.add_non_record(member);
-    }
-
-    fn session_id<'a>(&'a self, record: &'a Value) -> Option<&'a str> {
-        record["sessionId"].as_str().or(record["session_id"].as_str()).or(self.declared_session_id.as_deref())
-    }
-
     /// Returns the index of the record's conversation.
     fn find_or_add_conversation(&mut self, record: &Value, place: Place<'_>) -> usize {
         let session = self.session_id(record);
         // A *sidechain* is Claude Code's name for a subagent's messages.
         let is_sidechain = record["isSidechain"] == true;
-        // The *container* is the part of the file that holds the messages, such as one item in a list of chats.
         let key = Fingerprint::of((
             place.container,
             session,
@@ -187,62 +232,22 @@ impl Transcripts {
         position
     }
 
-    /// The conversations in which the import looks for duplicates.
-    fn conversations_to_check(&self) -> impl Iterator<Item = &Conversation> {
-        let has_traced_tools = self.traced_steps.has_tools();
-        self.conversations.iter().filter(move |conversation| !is_copy_of_traced_steps(conversation, has_traced_tools))
-    }
-
-    pub(super) fn has_calls(&self) -> bool {
-        self.traced_steps.has_tools()
-            || self.conversations.iter().any(|conversation| !conversation.call_identities.is_empty())
-    }
-
-    /// Reads a traced step. Returns the memory that it adds.
-    pub(super) fn add_traced_step(
-        &mut self,
-        record: Map<String, Value>,
-        line: usize,
-        options: &TrackedOptions,
-    ) -> MemoryUsage {
-        let usage = self.traced_steps.add(Value::Object(record), line, options);
-        self.understood_any_record |= usage.is_some();
-        usage.unwrap_or_default()
-    }
-
-    /// Names a conversation's session from the JSON object around it, such as `{"messages": [...], "session_id":
-    /// "s1"}`.
-    pub(super) fn name_conversation(&mut self, container: usize, session: &str) {
-        if let Some(conversation) = self.conversations.last_mut().filter(|last| last.container == container) {
-            conversation.session_name = session.into();
+    /// Where and when a record was logged.
+    fn stamp(&self, record: &Value, line: usize) -> Stamp {
+        let time = time::any_timestamp(&record["timestamp"]);
+        Stamp {
+            line,
+            time,
+            // This id helps to recognise a copy of a call, even in another file. It includes the time, because
+            // unrelated lines can share a `uuid`.
+            line_id: record["uuid"].as_str().map(|uuid| Fingerprint::of((uuid, time))),
+            has_session_id: self.session_id(record).is_some(),
+            follows_summary: self.follows_summary,
         }
     }
 
-    /// Passes each task of the file with index `file` to `emit`, and adds to `limits`. Returns the number of tool
-    /// calls. If several conversations have a copy of a call, `owners` says which one reports it.
-    pub(super) fn analyze(
-        self,
-        file: usize,
-        owners: &Owners,
-        options: &TrackedOptions,
-        limits: &mut Vec<LimitHit>,
-        emit: &mut dyn FnMut(Task),
-    ) -> usize {
-        let mut conversations = self.conversations;
-        let has_traced_tools = self.traced_steps.has_tools();
-        conversations.retain(|conversation| !is_copy_of_traced_steps(conversation, has_traced_tools));
-        if has_traced_tools {
-            conversations.extend(self.traced_steps.into_conversations(options));
-        }
-
-        let mut tool_calls = 0;
-        for (position, conversation) in conversations.into_iter().enumerate() {
-            if options.selects_trace(&conversation.session_name) {
-                limits.extend(conversation.limits.iter().map(|&(limit, line)| LimitHit { limit, file, line }));
-                tool_calls += conversation.analyze(ConversationId { file, position }, owners, emit);
-            }
-        }
-        tool_calls
+    fn session_id<'a>(&'a self, record: &'a Value) -> Option<&'a str> {
+        record["sessionId"].as_str().or(record["session_id"].as_str()).or(self.declared_session_id.as_deref())
     }
 }
 

@@ -42,50 +42,61 @@ pub(super) enum SpanRole {
     Unrelated,
 }
 
+/// How far along the path of a call a span lies, judged by the roles of its ancestors.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Position {
+    OutsideCall,
+    /// The client has sent the call.
+    BelowCall,
+    /// A proxy is forwarding the call.
+    BelowProxy,
+    /// The call has arrived at its service.
+    BelowDelivery,
+}
+
 /// Returns the role of each span, by its index.
 pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
     let mut roles = candidate_calls(tree, options);
     // A *hop* is a span like those in the table: any candidate call, or any handler.
-    let hops = tree.nearest(|index| roles[index] == SpanRole::Call || is_handler(&tree.spans[index]));
+    let hops = tree.nearest_by_span(|index| roles[index] == SpanRole::Call || is_handler(&tree.spans[index]));
     let only_forwards = proxies::find_gateways(tree, &roles, &hops);
 
-    let mut role_above_by_span = vec![SpanRole::Other; tree.spans.len()];
+    let mut position_of_children = vec![Position::OutsideCall; tree.spans.len()];
     for &index in &tree.top_down {
-        let Some(request) = tree.spans[index].request() else { continue };
+        let position = tree.parent(index).map_or(Position::OutsideCall, |parent| position_of_children[parent]);
         let caller = hops.above(index);
-        let role_above = role_passed_down_by(caller, &roles, &role_above_by_span);
-        role_above_by_span[index] = role_above;
 
-        if is_handler(&tree.spans[index]) {
-            let is_directly_below_tool = caller.is_some_and(|caller| tree.spans[caller].is_tool());
-            roles[index] = handler_role(request, role_above, is_directly_below_tool, only_forwards[index]);
-        } else if roles[index] == SpanRole::Call {
-            roles[index] = client_role(request, role_above, options);
-            // A call that contains another call only wraps it, as the agent's tool does in the table.
-            if let Some(caller) = caller
-                && roles[caller] == SpanRole::Call
-            {
-                roles[caller] = SpanRole::Wrapper;
+        match &tree.spans[index].activity {
+            Activity::Handler(request) => {
+                let caller_is_tool = caller.is_some_and(|caller| tree.spans[caller].is_tool());
+                roles[index] = handler_role(request, position, caller_is_tool, only_forwards[index]);
             }
+            Activity::Client(request) if roles[index] == SpanRole::Call => {
+                roles[index] = client_role(request, position, options);
+                // A call that contains another call only wraps it, as the agent's tool wraps its `POST`.
+                if let Some(caller) = caller
+                    && roles[caller] == SpanRole::Call
+                {
+                    roles[caller] = SpanRole::Wrapper;
+                }
+            }
+            _ => {}
         }
+
+        position_of_children[index] = match roles[index] {
+            SpanRole::Call | SpanRole::Wrapper => Position::BelowCall,
+            SpanRole::Proxy => Position::BelowProxy,
+            SpanRole::Delivery => Position::BelowDelivery,
+            SpanRole::Unrelated => Position::OutsideCall,
+            SpanRole::Other => position,
+        };
     }
     roles
 }
 
-/// The role that a span sees above itself, given the nearest hop above that span.
-fn role_passed_down_by(hop: Option<SpanIndex>, roles: &[SpanRole], role_above_by_span: &[SpanRole]) -> SpanRole {
-    let Some(hop) = hop else { return SpanRole::Other };
-    match roles[hop] {
-        // This hop is skipped. In the table, the service's handler looks past the gateway's own `POST`, and sees
-        // `Proxy`.
-        SpanRole::Other => role_above_by_span[hop],
-        role => role,
-    }
-}
-
-/// Finds the nearest span that is a call, a wrapper, a delivery or an unrelated request.
+/// For each span, the nearest span around it that is a call, a wrapper, a delivery or an unrelated request.
 pub(super) fn enclosing_requests<'a>(tree: &'a SpanTree, roles: &[SpanRole]) -> Nearest<'a> {
-    tree.nearest(|index| !matches!(roles[index], SpanRole::Other | SpanRole::Proxy))
+    tree.nearest_by_span(|index| !matches!(roles[index], SpanRole::Other | SpanRole::Proxy))
 }
 
 const fn is_handler(span: &Span) -> bool {
@@ -93,47 +104,46 @@ const fn is_handler(span: &Span) -> bool {
 }
 
 /// Decides whether a client span that may write is a call of its own.
-fn client_role(request: &Request, role_above: SpanRole, options: &TrackedOptions) -> SpanRole {
-    match role_above {
+fn client_role(request: &Request, position: Position, options: &TrackedOptions) -> SpanRole {
+    match position {
         // A proxy's outgoing request continues the client's call.
-        SpanRole::Proxy => SpanRole::Other,
+        Position::BelowProxy => SpanRole::Other,
         // A message that a service sends is part of its work on the request, unless `--match` names the message.
-        SpanRole::Delivery if request.protocol == Protocol::Message && !options.has_match_option() => SpanRole::Other,
+        Position::BelowDelivery if request.protocol == Protocol::Message && !options.has_match_option() => {
+            SpanRole::Other
+        }
         _ => SpanRole::Call,
     }
 }
 
-fn handler_role(
-    request: &Request,
-    role_above: SpanRole,
-    is_directly_below_tool: bool,
-    only_forwards: bool,
-) -> SpanRole {
+fn handler_role(request: &Request, position: Position, caller_is_tool: bool, only_forwards: bool) -> SpanRole {
     // The call has already arrived. This is an inner layer of the same server, or a consumer that works for the call.
-    if role_above == SpanRole::Delivery {
+    if position == Position::BelowDelivery {
         return SpanRole::Other;
     }
-
-    let is_below_call = matches!(role_above, SpanRole::Call | SpanRole::Wrapper | SpanRole::Proxy);
-    // If a tool's requests were not traced, a handler lies directly below the tool. That handler may serve any request
-    // that the tool made.
-    let handles_imported_request = is_below_call && !is_directly_below_tool;
-    // `--match` may select the client's request but miss its handler, for example if a gateway rewrote the path. The
-    // handler is still needed as the call's delivery.
-    let is_imported = request.is_selected || handles_imported_request;
-    if request.has_read_only_method() || !is_imported {
-        SpanRole::Unrelated
-    } else if is_below_call && only_forwards {
-        SpanRole::Proxy
-    } else {
-        SpanRole::Delivery
+    if request.has_read_only_method() {
+        return SpanRole::Unrelated;
     }
+    if position == Position::OutsideCall {
+        return if request.is_selected { SpanRole::Delivery } else { SpanRole::Unrelated };
+    }
+
+    // The handler is below a selected call, so it is normally imported with that call. It need not be selected itself,
+    // because a gateway may have rewritten `/charges` as `/v2/payments`.
+    //
+    // A tool is different, because it can send several requests, such as `POST /charges` and `POST /metrics`. A handler
+    // directly below the tool could be serving either request, so it is imported only if it is selected itself.
+    if caller_is_tool && !request.is_selected {
+        return SpanRole::Unrelated;
+    }
+    if only_forwards { SpanRole::Proxy } else { SpanRole::Delivery }
 }
 
 /// Marks the client spans that may write, except those that talk to a model.
 fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
-    // The nearest model request, tool run or handler around a client span shows why that span's request was sent.
-    let purposes = tree.nearest(|index| match &tree.spans[index].activity {
+    // A span's *purpose* is the nearest model request, tool run or handler around it. For example, a `POST` directly
+    // inside a model request only talks to the model.
+    let purposes = tree.nearest_by_span(|index| match &tree.spans[index].activity {
         Activity::Model | Activity::Handler(_) => true,
         Activity::Client(request) => request.protocol == Protocol::Tool,
         _ => false,

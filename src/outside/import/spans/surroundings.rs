@@ -46,7 +46,7 @@ enum Collection<'a> {
 
 impl<'a> Surroundings<'a> {
     pub(super) fn new(tree: &'a SpanTree) -> Self {
-        let enclosing_reads = tree.nearest(|index| read_request(&tree.spans[index]).is_some());
+        let enclosing_reads = tree.nearest_by_span(|index| read_request(&tree.spans[index]).is_some());
         let mut reads: HashMap<&str, Vec<SpanIndex>> = HashMap::new();
         let mut deletions: HashMap<Fingerprint, Vec<u64>> = HashMap::new();
         for (index, span) in tree.spans.iter().enumerate() {
@@ -173,7 +173,7 @@ impl<'a> Surroundings<'a> {
 }
 
 fn nearest_annotated(tree: &SpanTree, has: fn(&Annotations) -> bool) -> Nearest<'_> {
-    tree.nearest(|index| tree.spans[index].annotations.as_deref().is_some_and(has))
+    tree.nearest_by_span(|index| tree.spans[index].annotations.as_deref().is_some_and(has))
 }
 
 fn read_request(span: &Span) -> Option<&Request> {

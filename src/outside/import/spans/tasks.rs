@@ -86,7 +86,7 @@ pub(super) fn build(tree: &SpanTree, nodes: Vec<CallNode>, options: &TrackedOpti
     let builder = Builder {
         tree,
         surroundings: Surroundings::new(tree),
-        handlers: tree.nearest(|index| tree.spans[index].kind.is_server_or_consumer()),
+        handlers: tree.nearest_by_span(|index| tree.spans[index].kind.is_server_or_consumer()),
         options,
     };
 

@@ -1,6 +1,7 @@
 //! Links spans to their parents, and repairs the flaws of real logs: missing times, duplicates, lost links and cycles.
 //!
-//! [`SpanTree::nearest`] then answers a question such as "which server span is above this one?" for all spans at once.
+//! [`SpanTree::nearest_by_span`] then answers a question such as "which server span is above this one?" for all spans
+//! at once.
 
 use std::collections::{HashMap, VecDeque};
 
@@ -58,7 +59,7 @@ impl SpanTree {
         self.parents[index]
     }
 
-    pub(super) fn nearest(&self, is_wanted: impl Fn(SpanIndex) -> bool) -> Nearest<'_> {
+    pub(super) fn nearest_by_span(&self, is_wanted: impl Fn(SpanIndex) -> bool) -> Nearest<'_> {
         let mut by_span = vec![None; self.spans.len()];
         for &index in &self.top_down {
             by_span[index] =

@@ -55,6 +55,9 @@ use crate::import::tool_kind::ToolKind;
 /// service, between the call and its result.
 const STEPS_PER_ENTRY: u64 = 10;
 
+/// A tool call's position in its conversation: 0 for the first call, 1 for the second, and so on.
+type ToolCallIndex = usize;
+
 /// The writes of one tool call, as indices into a conversation's `writes`.
 type WriteIndices = Range<usize>;
 
@@ -62,7 +65,8 @@ type WriteIndices = Range<usize>;
 pub(super) struct Conversation {
     /// The session id, or else the JSON path of the messages, such as `[3]` for the fourth chat in a list.
     pub session_name: Arc<str>,
-    /// The file's parser numbers the JSON objects and arrays that hold messages. This is the number for these messages.
+    /// Identifies the JSON object or array around the messages. In `{"messages": [...], "session_id": "s1"}`, the
+    /// session id is read after the messages, and this number shows which conversation it belongs to.
     pub container: usize,
     pub has_session_id: bool,
     /// The memory that counts towards the limit of an import. This never decreases.
@@ -93,9 +97,10 @@ pub(super) struct Conversation {
     tool_names: HashSet<Fingerprint>,
     /// The commands that were left running in the background. The map's key is a handle such as `bash_1`.
     running_commands: HashMap<String, WriteIndices>,
-    /// For each name such as `Bash: curl`, the latest call that wrote, as an index into `call_identities`. If the agent
-    /// has already run `curl` again, the late result of a background `curl` is ignored.
-    latest_call_by_tool_and_program: HashMap<Arc<str>, usize>,
+    /// An agent may run `curl` again while its first `curl` is still in the background. The first result then comes too
+    /// late to explain the retry, and is ignored. To detect this case, the map has the latest call that wrote under
+    /// each name, such as `Bash: curl`.
+    latest_call_by_tool_and_program: HashMap<Arc<str>, ToolCallIndex>,
 
     // For deciding whether anything changed between a write and its repeat.
     changes: Changes,
@@ -115,15 +120,12 @@ pub(super) struct Conversation {
 }
 
 /// A tool call that may write, or one of the writes in a command.
-///
-/// In Codex, a *script* such as `exec "tools.pay(...)"` can call other tools. One payment can then give two writes. The
-/// *guessed* write comes from the script's source code. The *real call* of `pay` comes from Codex's event.
 #[derive(Debug)]
 struct Write {
     /// Its times are steps.
     call: Call,
-    /// An index into `call_identities`. The writes of one command share it.
-    tool_call_index: usize,
+    /// The tool call that made this write.
+    tool_call_index: ToolCallIndex,
     /// Such as `create_issue`. For a command, the name includes the program, as in `Bash: curl`.
     tool_name: Arc<str>,
     /// `Create` for a tool such as `create_issue`, or `MayWrite` if the harm of a repeat is less certain.
@@ -135,11 +137,6 @@ struct Write {
     /// How clearly a successful result confirms the work. `{"id": 7}` confirms it, and `{"status": "pending"}` does
     /// not. `None` until the write succeeds.
     receipt: Option<Receipt>,
-    /// The `tool_call_index` of the script that made this call, if a script did.
-    parent_script: Option<usize>,
-    /// Whether this is a guessed write, and the log also has real calls of its script. The import then prefers those
-    /// calls, and reports the guess only if they show no problem.
-    is_superseded_guess: bool,
     /// A hash of the argument that identifies the task, such as an order id. The user names it with `--task-field`.
     task_name: Option<Fingerprint>,
     format: Format,
@@ -149,6 +146,14 @@ struct Write {
     earlier_undo_count: usize,
     start_timestamp: Option<u64>,
     end_timestamp: Option<u64>,
+
+    // A *script* is a Codex command that calls other tools, such as `exec "tools.pay(...)"`. The import *guesses* a
+    // write from that source code. If Codex also logs the call of `pay`, the same payment gives a second write. These
+    // fields mark the two writes, so that the payment is not reported twice.
+    /// True for a guessed write, if Codex also logged a write that the script made.
+    is_superseded_guess: bool,
+    /// For the logged call of `pay`, the script that made it. `None` for a write that no script made.
+    parent_script: Option<ToolCallIndex>,
 }
 
 impl Write {

@@ -1,23 +1,11 @@
 //! Adjusts the route of each call that is inside a *wrapper*: a tool or SDK span, such as `execute_tool pay`.
 //!
-//! A *route* identifies what was called. An HTTP request has a route such as `POST /charges`, and a tool's route is its
-//! name. Only calls with the same route can be attempts at one task. So this file keeps two calls apart by giving them
-//! different routes, and lets them form a task by giving them one route.
+//! A *route* identifies what was called: `POST /charges` for an HTTP request, or `pay` for a tool. Only calls with the
+//! same route can be attempts at one task. A first pass keeps calls apart by giving them different routes. A second
+//! pass joins some calls by giving them the same route.
 //!
-//! ```text
-//! A: two tasks            B: one task             C: one task
-//!
-//! pay                     pay  timed out          pay
-//! ├ POST /charges  201    pay                     └ POST /charges  (an SDK's span)
-//! └ POST /charges  201    └ POST /charges  201      ├ POST /charges  201
-//!                                                   └ POST /charges  201
-//! ```
-//!
-//! - In A, the tool itself sent a second request after a success. That request is taken for another charge.
-//! - In B, the first `pay` has no request inside, so that span counts as a call. The `POST` is its retry.
-//! - In C, the tool asked the SDK for one charge, and the SDK made two. The second charge is a duplicate.
-//!
-//! Each call has a *node*, which holds the *adjusted* route. The call's span keeps the *original* route.
+//! Both passes change only the route in a call's *node*, its entry in the list of calls. A span always keeps the route
+//! that was logged.
 
 use std::collections::HashMap;
 
@@ -26,23 +14,31 @@ use crate::evidence::Fingerprint;
 use crate::import::spans::span::Span;
 use crate::import::spans::tree::SpanIndex;
 
-/// Identifies a span's trace and original route. All spans of `pay` in one trace have the same value.
+/// A span's trace and logged route. All spans of `pay` in one trace have the same value.
 type RouteInTrace = Fingerprint;
 
-/// For each wrapper, the adjusted route of the first request inside it.
+/// Maps a wrapper's logged route, such as `pay`, to the new route of the first request inside any `pay` of that trace.
 type FirstInnerRoutes = HashMap<RouteInTrace, Fingerprint>;
 
 impl Builder<'_> {
     pub(super) fn adjust_routes_in_wrappers(&mut self) {
         let first_inner_routes = self.separate_requests_of_different_tasks();
-        self.join_attempts_of_tools(&first_inner_routes);
+        self.join_calls_named_like_wrappers(&first_inner_routes);
     }
 
-    /// Gives equal requests different routes if they come from different tools, or if a success lies between them, as
-    /// in A. For example, if `pay` gets the responses 500, 201 and 201, only its first two requests share a route.
+    /// Equal requests are different tasks if different tools sent them. And if a tool sends its request again after a
+    /// success, it is assumed to want a second charge. So a request's new route includes its wrapper, and the number
+    /// of earlier successes:
+    ///
+    /// ```text
+    /// pay                     the new route
+    /// ├ POST /charges  500    (pay, POST /charges, 0)
+    /// ├ POST /charges  201    (pay, POST /charges, 0)    a retry
+    /// └ POST /charges  201    (pay, POST /charges, 1)    another task
+    /// ```
     fn separate_requests_of_different_tasks(&mut self) -> FirstInnerRoutes {
         let spans = &self.tree.spans;
-        // The number of successful requests so far, by wrapper and original route.
+        // The number of successful requests so far, by wrapper and logged route.
         let mut success_counts: HashMap<(SpanIndex, Fingerprint), usize> = HashMap::new();
         let mut first_inner_routes = FirstInnerRoutes::new();
 
@@ -50,7 +46,7 @@ impl Builder<'_> {
             let call_span = self.calls.nodes[node_index].span;
             let innermost_wrapper = self.wrappers(call_span).next();
             let Some(wrapper) = innermost_wrapper else { continue };
-            // Only requests are separated, and not a call like the first `pay` in B.
+            // A tool's span with no request inside also counts as a call, but this pass is only for requests.
             if spans[call_span].is_tool() {
                 continue;
             }
@@ -67,12 +63,29 @@ impl Builder<'_> {
         first_inner_routes
     }
 
-    /// Joins the calls of B and of C. In both pictures, a call has the same original route as a wrapper. Such a call
-    /// takes the adjusted route of the first request inside that wrapper:
+    /// Handles a call that was logged with the same route as a wrapper. The call is taken for another attempt at that
+    /// wrapper's work, so it gets the route of the wrapper's first request. This happens in two situations.
     ///
-    /// - In B, the `pay` that timed out matches the second `pay`. So it takes the route of the `POST`.
-    /// - In C, the last `POST` matches the SDK's span. So it takes the route of the first `POST` inside that span.
-    fn join_attempts_of_tools(&mut self, first_inner_routes: &FirstInnerRoutes) {
+    /// A tool times out with no request in the log, and the agent runs the tool again:
+    ///
+    /// ```text
+    /// 1  pay  timed out            a call named like wrapper 2, so it gets the route of 3
+    /// 2  pay                       a wrapper
+    /// 3  └ POST /charges  201
+    /// ```
+    ///
+    /// Or a tool asks an SDK for one charge, and the SDK makes two. The first pass has separated those requests,
+    /// because one follows a success. They must be joined again, because the second charge is a duplicate:
+    ///
+    /// ```text
+    /// 4  pay
+    /// 5  └ POST /charges           the SDK's span, a wrapper
+    /// 6    ├ POST /charges  201
+    /// 7    └ POST /charges  201    a call named like wrapper 5, so it gets the route of 6
+    /// ```
+    ///
+    /// The rule applies only to tools and their requests. Without the tool in line 4, calls 6 and 7 stay separate.
+    fn join_calls_named_like_wrappers(&mut self, first_inner_routes: &FirstInnerRoutes) {
         let spans = &self.tree.spans;
         for node in &mut self.calls.nodes {
             if node.is_tool_or_inside_tool

@@ -3,16 +3,19 @@
 //! Such a span is a *wrapper*. For example, `execute_tool pay` has the arguments that the `POST /charges` inside it
 //! lacks. If the tool timed out, the call counts as timed out too, because its response never reached the agent.
 //!
-//! A call may have several wrappers, which are applied from the inside out:
+//! A call may have several wrappers, which are applied from the inside out. For example, one tool may be logged twice:
 //!
 //! ```text
-//! shop_pay               a tool, under a longer name
-//! └ pay                  the same tool
-//!   └ charges.create     an SDK
-//!     └ POST /charges    the call
+//! shop_pay             the tool, under a longer name
+//! └ pay                the same tool
+//!   └ POST /charges    the call
 //! ```
+//!
+//! If the log has no request inside `pay`, then `pay` itself is the call, and `shop_pay` is its only wrapper.
 
 mod ending;
+
+use std::mem;
 
 use super::{Builder, CallNode};
 use crate::import::access::Access;
@@ -38,11 +41,9 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
     let Some(call_request) = tree.spans[node.span].request() else { return };
     let Some(wrapper) = tree.spans[wrapper_index].request() else { return };
 
-    // `outermost_span` starts at the call's own span, and moves outwards with each wrapper. So it now points just
-    // inside this wrapper. For `shop_pay`, it points at the tool `pay`.
-    let wraps_call_directly = node.outermost_span == node.span;
-    let enclosed_tool = tree.spans[node.outermost_span].tool_request();
-    node.outermost_span = wrapper_index;
+    // `outermost_span` starts at the call's own span, and moves outwards with each wrapper.
+    let enclosed_span = mem::replace(&mut node.outermost_span, wrapper_index);
+    let enclosed_tool = tree.spans[enclosed_span].tool_request();
     node.is_tool_or_inside_tool |= wrapper.protocol == Protocol::Tool;
 
     // `shop_pay` ends with `pay`, so those two spans are taken for the same tool. A wrapper with an unrelated name,
@@ -54,9 +55,10 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
     inherit_arguments_and_key(&mut node.call, wrapper, enclosed_tool);
     node.task_name = node.task_name.or(wrapper.task_name);
 
-    // A tool's name helps to decide the call's `access`: whether it reads or writes. As a heuristic, the name is used
-    // only if the tool directly encloses the call or another tool. In the picture, that is true of `shop_pay` alone.
-    if wrapper.protocol == Protocol::Tool && (wraps_call_directly || enclosed_tool.is_some()) {
+    // A tool's name helps to decide the call's `access`: whether it reads or writes. This rule has a known limit: it
+    // skips a tool that directly encloses an SDK's span, as in `pay` > `charges.create` > `POST /charges`.
+    let encloses_sdk = enclosed_span != node.span && enclosed_tool.is_none();
+    if wrapper.protocol == Protocol::Tool && !encloses_sdk {
         node.access = access_inside_tool(node.access, wrapper.access);
     }
 
@@ -67,8 +69,8 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
 }
 
 fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, enclosed_tool: Option<&Request>) {
-    // The call's arguments are either its real payload, which has `fingerprints`, or only attributes of its span. The
-    // wrapper's arguments replace attributes, but never a real payload.
+    // If a call's payload was logged, its arguments have `fingerprints`, which are hashes of that payload. Otherwise
+    // they are only attributes of its span, such as `order.id`, and the wrapper's arguments replace them.
     let call_logged_payload = call.arguments.as_ref().is_some_and(|arguments| arguments.fingerprints.is_some());
     let takes_arguments = wrapper.arguments.is_some() && !call_logged_payload;
     if takes_arguments {
@@ -78,13 +80,15 @@ fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, enclosed_tool: 
     // `Absent` means that a span shows no key. `Unknown` means that the key, if any, was redacted or not logged.
     match (&call.key, &wrapper.key) {
         (Key::Absent | Key::Unknown, Key::Known(_)) => call.key.clone_from(&wrapper.key),
-        // The tool's key is unknown only because the tool logged no arguments. The POST did log its payload, which
-        // shows that there was no key.
-        (Key::Absent, Key::Unknown) if call_logged_payload && wrapper.arguments.is_none() => {}
-        // Otherwise the tool may have sent a key that the POST's span omits, such as a redacted argument.
-        (Key::Absent, Key::Unknown) => call.key = Key::Unknown,
-        // Suppose that `pay` logged no arguments, so applying `pay` left the call's key unknown. Now `shop_pay`
-        // supplies the missing arguments, and they show that there was no key.
+        // The POST shows no key, but `pay` may have sent one that the POST's span omits, such as a redacted argument.
+        (Key::Absent, Key::Unknown) => {
+            // If `pay` merely logged no arguments, the POST's payload is the better evidence.
+            let payload_rules_out_key = call_logged_payload && wrapper.arguments.is_none();
+            if !payload_rules_out_key {
+                call.key = Key::Unknown;
+            }
+        }
+        // The key is unknown because `pay` logged no arguments. `shop_pay` did log them, and they contain no key.
         (Key::Unknown, Key::Absent) if takes_arguments && enclosed_tool.is_some() => call.key = Key::Absent,
         _ => {}
     }

@@ -33,7 +33,8 @@ pub(super) struct UnitsOfWork<'a> {
 
 impl<'a> UnitsOfWork<'a> {
     pub(super) fn new(tree: &'a SpanTree) -> Self {
-        let tops = tree.nearest(|index| tree.spans[index].kind.is_server_or_consumer() || tree.parent(index).is_none());
+        let tops = tree
+            .nearest_by_span(|index| tree.spans[index].kind.is_server_or_consumer() || tree.parent(index).is_none());
         let mut units = Self { tree, tops, boundaries: HashMap::new() };
         for (index, span) in tree.spans.iter().enumerate() {
             if let Activity::Database { system: database, statement: Statement::Transaction(boundary) } = span.activity

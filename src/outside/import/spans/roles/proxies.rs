@@ -43,7 +43,7 @@ impl Work {
 ///
 /// `hops.above(index)` is the nearest ancestor that is a handler or an outgoing call.
 pub(super) fn find_gateways(tree: &SpanTree, roles: &[SpanRole], hops: &Nearest<'_>) -> Vec<bool> {
-    let handlers = tree.nearest(|index| is_handler(&tree.spans[index]));
+    let handlers = tree.nearest_by_span(|index| is_handler(&tree.spans[index]));
     let mut work = vec![Work::default(); tree.spans.len()];
     let mut has_backend_below = vec![false; tree.spans.len()];
     // Children come first, so that a call already knows whether it reached a backend.

@@ -7,11 +7,13 @@
 //! the level below    └ POST /charges            └ POST /charges
 //! ```
 //!
-//! The two orders are one task, because the second follows a failure. The two charges are one task too, because they
-//! come from work that ran twice.
+//! Calls with the same key or task name are one task. An equal call can also join an earlier call in three ways:
 //!
-//! This file collects facts about each call from the tree of OpenTelemetry spans. [`history::group`] then compares
-//! those facts, and forms the tasks.
+//! - A *retry* follows a failure, like the second order.
+//! - A *rerun* comes from work that ran twice, like the second charge.
+//! - A *repeat* follows a success, as when an agent sends one e-mail twice.
+//!
+//! [`history::group`] applies those rules. This file collects the facts for it from the tree of OpenTelemetry spans.
 
 use super::{Builder, Level};
 use crate::evidence::Fingerprint;
@@ -21,8 +23,8 @@ use crate::import::format::Format;
 use crate::import::input::time::SECOND_NS;
 use crate::import::spans::calls::CallNode;
 
-/// A *repeat* is an equal call after a success, which counts as the same task. A HAR file may span a whole browser
-/// session, so a repeat in such a file must come within this time.
+/// How long after a success an equal call in a HAR file still counts as a repeat. A HAR file is a browser's network
+/// log, and needs this limit because it may cover a whole session.
 const HAR_REPEAT_WINDOW_NS: u64 = 60 * SECOND_NS;
 const UNLIMITED_WINDOW_NS: u64 = u64::MAX;
 
@@ -30,15 +32,16 @@ impl Builder<'_> {
     /// Finds each call's task (`memberships`). The level `above` must already be grouped.
     pub(super) fn group(&self, level: &mut Level, above: Option<&Level>) {
         let mut calls: Vec<LoggedCall<'_>> = level.nodes.iter().map(|node| self.facts_in_tree(node)).collect();
-        // A *rerun* is a call from work that ran twice, like the second charge.
         match above {
+            // A service's work runs twice if its caller retries, as with the two orders.
             Some(above) => self.mark_nested_reruns(&level.nodes, &mut calls, &above.memberships),
+            // At the top level, work runs twice if a queue delivers a message twice.
             None => self.mark_redelivered_messages(&level.nodes, &mut calls),
         }
         level.memberships = history::group(&calls);
 
-        // Each call also notes which task of the top level it serves. A charge takes that task from its order, to which
-        // its `outer_delivery` points.
+        // Note which task of the top level each call serves. A charge serves the task of its order. The charge's
+        // `outer_delivery` points to that order.
         let top_task_ids =
             level.nodes.iter().zip(&level.memberships).map(|(node, membership)| match (node.outer_delivery, above) {
                 (Some(outer), Some(above)) => above.top_task_ids[outer.node],
@@ -53,6 +56,7 @@ impl Builder<'_> {
         let request = span.request();
         // `outermost_span` is the tool or SDK span around the call. If there is none, it is the call's own span.
         let trace = Fingerprint::of(&self.tree.spans[node.outermost_span].trace);
+        // An agent's spans may name their chat, as in `gen_ai.conversation.id`. One chat can cover several traces.
         let conversation = self.surroundings.conversation(node.span);
         let call_facts = node.call.grouping_facts(node.route);
 
@@ -63,7 +67,7 @@ impl Builder<'_> {
             server: node.server_span.map(|server| Fingerprint::of(&self.tree.spans[server].service)),
             name: node.task_name.or_else(|| self.task_name_from_attributes(node)),
             rerun: None,
-            // The retry of a failed call is first looked for in the same scope.
+            // The *scope* is the part of the log in which a retry is normally found.
             scope: conversation.unwrap_or(trace),
             turn: self.turn(node, trace),
             repeat_window: if span.format == Format::Har { HAR_REPEAT_WINDOW_NS } else { UNLIMITED_WINDOW_NS },
@@ -95,31 +99,31 @@ impl Builder<'_> {
         self.surroundings.task_name_hash(node.span).or_else(|| self.surroundings.task_name_hash(node.server_span?))
     }
 
-    /// Guesses what made the call. If the call fails, its origin decides whether a call in another trace can be its
-    /// retry.
+    /// Guesses what made the call. This tells the grouping whether to expect a retry outside the call's scope.
     fn origin(&self, node: &CallNode, conversation: Option<Fingerprint>) -> Origin {
         let span = &self.tree.spans[node.outermost_span];
-        // A retry stays within its conversation, its HAR file or the request that its service was handling. For
-        // example, a shop's charge in another trace is probably for another order.
-        if conversation.is_some() || span.format == Format::Har || node.outer_delivery.is_some() {
+        // An agent retries within its conversation, and a browser within its HAR file.
+        if conversation.is_some() || span.format == Format::Har {
+            return Origin::RetriesInSameScope;
+        }
+        // The shop retries a charge while it handles the order. A charge in another trace is probably for a new order.
+        if node.outer_delivery.is_some() {
             return Origin::RetriesInSameScope;
         }
         if !node.call.is_logged_by_client {
             return Origin::Unknown;
         }
+        let Some(parent) = self.tree.parent(node.outermost_span) else {
+            // A root span starts its own trace, so its retry would start another. Any other span has a parent that is
+            // missing from the log.
+            return if span.is_root() { Origin::Root } else { Origin::Unknown };
+        };
 
-        match self.tree.parent(node.outermost_span).map(|parent| &self.tree.spans[parent]) {
-            // The parent span is taken for a job, such as `nightly-billing`. A failed job is expected to run again in a
-            // new trace.
-            Some(parent) => {
-                // The failure of a server or a queue consumer is ignored. Its next span may be for anyone's request.
-                let is_expected_to_run_again = parent.failure.is_some() && !parent.kind.is_server_or_consumer();
-                Origin::Job { name: parent.name, is_expected_to_run_again }
-            }
-            // The call starts its own trace, so its retry would start another.
-            None if span.is_root() => Origin::Root,
-            // The parent is missing from the log.
-            None => Origin::Unknown,
-        }
+        // Any parent span counts as a *job*. If a job such as `nightly-billing` fails, it is expected to run again, and
+        // to retry the call in a new trace. That is not expected of a server or a queue consumer, whose next span may
+        // be for somebody else's request.
+        let job = &self.tree.spans[parent];
+        let is_expected_to_run_again = job.failure.is_some() && !job.kind.is_server_or_consumer();
+        Origin::Job { name: job.name, is_expected_to_run_again }
     }
 }
