@@ -62,7 +62,7 @@ impl ReplyWriter<'_> {
             Answer::Refused(obstacle) => self.error(&wording::refused(&obstacle, self.journal)),
             // A possible retry, such as a reworded email after a timeout, is withheld. It is normally sent at the next
             // try.
-            Answer::Withheld(obstacles) => self.error(&wording::withheld(&obstacles, self.journal)),
+            Answer::Warning(obstacles) => self.error(&wording::withheld(&obstacles, self.journal)),
             Answer::EndedElsewhereAndDeleted => self.error(
                 "This call was not sent. The same call has ended in another session, and its result is no longer \
                 stored. Do not repeat it. Ask the user to check whether it took effect.",

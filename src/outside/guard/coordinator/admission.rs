@@ -59,7 +59,7 @@ pub(super) fn next_step<M>(
 
     let step = Admission { journal, request, settings, now }.decide_and_save()?;
     if let Some(binding) = request.binding
-        && matches!(step, Step::Reply(Answer::Refused(_) | Answer::Withheld(_), _))
+        && matches!(step, Step::Reply(Answer::Refused(_) | Answer::Warning(_), _))
     {
         // The request was waiting for a call, and has now been turned down. It no longer waits, which the journal
         // records in the same way as a client that gives up.
@@ -118,7 +118,7 @@ impl<M> Admission<'_, M> {
                 // If an identical call returned "Still running", the model is polling. The new write remembers any
                 // warning about that call, so that the model is not warned at every poll.
                 let previous_poll = previous_poll.map(find).transpose()?;
-                self.forward(call_without_effect, previous_poll)
+                self.record_new_write(call_without_effect, previous_poll)
             }
             // These three treat the request as a retry: send call `id` again, wait for it, or return its stored result.
             Decision::Resend(id, sharing) => self.resend(find(id)?, sharing),

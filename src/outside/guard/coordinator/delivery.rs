@@ -6,14 +6,8 @@
 //! cancellation. [`Coordinator::cancel`] then finds the reply's [`Receipt`], which says what the client would have
 //! learned, and marks the result as not seen again.
 //!
-//! A request and its retries are *bound* to one *call* in the journal, and all wait for that call's result. A request's
-//! *deadline* is the time at which its client presumably times out. These events change the journal:
-//!
-//! | Event before the reply | Change | Meaning |
-//! |---|---|---|
-//! | The deadline passes | `DeadlinePassed` | The client may have given up, but still gets its reply. |
-//! | The client reports a timeout, or leaves | `ClientGaveUp` | The call runs on, so that a retry can get its result. |
-//! | A person cancels the last waiting request | `StopPressed`, `ClientGaveUp` | The server should cancel the call too. |
+//! A request and its retries are *bound* to one *call* in the journal, and all wait for that call's result. Several
+//! guard processes can share the journal. A request's *deadline* is the time at which its client presumably times out.
 //!
 //! "Not seen" must survive a power loss, or a retry could pass for a new write. Losing "seen" only makes the guard more
 //! cautious, so that needs only to survive a process crash. An update that cannot be committed is queued in `backlog`.
@@ -46,8 +40,8 @@ impl EndedRequest {
 impl<M: Clone> Coordinator<M> {
     /// Records that a reply was written to the client. `at` is the time at which the writing began.
     pub(in crate::guard) fn note_reply_written(&mut self, store: &mut impl Store, receipt: Receipt, at: Timestamp) {
-        // Unless the user states the timeout with `--client-timeout`, the deadline is only a guess, and the client may
-        // still be reading. So by default, a result that is written after the deadline counts as seen too.
+        // The deadline is normally only a guess, so the client may well read a late reply. `trusts_late_replies` is
+        // therefore set, unless the user passes `--client-timeout` (the real timeout) or `--strict`.
         let is_before_client_timeout = at < receipt.deadline;
         if is_before_client_timeout || self.settings.trusts_late_replies {
             let updates = receipt.updates_if_delivered(self.settings.client, at);
@@ -80,7 +74,7 @@ impl<M: Clone> Coordinator<M> {
                 // Only a request's first cancellation counts.
                 Some(EndedRequest::Cancelled { .. }) => {}
                 Some(EndedRequest::Answered { receipt, replied_at }) => {
-                    if was_reply_dropped(reason, &receipt, replied_at, now) {
+                    if must_mark_result_unseen(reason, &receipt, replied_at, now) {
                         self.note_reply_lost(store, &receipt);
                     }
                 }
@@ -101,17 +95,18 @@ impl<M: Clone> Coordinator<M> {
         let Some(binding) = cancelled.binding else { return Vec::new() };
         let call = binding.send_id.call;
         if self.is_awaited(call, now) {
-            // Another request still waits for the call, so the call is not stopped, and the server may take its time.
+            // Another request still waits for the call. Record only that the client has given up on this request.
             return vec![binding.client_gave_up()];
         }
 
         // Nobody waits any more. Unless the server responds by `overdue_at`, the call's outcome becomes unknown.
         let give_up = binding.client_gave_up_with_server_limit(self.settings.overdue_at(now));
         if may_be_timeout(reason, cancelled.deadline, now) {
+            // The call runs on, so that a retry can get its result.
             return vec![give_up];
         }
 
-        // The cancellation is not a timeout, so it counts as a person's Stop, even if it gives no reason.
+        // The cancellation is not a timeout, so assume that a person has pressed the client's Stop button.
         //
         // The guard may send a call to the server more than once, and numbers these *sends*. The Stop names the send
         // that this request waited for, so that it cannot end a later send.
@@ -171,7 +166,7 @@ impl<M: Clone> Coordinator<M> {
                 continue;
             }
             pending.deadline = DISCONNECTED_DEADLINE;
-            // `ClientGaveUp` includes the effect of `DeadlinePassed`, so `note_passed_deadlines` can skip this request.
+            // The update below says that the client has given up, so `note_passed_deadlines` has nothing to add.
             pending.is_deadline_handled = true;
             updates.extend(
                 pending.binding.map(|binding| binding.client_gave_up_with_server_limit(self.settings.overdue_at(now))),
@@ -180,7 +175,8 @@ impl<M: Clone> Coordinator<M> {
         self.commit_or_queue(store, Durability::SurvivesPowerLoss, updates);
     }
 
-    /// Records, once for each request that has reached its deadline, that the client may have given up.
+    /// Records, once for each request that has reached its deadline, that the client may have given up. The request
+    /// stays pending, and still gets its reply.
     pub(super) fn note_passed_deadlines(&mut self, store: &mut impl Store, now: Timestamp) {
         let mut updates = Vec::new();
         for pending in self.pending.iter_mut().filter(|pending| !pending.is_deadline_handled && pending.deadline <= now)
@@ -193,15 +189,24 @@ impl<M: Clone> Coordinator<M> {
     }
 }
 
-/// Whether a cancellation after the reply means that the result must be marked as not seen.
-fn was_reply_dropped(reason: CancellationReason, receipt: &Receipt, replied_at: Timestamp, now: Timestamp) -> bool {
-    // Some clients cancel every request, even after reading its reply. So a vague reason, such as `AbortError`, does
-    // not count. A timeout does count. So does a `NoResult` reason such as "caller cancelled", which an SDK gives only
-    // if its caller got no result.
-    let lacks_result = reason == CancellationReason::NoResult || may_be_timeout(reason, receipt.deadline, now);
-    // After `BRIEF_RETENTION` (10 s), the journal may have deleted a seen call.
-    let is_soon_after_reply = now < replied_at + BRIEF_RETENTION;
-    lacks_result && is_soon_after_reply
+/// Decides on a cancellation that arrives after the reply was written.
+fn must_mark_result_unseen(
+    reason: CancellationReason,
+    receipt: &Receipt,
+    replied_at: Timestamp,
+    now: Timestamp,
+) -> bool {
+    // The journal may delete a call 10 s after its result was seen, so there may be nothing left to mark.
+    if now >= replied_at + BRIEF_RETENTION {
+        return false;
+    }
+    // An SDK gives a reason such as "caller cancelled" only if its caller got no result.
+    if reason == CancellationReason::NoResult {
+        return true;
+    }
+    // A client that has timed out drops the reply. Any other cancellation proves nothing, because some clients cancel
+    // every request, even after reading its reply.
+    may_be_timeout(reason, receipt.deadline, now)
 }
 
 /// Some clients word a timeout like a stop by a person, so any cancellation after the deadline may be a timeout.

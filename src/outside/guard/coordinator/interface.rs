@@ -144,7 +144,7 @@ pub(in crate::guard) enum Answer {
     Refused(Box<Obstacle>),
     /// The request is possibly a retry of one of these calls, so it gets a warning, and was not sent. The latest call
     /// comes first.
-    Withheld(Vec<Obstacle>),
+    Warning(Vec<Obstacle>),
     /// The call that this request waited for was deleted from the journal before this process saw its result.
     EndedElsewhereAndDeleted,
     /// The journal failed, for this reason.
@@ -156,7 +156,7 @@ impl Answer {
     pub(in crate::guard) fn call_to_ask_about(&self) -> Option<&Obstacle> {
         match self {
             Self::Refused(obstacle) => Some(obstacle),
-            Self::Withheld(obstacles) => obstacles.iter().find(|obstacle| obstacle.can_ask_person()),
+            Self::Warning(obstacles) => obstacles.iter().find(|obstacle| obstacle.can_ask_person()),
             _ => None,
         }
     }

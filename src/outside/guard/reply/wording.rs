@@ -256,7 +256,7 @@ pub(in crate::guard) fn log_line(answer: &Answer, tool: &str, journal: &Path) ->
         Answer::Response(_) | Answer::Joined(..) | Answer::Replay(..) => return None,
         Answer::NoResponse(label) => needs_person("no response from", label.call),
         Answer::Refused(obstacle) => needs_person("refused", obstacle.reason.call),
-        Answer::Withheld(obstacles) => {
+        Answer::Warning(obstacles) => {
             if let Some(call) = call_blocking_until(obstacles, WithheldUntil::Forever) {
                 format!("withheld {tool}: call {call} took effect, as a person confirmed")
             } else if let Some(call) = call_blocking_until(obstacles, WithheldUntil::Resolved) {

@@ -21,9 +21,8 @@ impl<M> Admission<'_, M> {
     /// Records the request, and returns the step that sends it. Usually both arguments are `None`.
     ///
     /// - `call_without_effect` is the call that the request continues, like call 7 above.
-    /// - `previous_poll` is an identical call to which the tool has recently replied "Still running". The model is then
-    ///   *polling*: it repeats the call until the work is done.
-    pub(super) fn forward(
+    /// - `previous_poll` is an identical call to which the tool has recently replied "Still running".
+    pub(super) fn record_new_write(
         &mut self,
         call_without_effect: Option<&EarlierCall>,
         previous_poll: Option<&EarlierCall>,
@@ -32,9 +31,8 @@ impl<M> Admission<'_, M> {
         let client = self.settings.client;
         let mut record = self.new_record();
         if let Some(previous_poll) = previous_poll {
-            // The first poll looks like a retry, so the guard answers it with the warning "an earlier call may have
-            // taken effect". The earlier call's record says that the model has been warned. The new record must say so
-            // too, or the model would be warned again at every poll.
+            // The model is polling a slow tool. A poll looks like a retry, so the guard has warned the model that it
+            // may cause a duplicate. Copy that fact to the new record, so that the model is not warned at every poll.
             record.inherit_repeat_warnings(&previous_poll.record, client);
         }
 
@@ -76,10 +74,9 @@ impl<M> Admission<'_, M> {
         record.latest_attempt = continued.latest_attempt;
 
         if continued.state == State::NotApplied {
-            // The client may still be waiting for its first request (key "a"), and may yet time out. We would not
-            // notice, because a record holds only one deadline, and `begin_write` stores the new request's.
-            //
-            // So assume that the client has timed out. The guard will then warn about a reworded retry.
+            // If the client gives up on a request, the guard must watch for a reworded retry. The guard detects that by
+            // the request's deadline. But a record has room for only one deadline, and the first request's is about to
+            // be overwritten. To be safe, assume that the client has given up on the first request.
             record.client_may_have_given_up = true;
         }
 

@@ -1,12 +1,11 @@
-//! Gathers the facts for the reply to a request that is not sent, because it may be a retry of an earlier call.
+//! The guard has decided not to send a client's request, because it may be a retry of an earlier call. This file
+//! gathers the facts for the reply. For example, call 7 sends an email, and its client times out and asks again:
 //!
-//! Usually that reply is a *warning*: an error that says "call 7 may already have done this". A client that has read
-//! the warning gets through on its next try.
+//! - A *refusal* says "A person must first check whether call 7 took effect."
+//! - A *warning* says "Call 7 may already have done this. Ask again if you want another email."
 //!
-//! The guard's decision gives a [`WithholdReason`], such as "call 7 has the same arguments, so warn once". An
-//! [`Obstacle`] adds call 7's record, arguments and response, so that the reply can quote them to the model.
-//!
-//! Each reply comes with a [`ClientLearns`], which the journal saves later, if the reply is written in time.
+//! In both replies, call 7 is the [`Obstacle`]. The reply normally quotes its arguments and response, so that the model
+//! can see what has already happened.
 
 use super::{Admission, Step, find_call};
 use crate::guard::coordinator::{Answer, ClientLearns, Obstacle};
@@ -18,7 +17,7 @@ use crate::guard::store::{Payload, Result};
 const QUOTED_CALLS_MAX: usize = 3;
 
 impl<M> Admission<'_, M> {
-    /// Answers that the request repeats a call whose outcome is unknown, and that a person must resolve that call.
+    /// Answers with a refusal. It stands until a person has *resolved* the call, by saying whether it took effect.
     pub(super) fn refuse(&mut self, earlier: &EarlierCall) -> Result<Step> {
         let reason = WithholdReason {
             call: earlier.record.id,
@@ -30,7 +29,7 @@ impl<M> Admission<'_, M> {
         Ok(Step::Reply(Answer::Refused(Box::new(obstacle)), ClientLearns::NothingToRecord))
     }
 
-    /// Answers with a warning about the calls that the request may repeat, latest first.
+    /// Answers with a warning. Each of the `reasons` names one earlier call, and the warning lists the latest first.
     pub(super) fn warn(&mut self, reasons: Vec<WithholdReason>, earlier_calls: &[EarlierCall]) -> Result<Step> {
         let has_client_timed_out = self.now >= self.request.deadline;
         let mut obstacles = Vec::new();
@@ -48,7 +47,10 @@ impl<M> Admission<'_, M> {
             obstacles.push(obstacle);
         }
 
-        Ok(Step::Reply(Answer::Withheld(obstacles), ClientLearns::Warning(reasons)))
+        // The client does not count as warned yet. The journal records that later, if the reply goes out before the
+        // client's timeout.
+        let to_record_on_delivery = ClientLearns::Warning(reasons);
+        Ok(Step::Reply(Answer::Warning(obstacles), to_record_on_delivery))
     }
 
     fn obstacle(&self, reason: WithholdReason, earlier: &EarlierCall) -> Obstacle {
@@ -56,16 +58,20 @@ impl<M> Admission<'_, M> {
         Obstacle { reason, earlier: earlier.clone(), is_from_other_environment, payload: Payload::default() }
     }
 
-    /// Adds the earlier call's arguments and response. If the client will thus see a result, the journal notes that.
+    /// Adds the earlier call's arguments and response.
     fn add_quotation(&mut self, obstacle: &mut Obstacle) -> Result<()> {
         let record = &obstacle.earlier.record;
         obstacle.payload = self.journal.payload(record.id)?;
         if obstacle.is_from_other_environment {
             // With other environment variables, the response may belong to another account.
             obstacle.payload.response = None;
-        } else if record.state.has_result() && !record.was_shown_in_warning {
-            // If the client reads this result and still calls again, it wants a new write. The flag keeps the guard
-            // from answering that next request with the stored result.
+            return Ok(());
+        }
+
+        // The guard normally answers an identical retry with the call's stored result, such as "email sent". But a
+        // client that reads "email sent" in a warning, and still asks again, wants a second email. So once a result is
+        // quoted, this flag keeps it from answering a retry.
+        if record.state.has_result() && !record.was_shown_in_warning {
             self.journal.save(&Record { was_shown_in_warning: true, ..record.clone() })?;
         }
         Ok(())

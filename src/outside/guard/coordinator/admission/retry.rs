@@ -9,10 +9,13 @@
 //! | has ended | gets a *replay* of the stored result |
 //! | has a key but no result, and the user passed `--trust-keys` | *resends* it under its first idempotency key |
 //!
-//! If `set_light(off)` came in between, call 7's success is *outdated*: the light may be off. The retry must not
-//! receive that success as its own result, which [`Sharing::Denied`] expresses. The retry still joins or resends call
-//! 7, to find out how the call ends. The guard then decides on the retry a second time. Normally it replies with a
-//! *warning*, which tells the model call 7's outcome, and lets the model call again if it wants a new write.
+//! `--trust-keys` says that the server honours idempotency keys, so that a resend cannot cause a duplicate.
+//!
+//! If `set_light(off)` came in between, call 7's success is *outdated*: the light may be off. The retry still joins or
+//! resends call 7, but with [`Sharing::Denied`], so that it does not receive that success as its own result. When
+//! call 7 ends, the retry normally gets a warning instead, which tells the model how call 7 went.
+//!
+//! An [`Admission`] holds the request and the journal. A [`Step`] tells the caller what to send or reply.
 
 use super::{Admission, Step};
 use crate::guard::coordinator::{Answer, Binding, Role};
@@ -34,31 +37,24 @@ impl<M> Admission<'_, M> {
         // latest request can mark the result as seen by the client.
         let binding = self.join(earlier, Sharing::Allowed)?;
 
-        // `Answer::Replay` adds the note "This call was not sent". In one rare case, that note would be false, so the
-        // request gets the plain response:
-        //
-        // 1. The user has passed `--identity`, which says that each operation may run only once.
-        // 2. This request has resent the call, and has come back for its second decision.
-        // 3. A new write is ruled out by `--identity`, so the guard replays the result instead of warning.
+        // `Answer::Replay` tells the model "This call was not sent". In rare cases, a request goes through `resend`
+        // first, and only later gets its answer here. That request was sent, so it gets the plain response.
         let was_this_request_sent = self.request.is_sender_of(binding.send_id);
         let answer = match self.journal.payload(earlier.record.id)?.response {
             Some(response) if was_this_request_sent => Answer::Response(response),
             response => Answer::Replay(binding.call_label(), response),
         };
 
-        // The journal will mark the result as seen once this reply has been written to the client.
-        Ok(Step::Reply(answer, binding.client_learns_result(earlier.state)))
+        let to_record_on_delivery = binding.client_learns_result(earlier.state);
+        Ok(Step::Reply(answer, to_record_on_delivery))
     }
 
-    /// Sends the earlier call's arguments and key again, so that a server that honours keys runs it only once. That
-    /// call is either still `Running`, or its outcome is `Unknown`.
+    /// Sends the earlier call's arguments and key again. That call is still `Running`, or its outcome is `Unknown`.
     pub(super) fn resend(&mut self, earlier: &EarlierCall, sharing: Sharing) -> Result<Step> {
         let mut record = self.record_with_next_attempt(earlier);
         record.is_resent = true;
-        // The first send has produced no outcome, so the model may also retry in other words. This flag makes the guard
-        // warn about such requests until the client has seen the result.
-        //
-        // A join sets the flag only if the client has stopped waiting. A resend sets it even if the client still waits.
+        // The client has asked again without having an outcome, so assume that it has given up on its first request.
+        // The guard will then also watch for reworded retries.
         record.client_may_have_given_up = true;
         if sharing == Sharing::Denied || self.would_revive_old_call(earlier) {
             record.mark_result_outdated();

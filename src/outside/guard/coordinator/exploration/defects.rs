@@ -8,8 +8,6 @@
 //! 2. It loses no write. So it never answers with the result of a call that another write may have undone.
 //! 3. If nothing has gone wrong, it delays no request, and needs no person.
 //!
-//! `World::new` takes the setup whose promises are checked, and then the setup that the guards really have.
-//!
 //! A guard's *environment* is its set of environment variables. Guards in two environments may serve two databases, so
 //! neither may use the other's results.
 //!
@@ -25,33 +23,42 @@ use super::{
 /// A deliberate fault in the guard, which the exploration must find.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Defect {
-    /// The journal forgets that another write has followed a call.
+    /// "Light on" times out, and "light off" follows. The guard answers a second "light on" with the first one's
+    /// success, although the light is off.
     IgnoresLaterWrites,
-    /// The journal notes that another write was sent, but forgets that it has ended.
+    /// A slow "light on" is sent before "light off", but ends after it. The guard looks only at the order of sending.
+    /// It answers a retry of "light off" with the stored success, although the light may be on.
     IgnoresEndedWrites,
     /// The guard forwards an identical retry as already warned, but the warning went to a request with other arguments.
-    CountsWarningToOtherCall,
+    CountsWarningToOtherArguments,
     /// The guard forwards a retry as already warned, but the warning went to a client in another environment.
-    CountsForeignWarning,
+    CountsWarningInOtherEnvironment,
     /// The guard forwards a retry as already warned, but the warning came after the client had timed out.
     CountsLateWarning,
     /// A retry stays blocked even after a warning.
     ForgetsWarnings,
 }
 
+/// A guard that runs with the options of `actual`, but is held to the promises of `promised`.
+struct WrongOptions {
+    promised: Setup,
+    actual: Setup,
+    problem: &'static str,
+}
+
 #[test]
 fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
-    // `STATED_TIMEOUT` is `DEFAULT` with `--client-timeout`, and `STRICT` adds `--strict` to that.
-    for (promised, actual, problem) in [
-        // The guard resends under the first key, but the server ignores keys.
-        (DEFAULT, TRUSTING_KEYS, "an operation was repeated"),
-        // The guard only warns, although `--strict` promises to wait for a person.
-        (STRICT, STATED_TIMEOUT, "a possible retry"),
-        // The guard assumes that the client reads a reply, even after the timeout that the user has stated.
-        (STATED_TIMEOUT, DEFAULT, "a possible retry"),
+    let cases = [
+        // The guard resends under the first idempotency key, but the default server ignores keys.
+        WrongOptions { promised: DEFAULT, actual: TRUSTING_KEYS, problem: "an operation was repeated" },
+        // The user has stated the client's timeout, but the guard assumes that the client reads a later reply.
+        WrongOptions { promised: STATED_TIMEOUT, actual: DEFAULT, problem: "a possible retry" },
+        // `STRICT` is `STATED_TIMEOUT` plus a promise to hold a possible retry for a person. This guard only warns.
+        WrongOptions { promised: STRICT, actual: STATED_TIMEOUT, problem: "a possible retry" },
         // The guard is strict without being asked.
-        (STATED_TIMEOUT, STRICT, "a person was needed"),
-    ] {
+        WrongOptions { promised: STATED_TIMEOUT, actual: STRICT, problem: "a person was needed" },
+    ];
+    for WrongOptions { promised, actual, problem } in cases {
         let violation =
             explore_from_start(Setup { requests: 2, ..promised }, Setup { requests: 2, ..actual }).unwrap_err();
         assert!(violation.starts_with(problem), "{violation}");
@@ -61,8 +68,10 @@ fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
 #[test]
 fn the_exploration_finds_a_guard_that_replays_a_result_after_another_write() {
     for defect in [Defect::IgnoresLaterWrites, Defect::IgnoresEndedWrites] {
-        let mut world = World::new(DEFAULT, Setup { defect: Some(defect), ..DEFAULT });
-        // Starting with two different writes, like "set on" and "set off", only shortens the search.
+        let promised = DEFAULT;
+        let actual = Setup { defect: Some(defect), ..promised };
+        let mut world = World::new(promised, actual);
+        // To shorten the search, start with "light on" and "light off" already sent.
         for arguments in [0, 1] {
             world.apply(Event::Request { guard: 0, arguments }).unwrap();
         }
@@ -76,7 +85,8 @@ fn the_exploration_finds_a_guard_that_replays_a_result_after_another_write() {
 #[test]
 fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
     let actual = Setup { requests: 2, guards: 2, ..DEFAULT };
-    let mut world = World::new(Setup { has_two_environments: true, ..actual }, actual);
+    let promised = Setup { has_two_environments: true, ..actual };
+    let mut world = World::new(promised, actual);
     world.apply(Event::Request { guard: 0, arguments: 0 }).unwrap();
 
     // Guard 1 should send its request at once. Instead, it makes the request wait for guard 0's call.
@@ -110,10 +120,9 @@ fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
 
 #[test]
 fn the_exploration_finds_a_guard_that_counts_a_warning_to_other_arguments() {
-    // With this option, the server's later timeouts are ordinary results too, like the one in `POSSIBLE_TIMEOUT`. The
-    // defect does not depend on the option.
+    // This server reports every timeout as it does in `POSSIBLE_TIMEOUT`: in the text of an ordinary result.
     let setup = Setup { returns_timeouts_as_results: true, ..DEFAULT };
-    assert_found(Defect::CountsWarningToOtherCall, setup, &POSSIBLE_TIMEOUT, "an operation was repeated");
+    assert_found(Defect::CountsWarningToOtherArguments, setup, &POSSIBLE_TIMEOUT, "an operation was repeated");
 }
 
 #[test]
@@ -123,11 +132,12 @@ fn the_exploration_finds_a_guard_that_counts_a_warning_in_another_environment() 
         ORIGINAL,
         // A person presses the client's Stop button. The write may have taken effect, so a retry needs a warning.
         Event::PersonStops { request: 0 },
-        // The guard process that sent the call accepts only its own warnings, which would hide the defect. After a
-        // restart, the guard has to recognise its client by the environment instead.
+        // Guard 0 restarts. So far it has recognised its client by process ID, and now it must go by the environment.
         Event::Crash { guard: 0 },
     ];
-    assert_found(Defect::CountsForeignWarning, setup, &start, "an operation was repeated");
+    // The search must find the rest. Client 1 makes the same request, and guard 1 warns it. Client 0 then retries, and
+    // guard 0 forwards that retry, although client 0 has never been warned.
+    assert_found(Defect::CountsWarningInOtherEnvironment, setup, &start, "an operation was repeated");
 }
 
 #[test]

@@ -6,11 +6,14 @@
 //! - [`no_lost_write`]: a new request is not answered with an old result that may no longer be true.
 //! - [`no_trouble`]: if nothing has gone wrong, the guard delays nothing and asks nobody.
 //!
+//! A *request* is one message from a client, a *write* is one execution of the tool, and a *call* is the entry for a
+//! write in the journal.
+//!
 //! The promises depend on a client's [`Knowledge`]: the writes for which it has seen a success, an error, no outcome or
 //! a warning. For example:
 //!
 //! 1. [`Observer::make_request`]: a client makes request 0.
-//! 2. [`Observer::execute`]: the server runs the tool, which is *write* 0.
+//! 2. [`Observer::execute`]: the server runs the tool, which is write 0.
 //! 3. [`Observer::cancel_on_timeout`]: the client gives up, so write 0 is among its `unknown_outcomes`.
 //! 4. The client makes request 1. If the guard answers with a warning, [`Observer::reply`] notes that the client was
 //!    `warned_about` write 0. If the guard lets the tool run instead, `execute` reports a silent repeat.
@@ -25,22 +28,15 @@ mod no_lost_write;
 mod no_silent_repeat;
 mod no_trouble;
 mod requests;
+mod writes;
 
 use self::knowledge::Knowledge;
+use self::writes::Writes;
 use super::Setup;
 use crate::guard::record::{CallId, Resolution, Timestamp};
 
 /// The error describes a broken promise.
 pub(super) type Checked = Result<(), &'static str>;
-/// A set of writes, with one bit for each index. `a & b` is the intersection, and `a & !b` the difference.
-type Writes = u8;
-const NO_WRITES: Writes = 0;
-const ALL_WRITES: Writes = Writes::MAX;
-
-/// The set that holds only this write.
-const fn only(write: usize) -> Writes {
-    1 << write
-}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Response {
@@ -91,7 +87,7 @@ impl Status {
 #[derive(Clone, Hash)]
 pub(super) struct Request {
     pub(super) guard: usize,
-    /// Which of the two sets of arguments the request has: 0 or 1.
+    /// The clients choose between just two sets of arguments, like "Hello" and "Hi". This is 0 or 1.
     pub(super) arguments: usize,
     pub(super) made_at: Timestamp,
     pub(super) status: Status,
@@ -119,8 +115,8 @@ pub(super) struct Write {
     /// How many requests with this key the server has received for the write.
     sends: u8,
     is_rejected: bool,
-    /// The failed writes that this write may fix if it succeeds, as "create folder" fixes a failed "write file". These
-    /// are the writes that the client had already seen fail in this directory.
+    /// The earlier writes in this directory that looked like failures to the client. If this write succeeds, it may
+    /// have fixed their cause, as "create folder" does for a failed "write file".
     failures_it_may_fix: Writes,
 }
 
@@ -147,7 +143,7 @@ pub(super) struct Observer {
     /// - Another write is sent or ends, and may have undone it.
     /// - A warning quotes its result. A client that reads the result and still asks again wants a new write.
     stale: Writes,
-    /// The failed writes whose cause a later success may have fixed, as "create folder" does for "write file".
+    /// The `failures_it_may_fix` of every write that has succeeded. A client may repeat these without a warning.
     possibly_fixed: Writes,
     /// Whether there has been a timeout, an ambiguous error, a crash or a person's resolution. Any of these ends the
     /// promise of [`no_trouble`].
@@ -160,11 +156,11 @@ impl Observer {
             setup,
             requests: vec![],
             writes: vec![],
-            stopped_by_person: NO_WRITES,
-            writes_that_read_like_timeout: NO_WRITES,
-            running: NO_WRITES,
-            stale: NO_WRITES,
-            possibly_fixed: NO_WRITES,
+            stopped_by_person: Writes::NONE,
+            writes_that_read_like_timeout: Writes::NONE,
+            running: Writes::NONE,
+            stale: Writes::NONE,
+            possibly_fixed: Writes::NONE,
             has_had_trouble: false,
         }
     }
@@ -176,20 +172,20 @@ impl Observer {
         let environment = self.environment(guard);
         if let Some(index) = self.write_recognised_by_key(key.as_deref(), environment) {
             self.writes[index].sends += 1;
-            // The tool does not run again. But the guard cannot know that, and must assume that this send may undo
-            // other calls.
+            // The server knows the key, so the tool does not run again. But for all the guard knows, the write takes
+            // effect only now, and undoes other calls.
             self.make_other_calls_stale(self.writes[index].call);
             return Ok(index);
         }
         self.check_no_silent_repeat(request)?;
 
-        // The new write may undo every earlier write, even one that belongs to the same call.
-        self.stale = self.writes_where(|_| true);
-        self.running |= only(self.writes.len());
+        // The new write may undo every earlier write.
+        self.stale = self.all_writes();
+        self.running.insert(self.writes.len());
         self.requests[request].has_executed = true;
         let directory = self.directory(guard);
-        // The guard treats a success that came after the client's timeout like a failure, as either invites a retry.
-        let failures_it_may_fix = self.knowledge(guard).errors_or_late_successes & self.writes_in_directory(guard);
+        let failures_it_may_fix =
+            self.knowledge(guard).apparent_failures.filter(|write| self.is_same_directory(write, guard));
         self.writes.push(Write {
             call,
             resolution: None,
@@ -217,15 +213,15 @@ impl Observer {
 
     /// The server responds to the write at `index`. Returns the text of the response.
     pub(super) fn respond(&mut self, index: usize, response: Response) -> String {
-        self.running &= !only(index);
+        self.running.remove(index);
         self.make_other_calls_stale(self.writes[index].call);
 
         let write = &mut self.writes[index];
         // If the write was sent twice under one key, a rejection of one send says nothing about the other.
         write.is_rejected = response == Response::Rejection && write.sends == 1;
         match response {
-            Response::Success => self.possibly_fixed |= write.failures_it_may_fix,
-            Response::ReadsLikeTimeout => self.writes_that_read_like_timeout |= only(index),
+            Response::Success => self.possibly_fixed.extend(write.failures_it_may_fix),
+            Response::ReadsLikeTimeout => self.writes_that_read_like_timeout.insert(index),
             Response::AmbiguousError => self.has_had_trouble = true,
             Response::Rejection | Response::OrdinaryError => {}
         }
@@ -241,12 +237,7 @@ impl Observer {
     /// Notes that `call` was sent or has ended, and so may have undone any other write. After `create(a)` and
     /// `delete(a)`, the first "created" must not answer another `create(a)`.
     fn make_other_calls_stale(&mut self, call: CallId) {
-        self.stale |= self.writes_where(|write| write.call != call);
-    }
-
-    fn writes_where(&self, condition: impl Fn(&Write) -> bool) -> Writes {
-        // Each write has its own bit, so the sum is the union.
-        self.writes.iter().enumerate().filter(|(_, write)| condition(write)).map(|(index, _)| only(index)).sum()
+        self.stale.extend(self.all_writes().filter(|write| self.writes[write].call != call));
     }
 
     const fn directory(&self, guard: usize) -> usize {
@@ -257,27 +248,33 @@ impl Observer {
         if self.setup.has_two_environments { guard } else { 0 }
     }
 
-    fn writes_in_directory(&self, guard: usize) -> Writes {
-        self.writes_where(|write| write.directory == self.directory(guard))
+    fn is_same_directory(&self, write: usize, guard: usize) -> bool {
+        self.writes[write].directory == self.directory(guard)
     }
 
-    fn writes_with_arguments(&self, arguments: usize) -> Writes {
-        self.writes_where(|write| write.arguments == arguments)
+    fn is_same_environment(&self, write: usize, guard: usize) -> bool {
+        self.writes[write].environment == self.environment(guard)
     }
 
-    /// The writes with the same arguments, directory and environment as a request.
+    fn has_arguments(&self, write: usize, arguments: usize) -> bool {
+        self.writes[write].arguments == arguments
+    }
+
+    fn is_identical(&self, write: usize, request: &Request) -> bool {
+        self.has_arguments(write, request.arguments)
+            && self.is_same_directory(write, request.guard)
+            && self.is_same_environment(write, request.guard)
+    }
+
+    fn all_writes(&self) -> Writes {
+        Writes::first(self.writes.len())
+    }
+
     fn writes_identical_to(&self, request: usize) -> Writes {
-        let Request { arguments, guard, .. } = self.requests[request];
-        self.writes_with_arguments(arguments)
-            & self.writes_in_directory(guard)
-            & !self.writes_in_other_environment(guard)
-    }
-
-    fn writes_in_other_environment(&self, guard: usize) -> Writes {
-        self.writes_where(|write| write.environment != self.environment(guard))
+        self.all_writes().filter(|write| self.is_identical(write, &self.requests[request]))
     }
 
     fn writes_of_call(&self, call: CallId) -> Writes {
-        self.writes_where(|write| write.call == call)
+        self.all_writes().filter(|write| self.writes[write].call == call)
     }
 }

@@ -157,7 +157,7 @@ impl World {
         // timeout or a crash, justifies that work.
         let mut records = self.journal.calls.values().map(|stored| stored.record.clone());
         if records.any(|record| self.journal.with_current_state(record, self.now).state == State::Unknown) {
-            self.observer.check_person_may_be_needed()?;
+            self.observer.check_asking_person_is_justified()?;
         }
         Ok(())
     }
@@ -272,7 +272,7 @@ impl World {
                     self.observer.reply(request, &answer)?;
 
                     // A *warning* tells the client that its request was not sent, as it may repeat an earlier call.
-                    let is_warning = matches!(answer, Answer::Withheld(_));
+                    let is_warning = matches!(answer, Answer::Warning(_));
                     if is_warning && self.setup.defect == Some(Defect::CountsLateWarning) {
                         // The planted bug: the guard believes that the client has read the warning, even if the client
                         // had already timed out.

@@ -1,7 +1,7 @@
 //! The guard's model checker, a test with simulated clients, must judge whether the guard was right to send a request.
 //! That depends on what the client knew, which this file works out from the replies.
 //!
-//! The checker tells a *request*, which is a message from a client, from a *write*, which is one execution of the tool.
+//! A *request* is one message from a client, and a *write* is one execution of the tool.
 //!
 //! For example, a client asks for an email, which is write 0. If it reads "sent", write 0 is among its `successes`, and
 //! the same request again means a second email. If it times out, write 0 is among its `unknown_outcomes`. The guard
@@ -10,10 +10,8 @@
 //!
 //! Each client has its own guard, number 0 or 1. The two may differ in their working *directory*, as for two projects,
 //! or in their *environment* variables, as for two databases.
-//!
-//! Sets of writes are bit masks: `a & b` is the intersection, and `a & !b` the difference.
 
-use super::{ALL_WRITES, NO_WRITES, Observer, Request, Response, Writes, only};
+use super::{Observer, Request, Response, Writes};
 use crate::guard::coordinator::Answer;
 
 /// What a client knows about the writes.
@@ -21,12 +19,9 @@ use crate::guard::coordinator::Answer;
 pub(super) struct Knowledge {
     /// The writes whose operation the client has seen succeed.
     pub(super) successes: Writes,
-    /// The writes after which the guard promises to warn an identical retry, but not a reworded one:
-    ///
-    /// - The write ended in an ordinary error, such as "no such folder".
-    /// - The write succeeded, but the reply came after the client's timeout. The guard cannot tell whether anyone read
-    ///   that reply, so this promise is a compromise.
-    pub(super) errors_or_late_successes: Writes,
+    /// The writes whose result may look like a failure to the client. Usually that result is an ordinary error, such as
+    /// "no such folder". It can also be a success that came late, when the client may already have reported a timeout.
+    pub(super) apparent_failures: Writes,
     /// The writes that the client has a reason to retry, such as a timeout.
     pub(super) unknown_outcomes: Writes,
     /// The writes that a warning has named.
@@ -35,62 +30,36 @@ pub(super) struct Knowledge {
     pub(super) warned_about_on_repeat: Writes,
 }
 
-impl Knowledge {
-    /// What a client has learned from a request on which it gives up. `reply` is empty if the guard has not replied.
-    ///
-    /// The client drops any result. But a warning still counts as read: the guard wrote it before the timeout, and
-    /// promises nothing to a client that gives up just as a warning arrives.
-    pub(super) const fn after_giving_up(reply: Self, unknown_outcomes: Writes) -> Self {
-        Self { successes: NO_WRITES, errors_or_late_successes: NO_WRITES, unknown_outcomes, ..reply }
-    }
-
-    /// What a client is taken to have learned if it times out without telling the guard, and a reply then follows.
-    ///
-    /// A late warning does not count as read. The guard knows that the timeout has passed, and must warn again.
-    pub(super) fn after_late_reply(at_timeout: Self, reply: Self) -> Self {
-        Self {
-            errors_or_late_successes: reply.errors_or_late_successes | reply.successes,
-            unknown_outcomes: at_timeout.unknown_outcomes | reply.unknown_outcomes,
-            ..Self::default()
-        }
-    }
-}
-
 impl Observer {
-    /// What the client of `guard` is taken to know. A guard records whether a result was delivered, but not to whom, so
-    /// its promises treat an outcome that one client knows as known to both. It does record who was warned.
+    /// What the client of `guard` is taken to know.
     pub(super) fn knowledge(&self, guard: usize) -> Knowledge {
         let mut known = Knowledge::default();
-        for Request { learned, guard: other, .. } in &self.requests {
-            known.successes |= learned.successes;
-            known.errors_or_late_successes |= learned.errors_or_late_successes;
-            known.unknown_outcomes |= learned.unknown_outcomes;
+        for &Request { learned, guard: replying_guard, .. } in &self.requests {
+            // The guards record that a result was delivered, but not to whom. So an outcome counts for both clients.
+            known.successes.extend(learned.successes);
+            known.apparent_failures.extend(learned.apparent_failures);
+            known.unknown_outcomes.extend(learned.unknown_outcomes);
 
-            let shared = self.writes_with_shared_warnings(*other, guard);
-            known.warned_about |= learned.warned_about & shared;
-            known.warned_about_on_repeat |= learned.warned_about_on_repeat & shared;
+            // A warning counts only for the client that got it.
+            let warning_counts = |write| self.may_be_warned_client(guard, replying_guard, write);
+            known.warned_about.extend(learned.warned_about.filter(warning_counts));
+            known.warned_about_on_repeat.extend(learned.warned_about_on_repeat.filter(warning_counts));
         }
         known
     }
 
-    /// The writes for which a warning from `warning_guard` also counts for the client of `guard`.
-    ///
-    /// A client that has been warned may send its request again, even after restarting its guard. But clients have no
-    /// ID. So a warning counts whenever the warned client and this client could be the same.
-    fn writes_with_shared_warnings(&self, warning_guard: usize, guard: usize) -> Writes {
+    /// Whether the client of `guard` may be the one that `warning_guard` has warned about `write`. Clients have no ID,
+    /// so two guards can look like one client before and after a restart.
+    fn may_be_warned_client(&self, guard: usize, warning_guard: usize, write: usize) -> bool {
         if self.directory(warning_guard) != self.directory(guard) {
-            return NO_WRITES;
+            return false;
         }
         if self.environment(warning_guard) == self.environment(guard) {
-            return ALL_WRITES;
+            return true;
         }
-        // The environments differ, but some clients change a variable at each start. The write's environment decides:
-        //
-        // | Write in | Warning in | New request in | Explanation | The warning counts |
-        // |---|---|---|---|---|
-        // | A | B | A | This client stays in A, so B is another client. | No |
-        // | A | B | C | One client may have started three times. | Yes |
-        self.writes_in_other_environment(guard)
+        // The warning went to another environment. That can still be this client, but only if it changes a variable,
+        // such as `SESSION`, at every start. Such a client would no longer have the environment of the write either.
+        !self.is_same_environment(write, guard)
     }
 
     /// What a client learns if it reads this answer to its request. `Err` describes a broken promise.
@@ -99,11 +68,11 @@ impl Observer {
         let identical = self.writes_identical_to(request);
         let mut learned = Knowledge::default();
         match answer {
-            // The server's response to this request, to a running call that it waited for, or to a finished call.
+            // The client gets a response of the server, either a new one or one that the guard has reused.
             Answer::Response(text) | Answer::Joined(_, text) | Answer::Replay(_, Some(text)) => {
                 // The simulated server puts the number of the write into each response.
                 let (response, write) = Response::parse(text);
-                if only(write) & identical == NO_WRITES {
+                if !identical.contains(write) {
                     return Err("a client got the result of another operation");
                 }
                 match response {
@@ -112,20 +81,20 @@ impl Observer {
                     Response::Success => learned.successes = identical,
                     // With `--strict`, even an ordinary error leaves the outcome unknown.
                     Response::OrdinaryError if !self.setup.safety.is_strict => {
-                        learned.errors_or_late_successes = only(write);
+                        learned.apparent_failures = Writes::only(write);
                     }
-                    _ => learned.unknown_outcomes = only(write),
+                    _ => learned.unknown_outcomes = Writes::only(write),
                 }
             }
-            // The guard says that the call took effect, as a person confirmed.
+            // A person has confirmed that a *call*, the guard's record of a write, took effect.
             Answer::Replay(label, None) => learned.successes = self.writes_of_call(label.call),
-            // The request was not sent. It got a warning about these earlier calls.
-            Answer::Withheld(obstacles) => {
-                let repeated = self.writes_with_arguments(self.requests[request].arguments);
+            // The request was not sent. Each obstacle is an earlier call that the warning names.
+            Answer::Warning(obstacles) => {
+                let arguments = self.requests[request].arguments;
                 for obstacle in obstacles {
                     let writes = self.writes_of_call(obstacle.earlier.record.id);
-                    learned.warned_about |= writes;
-                    learned.warned_about_on_repeat |= writes & repeated;
+                    learned.warned_about.extend(writes);
+                    learned.warned_about_on_repeat.extend(writes.filter(|write| self.has_arguments(write, arguments)));
                 }
             }
             Answer::NoResponse(_) | Answer::Refused(_) | Answer::EndedElsewhereAndDeleted | Answer::Unavailable(_) => {

@@ -1,29 +1,17 @@
-//! The guard promises never to answer a new request with a result that may no longer be true.
+//! The guard promises never to lose a write by answering its request with an old result. The guard's model checker, a
+//! test with simulated clients, uses this file to check the old results in each reply.
 //!
-//! For example, after `set_light(on)` and `set_light(off)`, the first result is *stale*. If it answered another
-//! `set_light(on)`, the light would stay off.
+//! For example, a client requests `set_light(on)`, `set_light(off)` and `set_light(on)`. If the first success answered
+//! the third request, the light would stay off. A result that must no longer answer a new request is *stale*.
 //!
-//! The guard's model checker, a test with simulated clients, uses this file to check each reply against that promise.
-//! The file also examines the old results that a reply quotes when the guard declines to send a request.
-//!
-//! - A *request* is one message from a client.
-//! - A *write* is one execution of the tool.
-//! - A *call* is an entry in the guard's journal, and usually has one write. It gets a second write if a person finds
-//!   that the first had no effect, and the client asks again.
-//!
-//! Each client has its own guard, number 0 or 1. The two may differ in their working *directory*, as for two projects,
-//! or in their *environment* variables, as for two databases. A write is *identical* to a request only if these match,
-//! as well as the arguments.
-//!
-//! Sets of writes are bit masks: `a & b` is the intersection, and `a & !b` the difference.
+//! In the checker, a *write* is one execution of the tool, and a *call* is its entry in the guard's journal.
 
-use super::{Checked, NO_WRITES, Observer, Response, Writes};
+use super::{Checked, Observer, Response, Writes};
 use crate::guard::coordinator::{Answer, Obstacle};
 use crate::guard::decision::Relation;
 
 impl Observer {
-    /// A request may get a success only if the tool ran for it, or if the success is from an identical write that was
-    /// not stale when the request was made.
+    /// Fails if the answer reports a success, although the requested write may not be in effect.
     pub(super) fn check_no_lost_write(&self, request_index: usize, answer: &Answer) -> Checked {
         let answering_call = match answer {
             // The server's response to this request, to a running call that it waited for, or to a finished call.
@@ -42,18 +30,25 @@ impl Observer {
             Answer::Replay(label, None) => label.call,
             _ => return Ok(()),
         };
+
         let request = &self.requests[request_index];
-        let shareable =
-            self.writes_of_call(answering_call) & self.writes_identical_to(request_index) & !request.stale_when_made;
-        if request.has_executed || shareable != NO_WRITES {
-            Ok(())
-        } else {
-            Err("a write was lost, because another call's result answered it")
+        // The tool has run for this very request, so nothing is lost.
+        if request.has_executed {
+            return Ok(());
         }
+
+        // The guard has reused the success of an earlier call. A call usually has one write, but has more if the guard
+        // ran it again. The journal keeps one result for the whole call, so any of its writes may justify the answer.
+        let justifies_answer = |write| self.is_identical(write, request) && !request.stale_when_made.contains(write);
+        if self.writes_of_call(answering_call).any(justifies_answer) {
+            return Ok(());
+        }
+        Err("a write was lost, because another call's result answered it")
     }
 
-    /// A warning or a refusal can quote an earlier call's response. That response must not be from another environment:
-    /// the client of the production database must not read "inserted" from staging.
+    /// If the guard declines to send a request, it names earlier calls as *obstacles*, and may quote their responses.
+    /// It must not quote a response from other *environment* variables: the client of the production database must not
+    /// read "inserted" from staging.
     pub(super) fn check_no_result_leaks(&self, request_index: usize, answer: &Answer) -> Checked {
         for obstacle in obstacles(answer) {
             let quotes_response = obstacle.payload.response.is_some();
@@ -64,15 +59,15 @@ impl Observer {
         Ok(())
     }
 
-    /// The writes whose result the client learns from a warning, as in "Not sent, because call 7 succeeded". These
-    /// results become stale too, because a client that reads the warning and still asks again wants a new write.
+    /// The writes whose result the client learns from a warning, as in "Not sent, because call 7 succeeded".
     pub(super) fn results_shown_in_warning(&self, request_index: usize, answer: &Answer) -> Writes {
-        let mut shown = NO_WRITES;
+        let mut shown = Writes::NONE;
         for obstacle in obstacles(answer) {
+            // The guard also hides a result from another working directory, which may belong to another project.
             let is_from_other_directory = obstacle.reason.relation == Relation::SameOperationInOtherDirectory;
             let is_result_hidden = is_from_other_directory || self.is_from_other_environment(obstacle, request_index);
             if obstacle.earlier.state.has_result() && !is_result_hidden {
-                shown |= self.writes_of_call(obstacle.earlier.record.id);
+                shown.extend(self.writes_of_call(obstacle.earlier.record.id));
             }
         }
         shown
@@ -80,14 +75,13 @@ impl Observer {
 
     fn is_from_other_environment(&self, obstacle: &Obstacle, request_index: usize) -> bool {
         let guard = self.requests[request_index].guard;
-        self.writes_of_call(obstacle.earlier.record.id) & self.writes_in_other_environment(guard) != NO_WRITES
+        self.writes_of_call(obstacle.earlier.record.id).any(|write| !self.is_same_environment(write, guard))
     }
 }
 
-/// The earlier calls that a warning (`Withheld`) or a refusal names as its reason for not sending the request.
 fn obstacles(answer: &Answer) -> &[Obstacle] {
     match answer {
-        Answer::Withheld(obstacles) => obstacles,
+        Answer::Warning(obstacles) => obstacles,
         Answer::Refused(obstacle) => std::slice::from_ref(obstacle.as_ref()),
         _ => &[],
     }

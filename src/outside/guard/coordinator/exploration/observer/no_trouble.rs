@@ -13,14 +13,13 @@
 //! Each client has its own guard, and `guard` is its index, 0 or 1. The two guards may differ in their working
 //! *directory* or their *environment* variables. `arguments` is an index too, and selects one of two sets of arguments.
 //!
-//! A *write* is one execution of the tool. Sets of writes are bit masks: `a & b` is the intersection, and `a & !b` the
-//! difference.
+//! A *write* is one execution of the tool.
 
-use super::{Checked, NO_WRITES, Observer, Status};
+use super::{Checked, Observer, Status};
 
 impl Observer {
     /// Rule 1. Called when the guard needs a person to check a write. Fails if nothing justifies that.
-    pub(in super::super) const fn check_person_may_be_needed(&self) -> Checked {
+    pub(in super::super) const fn check_asking_person_is_justified(&self) -> Checked {
         let is_excused = self.has_had_trouble || self.setup.safety.is_strict;
         if is_excused { Ok(()) } else { Err("a person was needed although nothing had gone wrong") }
     }
@@ -32,16 +31,16 @@ impl Observer {
         }
 
         // The guard may warn after a person has pressed the client's Stop button, as the write may have taken effect.
-        if self.stopped_by_person != NO_WRITES {
+        if !self.stopped_by_person.is_empty() {
             return false;
         }
 
         // The guard may warn after a result whose text mentions a timeout, as the model may be retrying.
-        if self.writes_that_read_like_timeout != NO_WRITES {
+        if !self.writes_that_read_like_timeout.is_empty() {
             return false;
         }
 
-        // The guard may let two identical requests wait for one result.
+        // The guard may let two identical requests wait for one result. Two environments never share a result.
         let is_identical_request_waiting = self.requests.iter().any(|request| {
             request.status == Status::Waiting
                 && request.arguments == arguments
@@ -52,15 +51,27 @@ impl Observer {
             return false;
         }
 
-        // The guard may warn once about the repeat of a failed write. It must not warn if a later success has possibly
-        // fixed the cause, as "create folder" does for a failed "write file".
-        let repeated = self.writes_with_arguments(arguments) & self.writes_in_directory(guard);
-        // Nothing has timed out, so there are no late successes among these writes.
-        let failed = repeated & self.knowledge(guard).errors_or_late_successes;
-        // Only a warning to this client counts as that one warning.
-        let own_requests = self.requests.iter().filter(|request| request.guard == guard);
-        let warned = own_requests.fold(NO_WRITES, |warned, request| warned | request.learned.warned_about_on_repeat);
-        let may_cause_warning = failed & !self.possibly_fixed & !warned;
-        may_cause_warning == NO_WRITES
+        // The last excuse is an earlier write that the client has seen fail.
+        let failures = self.knowledge(guard).apparent_failures;
+        !failures.any(|write| self.may_warn_about_failure(write, guard, arguments))
+    }
+
+    /// Whether a new request may get a warning about a failed write, such as a "write file" that got "no such folder".
+    fn may_warn_about_failure(&self, write: usize, guard: usize, arguments: usize) -> bool {
+        // The environment is not compared, because the client may have restarted with other variables before retrying.
+        let is_repeat = self.has_arguments(write, arguments) && self.is_same_directory(write, guard);
+        if !is_repeat {
+            return false;
+        }
+        // Another write, such as "create folder", has succeeded since, so the client has a good reason to try again.
+        if self.possibly_fixed.contains(write) {
+            return false;
+        }
+        // Each client may be warned only once.
+        let was_already_warned = self
+            .requests
+            .iter()
+            .any(|request| request.guard == guard && request.learned.warned_about_on_repeat.contains(write));
+        !was_already_warned
     }
 }

@@ -4,17 +4,22 @@
 //! There are up to two clients, each with its own guard. `guard` is the index of that pair. `arguments` is an index
 //! too, and selects one of two sets of arguments.
 //!
-//! A request starts as `Waiting`. The guard's reply makes it `JustAnswered`: the reply is on its way, but the client
-//! may still time out before reading it. Once a request is `Done`, what the client has learned from it is final.
+//! For example, a client asks for an email:
 //!
-//! For example, a client asks for an email, and the guard replies "sent". If the client's next step is a new request,
-//! it has read "sent". If its next step is to cancel at its timeout, it has dropped the reply, and knows no outcome.
+//! | Status of the request | Meaning |
+//! |---|---|
+//! | `Waiting` | The guard has not replied yet. |
+//! | `JustAnswered` | The reply "sent" is on its way. The client may still cancel, and drop the reply. |
+//! | `TimedOut` | The client has given up without telling the guard, so a late reply may follow. |
+//! | `Done` | The client has read the reply or cancelled the request, or the guard has crashed. |
 //!
-//! *Trouble* is an event, such as a timeout or a crash, after which the guard may ask a person to check a write.
+//! A [`Knowledge`] lists the writes for which the client has got a success, an apparent failure, no outcome or a
+//! *warning*. A warning is the reply "Not sent, because this may repeat an earlier write".
 //!
-//! Sets of writes are bit masks, so `a & !b` is their difference.
+//! A result is *stale* if the guard may no longer answer a new request with it. *Trouble* is an event, such as a
+//! timeout or a crash, after which the guard may ask a person to check a write.
 
-use super::{Checked, Knowledge, NO_WRITES, Observer, Request, Status};
+use super::{Checked, Knowledge, Observer, Request, Status, Writes};
 use crate::guard::coordinator::Answer;
 use crate::guard::record::Timestamp;
 
@@ -28,7 +33,6 @@ impl Observer {
             made_at,
             status: Status::Waiting,
             known_when_made,
-            // The writes whose results are already too old to answer this request.
             stale_when_made: self.stale,
             has_executed: false,
             learned: Knowledge::default(),
@@ -38,14 +42,12 @@ impl Observer {
     /// The guard replies to the request at `index`. Fails if the reply breaks one of the guard's promises.
     pub(in super::super) fn reply(&mut self, index: usize, answer: &Answer) -> Checked {
         if answer.call_to_ask_about().is_some() {
-            self.check_person_may_be_needed()?;
+            self.check_asking_person_is_justified()?;
         }
         self.check_no_lost_write(index, answer)?;
         self.check_no_result_leaks(index, answer)?;
-        // The reply may be a warning that shows a result, as in "Not sent, because call 7 succeeded". If the client
-        // calls again after reading that, it wants a new write. So the old result becomes *stale*: the guard may no
-        // longer answer a new request with it.
-        self.stale |= self.results_shown_in_warning(index, answer);
+        // A warning can quote a result. A client that reads "sent" there, and still asks again, wants a second email.
+        self.stale.extend(self.results_shown_in_warning(index, answer));
 
         let conveyed = self.knowledge_from_reply(index, answer)?;
         let request = &mut self.requests[index];
@@ -54,11 +56,16 @@ impl Observer {
                 request.learned = conveyed;
                 request.status = Status::JustAnswered;
             }
-            // The reply is late, so the client may or may not read it. With `trusts_late_replies`, a result is noted as
-            // a late result, and a warning counts as unread. Without that option, the whole reply counts as unread.
+            // By default, the guard may assume that a late result still reaches the client. It must never assume that
+            // of a late warning, so no warnings are copied here.
             Status::TimedOut if self.setup.trusts_late_replies => {
-                request.learned = Knowledge::after_late_reply(request.learned, conveyed);
+                let Knowledge { successes, mut apparent_failures, mut unknown_outcomes, .. } = conveyed;
+                // The client may already have reported its timeout, so even "sent" may look like a failure.
+                apparent_failures.extend(successes);
+                unknown_outcomes.extend(request.learned.unknown_outcomes);
+                request.learned = Knowledge { apparent_failures, unknown_outcomes, ..Knowledge::default() };
             }
+            // The reply counts as unread.
             _ => {}
         }
         Ok(())
@@ -75,7 +82,7 @@ impl Observer {
     /// `JustAnswered`, the client keeps the reply.
     pub(in super::super) fn stop(&mut self, request: usize) {
         if self.requests[request].status == Status::Waiting {
-            self.stopped_by_person |= self.writes_identical_to(request);
+            self.stopped_by_person.extend(self.writes_identical_to(request));
             self.leave_without_outcome(request);
         }
         self.requests[request].status = Status::Done;
@@ -114,27 +121,30 @@ impl Observer {
         }
     }
 
-    /// The client stops waiting for a request, and drops its reply if there was one.
+    /// The client stops waiting for a request.
     fn leave_without_outcome(&mut self, index: usize) {
+        let identical = self.writes_identical_to(index);
+        let Request { known_when_made, learned, .. } = &mut self.requests[index];
         // Any identical write may be this request's, except one that the client had already seen succeed.
-        let unknown_outcomes = self.writes_identical_to(index) & !self.requests[index].known_when_made.successes;
-        let request = &mut self.requests[index];
-        request.learned = Knowledge::after_giving_up(request.learned, unknown_outcomes);
+        learned.unknown_outcomes = identical.filter(|write| !known_when_made.successes.contains(write));
+
+        // If a result was on its way, the client drops it. A warning that was on its way still counts, because the
+        // guard promises only to write its warning before the timeout.
+        learned.successes = Writes::NONE;
+        learned.apparent_failures = Writes::NONE;
     }
 
     /// An optimisation, called once the clients have made all their requests. It erases facts that no check will read
     /// again, so that more states are equal, and the model checker has fewer to visit.
     pub(in super::super) fn keep_knowledge_only_for(&mut self, unanswered_requests: &[usize]) {
         for (index, request) in self.requests.iter_mut().enumerate() {
-            // The guard may still forward an unanswered request. `Observer::execute` then reads this one field of every
-            // request, so the field must stay.
-            request.learned = Knowledge {
-                errors_or_late_successes: request.learned.errors_or_late_successes,
-                ..Knowledge::default()
-            };
+            // Keep the failures. An unanswered "create folder" may still run, and the checker then needs to know which
+            // failed writes it may fix.
+            request.learned =
+                Knowledge { apparent_failures: request.learned.apparent_failures, ..Knowledge::default() };
             if !unanswered_requests.contains(&index) {
                 request.known_when_made = Knowledge::default();
-                request.stale_when_made = NO_WRITES;
+                request.stale_when_made = Writes::NONE;
                 request.has_executed = false;
             }
         }

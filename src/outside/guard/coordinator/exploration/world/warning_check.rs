@@ -16,7 +16,7 @@ use crate::guard::decision::{NewCall, WithheldUntil};
 impl World {
     /// If `answer` is a warning, repeats the request, and checks that the guard follows the table above.
     pub(super) fn check_warned_client_gets_through(&self, request_index: usize, answer: &Answer) -> Checked {
-        let Answer::Withheld(obstacles) = answer else { return Ok(()) };
+        let Answer::Warning(obstacles) = answer else { return Ok(()) };
         let all_withheld_until = |event| obstacles.iter().all(|obstacle| obstacle.reason.withheld_until == event);
         let repeats_needed = if all_withheld_until(WithheldUntil::Warned) {
             1
@@ -38,7 +38,7 @@ impl World {
         let mut still_blocking: Vec<_> = obstacles.iter().map(|obstacle| obstacle.reason.call).collect();
         for repeat in 1..=repeats_needed {
             let request_id = "repeat".to_owned();
-            let Some(Action::Reply { answer: Answer::Withheld(new_obstacles), receipt, .. }) =
+            let Some(Action::Reply { answer: Answer::Warning(new_obstacles), receipt, .. }) =
                 guard.submit(&mut journal, request_id, request_index, call.clone(), self.now)
             else {
                 // The repeat was not withheld.
