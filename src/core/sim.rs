@@ -294,7 +294,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         }
         if self.rules.is_some() {
             self.state.durable.reset(1 + self.participants.others().len());
-            self.schedule_circumstance_crashes();
+            self.schedule_added_crashes();
         }
 
         let mut messages_past_horizon = 0;

@@ -1,17 +1,14 @@
 //! The wording of what a safety check did and did not try.
 //!
-//! A check searches all faults within its bounds. It then adds *extra runs*, each of which tries an event such as an
-//! agent crash. The enum [`Trigger`] names those events. Some extra runs try *ordinary events*: a fixed list of
-//! everyday faults, such as a 503.
+//! A check searches all faults within its bounds. It then adds several groups of *extra runs*, and a [`Trigger`]
+//! identifies each group. For example, one group crashes the agent. Another tries a fixed list of everyday faults, such
+//! as a 503, which reports call *ordinary events*.
 //!
 //! There are two main texts:
 //!
 //! - [`tried`] writes "up to 3 faults in 4 calls (…); an agent crash".
 //! - [`untested`] writes "more faults, other crashes, …". It goes on to name each kind of fault and each circumstance
 //!   that no run contained.
-//!
-//! [`Hazard`] lists every kind of fault that can be simulated. [`FaultKind`] lists the kinds that a user can select
-//! for the search.
 
 use strum::VariantArray as _;
 
@@ -27,18 +24,18 @@ use crate::model::strategy::Verify;
 use crate::model::{Scenario, SimDuration};
 use crate::trace::OutcomeKind;
 
-/// An event that the extra runs of a check have tried.
+/// The result of one group of extra runs.
 #[derive(Clone, Copy, Debug)]
 pub struct ExtraOutcome {
-    /// Which event it is. The crashes of several agents count as one event, which names the first agent.
+    /// The trigger of the group's first run.
     pub trigger: Trigger,
-    /// The event as a noun phrase: `an agent crash`.
+    /// The trigger in words: `an agent crash`.
     pub event: &'static str,
-    /// The worst outcome of its runs.
+    /// The worst outcome in the group.
     pub worst: OutcomeKind,
 }
 
-/// What an extra run tries, as a noun phrase: `an agent crash`.
+/// The trigger in words, as a noun phrase.
 pub const fn event_of(trigger: Trigger) -> &'static str {
     match trigger {
         Trigger::Faults => "a fault plan",
@@ -54,7 +51,7 @@ pub const fn event_of(trigger: Trigger) -> &'static str {
     }
 }
 
-/// The events that were really tried. For example, there is no crash after the effect if no request ever takes effect.
+/// The result of each group that has at least one run.
 pub fn extra_outcomes(extra: &ExtraRuns) -> Vec<ExtraOutcome> {
     extra
         .outcomes()
@@ -65,7 +62,7 @@ pub fn extra_outcomes(extra: &ExtraRuns) -> Vec<ExtraOutcome> {
 
 /// What a check with these extra runs has tried, as a phrase.
 pub fn tried(bounds: &Bounds, extra: &ExtraRuns) -> String {
-    std::iter::once(describe_search(bounds)).chain(extra_events(extra)).collect::<Vec<_>>().join("; ")
+    std::iter::once(describe_search(bounds)).chain(describe_extra_runs(extra)).collect::<Vec<_>>().join("; ")
 }
 
 fn describe_search(bounds: &Bounds) -> String {
@@ -77,8 +74,8 @@ fn describe_search(bounds: &Bounds) -> String {
     format!("up to {} in {} ({kinds})", counted(bounds.faults, "fault"), counted(bounds.calls, "call"))
 }
 
-/// The events of the extra runs, as noun phrases.
-pub(crate) fn extra_events(extra: &ExtraRuns) -> Vec<String> {
+/// A noun phrase for each group of extra runs.
+pub(crate) fn describe_extra_runs(extra: &ExtraRuns) -> Vec<String> {
     let name = |outcome: ExtraOutcome| match outcome.trigger {
         Trigger::OrdinaryEvent => counted(extra.ordinary_coverage.runs, "ordinary event"),
         Trigger::Witness => "tests of its assumptions".to_owned(),
@@ -90,8 +87,8 @@ pub(crate) fn extra_events(extra: &ExtraRuns) -> Vec<String> {
 /// The complete bounds of a check: those of its search, and its extra runs.
 pub fn describe_bounds(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
     let searched = bounds.describe_with_delay_limit(spec.settings(), delay_limit(spec));
-    let events = extra_events(extra);
-    if events.is_empty() { searched } else { format!("{searched}; plus {}", events.join(", ")) }
+    let groups = describe_extra_runs(extra);
+    if groups.is_empty() { searched } else { format!("{searched}; plus {}", groups.join(", ")) }
 }
 
 /// A sentence that says what the ordinary events were. `None` if the check had none.
@@ -186,15 +183,15 @@ pub(crate) fn untested_in_brief(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRu
 /// The start of every list: more faults, crashes, and perhaps reworded retries.
 fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static str> {
     let strategy = &spec.settings().strategy;
-    let tried = extra_outcomes(extra);
+    let groups = extra_outcomes(extra);
 
-    let tried_crash = tried.iter().any(|outcome| matches!(outcome.trigger, Trigger::Crash(_) | Trigger::ServiceCrash))
+    let tried_crash = groups.iter().any(|outcome| matches!(outcome.trigger, Trigger::Crash(_) | Trigger::ServiceCrash))
         || spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.crash.is_some())
         || bounds.kinds.contains(&FaultKind::Crash);
     let strategy_changes_arguments = strategy.drift.as_ref().is_some_and(|changes| !changes.args.is_empty());
     let tried_rewording = strategy_changes_arguments
         || spec.rewording().is_some()
-        || tried.iter().any(|outcome| outcome.trigger == Trigger::Rewording);
+        || groups.iter().any(|outcome| outcome.trigger == Trigger::Rewording);
 
     let faults = if bounds.faults == 0 { "any injected fault" } else { "more faults" };
     let crashes = if tried_crash { "other crashes" } else { "crashes" };
@@ -206,6 +203,8 @@ fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static
 }
 
 /// The kinds of fault that neither the search nor an ordinary event has injected.
+///
+/// A [`Hazard`] is any kind of fault that can be simulated. A [`FaultKind`] is one that a user can select for a search.
 fn untested_faults(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> impl Iterator<Item = Hazard> {
     let mut tested = extra.ordinary_coverage.hazards.clone();
     for kind in &bounds.kinds {
@@ -264,8 +263,9 @@ fn untested_circumstance(kind: CircumstanceKind, spec: &RunSpec, extra: &ExtraRu
 
 fn untested_delays(spec: &RunSpec, bounds: &Bounds) -> String {
     match bounds.delays {
-        // The `horizon` is how long a run waits for late messages. The search has covered the delays up to that limit.
+        // The search chose the delays itself, up to the `horizon`: the time for which a run waits for late messages.
         Delays::Critical => format!("delays over {}", spec.settings().horizon.human()),
+        // The search tried only the delays that the user listed.
         Delays::Listed(_) => "other delays".to_owned(),
     }
 }
@@ -278,8 +278,8 @@ impl Bounds {
         format!("{}{extra}", describe_search(self))
     }
 
-    /// The main hazards that the check leaves out for this scenario, as a comma-separated list. A policy that passes
-    /// the check can still fail under any of them.
+    /// What the check leaves out for this scenario, as a comma-separated list. A policy that passes the check can
+    /// still fail in any of these cases.
     pub fn untested(&self, scenario: &Scenario) -> String {
         RunSpec::from_scenario(scenario.clone()).untested(self)
     }

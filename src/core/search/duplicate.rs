@@ -15,7 +15,7 @@ use crate::trace::{EventKind, Message, Payload, Trace};
 pub(super) struct Duplicate {
     pub(super) origin: Origin,
     /// Whether the service stores keys, and had already applied this one.
-    pub(super) has_known_key: bool,
+    pub(super) key_was_already_applied: bool,
 }
 
 /// The reason why the service got an operation again.
@@ -81,7 +81,7 @@ pub(super) fn all_in(run: &Trace) -> Vec<Duplicate> {
             // This is the agent's first effect, so it repeats the work of another agent.
             Origin::Workers(first_agent, effect.agent)
         };
-        duplicates.push(Duplicate { origin, has_known_key: stores_keys && !is_new_key });
+        duplicates.push(Duplicate { origin, key_was_already_applied: stores_keys && !is_new_key });
     }
     duplicates
 }

@@ -26,7 +26,7 @@ use crate::model::strategy::KeyPolicy;
 use crate::model::{FaultPlan, Scenario, Strategy};
 use crate::trace::{Event, OutcomeKind, Verdict};
 
-/// A policy's results over all plans.
+/// A policy's results over all plans. The field names are released, and cannot change.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SweepResult {
     /// The number of plans run.
@@ -37,21 +37,48 @@ pub struct SweepResult {
     pub false_failures: u64,
     /// The most calls in any plan, including transport retries.
     pub calls: u32,
-    /// The number of cases that were too large to simulate. If there are any, the result is inconclusive.
+    /// The number of plans with too many events to simulate, plus the circumstances with too many agents. If there are
+    /// any, the result is inconclusive.
     pub too_long: u64,
-    /// The outcome of an agent that gives up even without faults, by reporting "failed" or "unknown". Its operation may
-    /// still have taken effect.
+
+    // These two fields describe the *baseline*: what the policy does without any fault.
+    /// The baseline's outcome, if an agent gives up: it reports "failed" or unknown instead of "completed".
     pub never_works: Option<OutcomeKind>,
-    /// Whether some task has no effect even without faults, whatever the agent reports.
+    /// Whether the baseline leaves some task without an effect in the ledger.
     pub does_nothing: bool,
+
     /// The number of plans with a forbidden outcome.
     pub wrongs: u64,
-    /// One of those plans as an example, with its outcome. It has the fewest faults, then the shortest description.
+    /// One of those plans to show to the user, with its outcome.
     pub wrong: Option<(FaultPlan, OutcomeKind)>,
 }
 
+/// How good a baseline is, from best to worst.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Baseline {
+    Works,
+    /// The operation takes effect, but the agent asks a person.
+    Escalates,
+    DoesHarmOrNothing,
+}
+
 impl SweepResult {
-    /// Describes [`never_works`](Self::never_works) in a sentence.
+    /// A sort key that puts the best baseline first, and then the fewest plans with a forbidden outcome.
+    fn harm(&self) -> (Baseline, u64) {
+        let Self { never_works: gave_up_with, does_nothing: lacks_effect, wrongs: forbidden_plans, .. } = *self;
+        let is_baseline_forbidden = self.shown_failure().is_some_and(|(plan, _)| plan.is_empty());
+        if is_baseline_forbidden {
+            return (Baseline::DoesHarmOrNothing, forbidden_plans);
+        }
+        let baseline = match gave_up_with {
+            None => Baseline::Works,
+            Some(OutcomeKind::HonestUnknown) if !lacks_effect => Baseline::Escalates,
+            Some(_) => Baseline::DoesHarmOrNothing,
+        };
+        (baseline, forbidden_plans)
+    }
+
+    /// A sentence for the user, if an agent gives up in the baseline.
     pub fn baseline_problem(&self) -> Option<&'static str> {
         self.never_works.map(|kind| match kind {
             OutcomeKind::HonestUnknown => "It escalates to a person even without faults.",
@@ -72,10 +99,6 @@ impl SweepResult {
 
     pub(super) fn set_shown_failure(&mut self, plan: &FaultPlan, outcome: OutcomeKind) {
         self.wrong = Some((plan.clone(), outcome));
-    }
-
-    const fn forbidden_plan_count(&self) -> u64 {
-        self.wrongs
     }
 
     pub(super) const fn count_forbidden_plan(&mut self) {
@@ -172,7 +195,6 @@ pub(super) fn run_ranked_plans<R: Ord>(
     let participants = spec.participants();
     let mut swept = SweepResult::default();
     let mut completes_without_faults = false;
-    let mut given_up_without_faults = None;
 
     // The closure gets each plan with its simulated run. `totals` holds the run's effect counts and reports.
     let skipped_plans = every_plan_while(&participants, bounds, |plan, totals, events| {
@@ -186,7 +208,7 @@ pub(super) fn run_ranked_plans<R: Ord>(
 
         if plan.is_empty() {
             match agent_outcomes().find(|kind| gives_up(*kind)) {
-                Some(outcome) => given_up_without_faults = Some(outcome),
+                Some(outcome) => swept.never_works = Some(outcome),
                 None => completes_without_faults = true,
             }
             swept.does_nothing |= participants.agents().any(|agent| totals.verdict_of(agent.task) == Verdict::Missing);
@@ -205,8 +227,8 @@ pub(super) fn run_ranked_plans<R: Ord>(
 
     // A sweep can have several plans without faults, which differ only in the lengths of jittered backoffs. It is
     // enough if the policy completes under one of those plans.
-    if !completes_without_faults {
-        swept.never_works = given_up_without_faults;
+    if completes_without_faults {
+        swept.never_works = None;
     }
     // Some circumstances add an agent, and are not simulated if the run would then have too many agents.
     swept.too_long = skipped_plans + spec.unsimulated_circumstances().len() as u64;
@@ -269,8 +291,7 @@ pub(crate) fn passing_candidates(
     passing_fixes.collect()
 }
 
-/// A fallback if no candidate passes: the one that does best without faults, and then fails the fewest single-fault
-/// plans. Ties go to the fewest failures overall, escalations, calls and changed settings, then the longer-lived key.
+/// The least harmful candidate, as a fallback if no candidate passes.
 pub fn least_wrong(
     scenario: &Scenario,
     bounds: &Bounds,
@@ -282,44 +303,19 @@ pub fn least_wrong(
         Fix { strategy, swept: sweep(&candidate, bounds, is_forbidden, stop) }
     };
 
+    // Round 1: sweep all candidates with at most one fault, and keep those that tie for the least harm.
     let one_fault = Bounds { faults: bounds.faults.min(1), ..bounds.clone() };
     let mut best: Vec<Fix> =
         candidates(scenario).into_par_iter().map(|policy| try_policy(policy, &one_fault)).collect();
-    let least_harm = best.iter().map(|fix| harm(&fix.swept)).min()?;
-    best.retain(|fix| harm(&fix.swept) == least_harm);
+    let least_harm = best.iter().map(|fix| fix.swept.harm()).min()?;
+    best.retain(|fix| fix.swept.harm() == least_harm);
 
+    // Round 2: sweep those with the full bounds. The least harm wins, and the later criteria break ties.
     let fully_searched = best.into_par_iter().map(|fix| try_policy(fix.strategy, bounds));
     fully_searched.min_by_key(|Fix { strategy, swept }| {
         let changed_settings = changed_settings(strategy, &scenario.strategy);
-        (harm(swept), swept.escalations, swept.calls, changed_settings, key_rank(strategy))
+        (swept.harm(), swept.escalations, swept.calls, changed_settings, key_rank(strategy))
     })
-}
-
-/// What a policy does without any fault, from best to worst.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Baseline {
-    Works,
-    /// The operation takes effect, but the agent asks a person.
-    Escalates,
-    DoesHarmOrNothing,
-}
-
-/// A sort key: behaviour without faults, then the number of plans with a forbidden outcome.
-fn harm(swept: &SweepResult) -> (Baseline, u64) {
-    (baseline(swept), swept.forbidden_plan_count())
-}
-
-fn baseline(swept: &SweepResult) -> Baseline {
-    let is_forbidden_without_faults = swept.shown_failure().is_some_and(|(plan, _)| plan.is_empty());
-    if is_forbidden_without_faults {
-        return Baseline::DoesHarmOrNothing;
-    }
-    let given_up_without_faults = swept.never_works;
-    match given_up_without_faults {
-        None => Baseline::Works,
-        Some(OutcomeKind::HonestUnknown) if !swept.does_nothing => Baseline::Escalates,
-        Some(_) => Baseline::DoesHarmOrNothing,
-    }
 }
 
 /// A sort key that puts longer-lived keys first. They do better in cases that a sweep does not try, such as a crash.

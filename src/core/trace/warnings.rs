@@ -205,7 +205,7 @@ impl Trace {
             .spec
             .circumstances()
             .iter()
-            .filter_map(move |circumstance| circumstance.second_crash_of(agent.index(), self.scenario()));
+            .filter_map(move |circumstance| circumstance.added_crash_of(agent.index(), self.scenario()));
         self.strategy_of(agent)
             .crash
             .iter()

@@ -1,12 +1,11 @@
 //! Deprecated: a run has gone wrong. Which small change would have prevented that?
 //!
-//! For example, a naive retry charged twice after a lost response. [`prevent`] tries variants of that policy, such as
-//! one that sends the same key on every attempt. It simulates each variant in two ways:
+//! For example, a naive retry charged twice after a lost response. [`prevent`] tries many *fixes*. A [`Fix`] is a
+//! changed policy, such as one that sends the same key on every attempt. Each fix is simulated in two ways:
 //!
 //! - The *rerun* has the original fault, here the lost response. It must end without a duplicate or any false report.
-//! - The *search* tries many other faults. A variant that also passes the search is preferred.
-//!
-//! A [`Fix`] holds a variant together with its results in the search.
+//! - The *search* tries many other faults, and a [`SweepResult`] counts the outcomes. A fix that also passes the search
+//!   is preferred.
 
 #![expect(clippy::disallowed_methods, reason = "released items take plain scenarios")]
 
@@ -28,11 +27,12 @@ use crate::search::{Bounds, safety};
 use crate::sim::simulate;
 use crate::trace::{OutcomeKind, Trace};
 
+/// The changes that would have prevented the harm, with the results of both simulations.
 #[derive(Clone, Debug)]
 pub struct Prevention {
     /// A description of each change.
     pub changes: Vec<String>,
-    /// The same run with the changes applied.
+    /// The rerun: the original run with the changes applied.
     pub run: Trace,
     /// The results of the search, which tried the changed policy under other faults.
     pub swept: SweepResult,
@@ -41,53 +41,33 @@ pub struct Prevention {
 /// Finds a change after which the scenario has no duplicate and no false report.
 #[deprecated(note = "use `advise`")]
 pub fn prevent(scenario: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
-    // Start with small changes to the policy, such as another key, lookup or number of attempts.
-    for fix in policy_fixes_smallest_first(scenario, stop) {
-        if let Some(prevention) = rerun(scenario, fix, Vec::new()) {
-            return Some(prevention);
-        }
-    }
-    // The remaining steps need a full search, which takes too long for a policy with very many attempts.
+    let is_forbidden = forbidden_in_search(scenario);
+    // A service that does not lock its keys fails if two requests overlap. If its work took no time, requests would
+    // never overlap, and the search would miss that failure.
+    let searched = with_time_for_requests_to_overlap(scenario);
+
+    // For a policy with very many attempts, the search would take too long. A fix for this one run is still useful, so
+    // require only that the fix works without faults and passes the rerun.
     if !is_affordable(scenario) {
-        return None;
+        let no_faults = Bounds { faults: 0, ..bounds(scenario) };
+        let fixes = passing_candidates(&searched, &no_faults, is_forbidden, stop);
+        return smallest_that_passes_rerun(scenario, fixes);
     }
 
+    // Start with the small fixes that pass the search, such as another key, lookup or number of attempts.
+    let fixes = safety::variants::passing_safety_check(&searched, &bounds(scenario), is_forbidden, stop);
+    if let Some(prevention) = smallest_that_passes_rerun(scenario, fixes) {
+        return Some(prevention);
+    }
     if let Some(prevention) = try_larger_change(scenario, stop) {
         return Some(prevention);
     }
-    // As a last resort, take the variant that fails least often in the search.
+    // As a last resort, take the fix that fails least often in the search.
     let last_resort = policy_search::least_harmful(scenario, stop)?;
     rerun(scenario, last_resort, Vec::new())
 }
 
-/// Also changes how the policy reacts to unclear results, or changes the system around the policy.
-fn try_larger_change(scenario: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
-    match policy_search::find(scenario, stop) {
-        // For example, the policy now asks a person after a timeout, instead of reporting "failed".
-        Remedy::Policy(fix) => rerun(scenario, fix, Vec::new()),
-        // Each `Answer` is a new fact about the system, such as that the service keeps keys for 24 hours.
-        Remedy::Answers { answers, scenario: changed_scenario, mend: policy_fix } => {
-            rerun(&changed_scenario, policy_fix, required_actions(&answers, &changed_scenario))
-        }
-        Remedy::Unneeded | Remedy::None => None,
-    }
-}
-
-/// The variants of the scenario's policy that pass the search.
-fn policy_fixes_smallest_first(scenario: &Scenario, stop: &AtomicBool) -> Vec<Fix> {
-    let is_forbidden = forbidden_in_search(scenario);
-    // A service that does not lock its keys fails if two requests overlap. If its work took no time, they never would,
-    // and the search would miss that.
-    let searched = with_time_for_requests_to_overlap(scenario);
-    let mut fixes = if is_affordable(scenario) {
-        // The full search tries every fault plan within the bounds, and some extra runs, such as an agent crash.
-        safety::variants::passing_safety_check(&searched, &bounds(scenario), is_forbidden, stop)
-    } else {
-        // The full search would take too long, but a fix for this one run is still useful. So settle for all variants
-        // that are right in a run without faults, and skip the extra runs.
-        passing_candidates(&searched, &Bounds { faults: 0, ..bounds(scenario) }, is_forbidden, stop)
-    };
-
+fn smallest_that_passes_rerun(scenario: &Scenario, mut fixes: Vec<Fix>) -> Option<Prevention> {
     // A lookup that compares arguments can match another task's charge of the same amount, so never introduce one.
     fixes.retain(|fix| {
         let lookup = fix.strategy.verify;
@@ -95,14 +75,28 @@ fn policy_fixes_smallest_first(scenario: &Scenario, stop: &AtomicBool) -> Vec<Fi
         lookup == scenario.strategy.verify || !compares_arguments
     });
     fixes.sort_by_cached_key(|fix| fix.size(&scenario.strategy));
-    fixes
+    fixes.into_iter().find_map(|fix| rerun(scenario, fix, Vec::new()))
 }
 
-/// The outcomes that make a variant fail the search.
+/// Also changes how the policy reacts to unclear results, or changes the system around the policy.
+fn try_larger_change(scenario: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
+    match policy_search::find(scenario, stop) {
+        // For example, the policy now asks a person after a timeout, instead of reporting "failed".
+        Remedy::Policy(fix) => rerun(scenario, fix, Vec::new()),
+        // For example, the service must also keep keys for 24 hours. `retryscope advise` asks the user about their
+        // system in a questionnaire, so a change to the system has the form of a new `Answer` to one question.
+        Remedy::Answers { answers: system_changes, scenario: changed_scenario, mend: fix } => {
+            rerun(&changed_scenario, fix, required_actions(&system_changes, &changed_scenario))
+        }
+        Remedy::Unneeded | Remedy::None => None,
+    }
+}
+
+/// The outcomes that make a fix fail the search.
 fn forbidden_in_search(scenario: &Scenario) -> fn(OutcomeKind) -> bool {
     let original_outcomes = simulate(scenario).map(|trace| trace.kinds()).unwrap_or_default();
     if original_outcomes.into_iter().any(is_duplicate_or_false_success) {
-        // A variant that stops this harm is worth having, even if it wrongly reports "failed" under some other fault.
+        // A fix that stops this harm is worth having, even if it wrongly reports "failed" under some other fault.
         is_duplicate_or_false_success
     } else {
         // The problem was at worst a false "failed", so the search has to forbid that too.
@@ -184,7 +178,8 @@ fn describe_pass(results: &SweepResult) -> String {
     }
 }
 
-/// The actions that make these answers true, such as "Ask the service owner to keep keys for 24 hours."
-fn required_actions(answers: &[Answer], scenario: &Scenario) -> Vec<String> {
-    answers.iter().flat_map(|answer| &answer.todo).map(|todo| scenario.task.effect().substitute_nouns(todo)).collect()
+/// What the user must do to get these changes, such as "Ask the service owner to keep keys for 24 hours."
+fn required_actions(system_changes: &[Answer], scenario: &Scenario) -> Vec<String> {
+    let actions = system_changes.iter().flat_map(|change| &change.todo);
+    actions.map(|action| scenario.task.effect().substitute_nouns(action)).collect()
 }

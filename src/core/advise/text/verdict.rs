@@ -46,7 +46,7 @@ impl SpecAdvice {
     }
 
     fn describe_bounds_briefly(&self) -> String {
-        let extra_runs = coverage::extra_events(self.extra_runs()).join(", ");
+        let extra_runs = coverage::describe_extra_runs(self.extra_runs()).join(", ");
         format!("Searched {}, plus {extra_runs}.", self.bounds().brief(self.spec().settings()))
     }
 

@@ -17,12 +17,11 @@ pub(crate) struct RunRules<'a> {
     agents: Vec<AgentRules<'a>>,
     /// Every set of arguments that a call can have. An [`ArgsId`] is an index into this list.
     args: Vec<(TaskId, Args)>,
-    /// Whether any agent sends the *intent key* without pinning it. The intent key is computed from the operation ID,
-    /// the tool and the arguments.
+    /// Whether any agent sends the *intent key*, a hash of the operation ID and the call, without pinning it.
     ///
-    /// The simulator normally uses the intent key as the value of a pinned key too. But suppose that agent 1 pins its
-    /// key, while agent 2 computes the intent key. Their keys would match by accident. So if this field is set, agent 1
-    /// pins a key that nobody else sends.
+    /// Suppose that agent 1 sends the intent key, and agent 2 pins a key for the same operation. A real pinned key can
+    /// have any value, so the service may see two keys and charge twice. To show that duplicate, the simulator must
+    /// give agent 2 a value other than the intent key.
     pub(crate) has_unpinned_intent_key: bool,
     /// Every response is lost.
     pub(crate) loses_responses: bool,
@@ -42,7 +41,7 @@ pub(crate) struct AgentRules<'a> {
     pub(crate) key: &'a KeySource,
     /// A strategy has room for only one `crash`. If the circumstance `agent-restarts` adds a crash at another time, the
     /// added crash is stored here.
-    pub(crate) circumstance_crash: Option<&'a Crash>,
+    pub(crate) added_crash: Option<&'a Crash>,
     args: AttemptArgs,
 }
 
@@ -94,7 +93,7 @@ impl<'a> RunRules<'a> {
         }
     }
 
-    /// Whether a person can decide in this run. The person's decision is saved in the operation's record, and only an
+    /// Whether a person can settle a report of unknown. The decision is saved in the operation's record, and only an
     /// agent with a pinned key keeps a record.
     pub(super) fn can_person_decide(&self) -> bool {
         self.person_waits.is_some() && self.agents.iter().any(|agent| agent.key.pin().is_some())
@@ -119,13 +118,14 @@ impl<'a> AgentRules<'a> {
         table: &mut IdTable<'_>,
     ) -> Self {
         let key = parts.key_of(index);
-        let circumstance_crash =
-            parts.circumstances.iter().find_map(|circumstance| circumstance.second_crash_of(index, settings));
+        let added_crash =
+            parts.circumstances.iter().find_map(|circumstance| circumstance.added_crash_of(index, settings));
 
-        // A bare `"key": "per-intent"` leaves open whether the key is pinned or hashed. A reworded retry would keep a
-        // pinned key, but change a hashed key. The simulator does not guess, so such an agent never rewords.
-        let rewording = if key.defines_reworded_retry(agent.strategy) { parts.rewording() } else { None };
-        Self { key, circumstance_crash, args: AttemptArgs::new(agent, rewording, table) }
+        // To simulate a reworded retry, we must know which key it carries. A pinned key stays, and a hashed key
+        // changes. A custom strategy that says only `"key": "per-intent"` could mean either, so it is never reworded.
+        let is_key_known_after_rewording = key.defines_reworded_retry(agent.strategy);
+        let rewording = if is_key_known_after_rewording { parts.rewording() } else { None };
+        Self { key, added_crash, args: AttemptArgs::new(agent, rewording, table) }
     }
 
     /// The arguments that the model writes for the agent's `nth` attempt, from 1. `is_repeat` says whether any agent

@@ -70,7 +70,7 @@ impl Parts {
         for agent in self.agents_with_own_policy() {
             let before = self.key_of(agent).clone();
             let mut key = before.clone();
-            change(self.unshare_strategy(agent), &mut key);
+            change(self.ensure_own_strategy(agent), &mut key);
             // `set_key_of` overwrites `strategy.key`. Call it only for a new key source, so that `change` can also edit
             // `strategy.key` directly.
             if key != before {
@@ -83,7 +83,7 @@ impl Parts {
     ///
     /// An agent that shared the first agent's policy gets a copy of the strategy and the key. The edit therefore does
     /// not affect the first agent.
-    pub(crate) fn unshare_strategy(&mut self, agent: usize) -> &mut Strategy {
+    pub(crate) fn ensure_own_strategy(&mut self, agent: usize) -> &mut Strategy {
         if !self.owns_policy(agent) {
             self.store_key_if_hashed_or_pinned(agent, self.key().clone());
         }
@@ -114,7 +114,7 @@ impl Parts {
     /// Replaces an agent's key. An agent that shared a policy owns a copy afterwards.
     pub(super) fn set_key_of(&mut self, agent: usize, key: KeySource) {
         // For a pinned or hashed key, this writes `per-intent` into the strategy.
-        key.set_closest_key_in(self.unshare_strategy(agent));
+        key.set_closest_key_in(self.ensure_own_strategy(agent));
         self.store_key_if_hashed_or_pinned(agent, key);
     }
 

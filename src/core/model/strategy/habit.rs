@@ -52,8 +52,8 @@ pub(crate) enum Habit {
 /// A way in which an attempt or a lookup can fail. A strategy has one [`Reaction`] to each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Setback {
-    /// The service refuses the key or the arguments. A refused connection is a `ConnectionError`.
-    Refusal,
+    /// The service rejects the key or the arguments.
+    Rejection,
     Timeout,
     ServerError,
     ConnectionError,
@@ -86,7 +86,7 @@ impl Strategy {
         if self.verify != Verify::None {
             habits.push(Habit::Verifies(self.verify));
         }
-        habits.push(Habit::Reacts(Setback::Refusal, self.on_refused));
+        habits.push(Habit::Reacts(Setback::Rejection, self.on_refused));
         habits.push(Habit::OutOfAttempts(self.on_exhausted));
         habits.extend(self.optional_habits());
         habits
@@ -229,7 +229,7 @@ impl Habit {
 impl Setback {
     pub(crate) const fn subject(self) -> &'static str {
         match self {
-            Self::Refusal => "A refusal",
+            Self::Rejection => "A refusal",
             Self::Timeout => "A timeout",
             Self::ServerError => "A server error",
             Self::ConnectionError => "A connection error",

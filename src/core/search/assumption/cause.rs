@@ -17,7 +17,7 @@ use crate::model::spec::{HasSpec as _, KeySource, Parts, RunSpec};
 use crate::model::strategy::{OnExhausted, Reaction, SuccessCache, Verify};
 use crate::model::{SimDuration, Strategy};
 use crate::search::duplicate::{self, Duplicate, Origin};
-use crate::search::fix::is_wrong;
+use crate::search::fix::is_wrong as is_duplicate_or_false_report;
 use crate::trace::{OutcomeKind, Trace};
 
 /// An assumption whose failure has led to the harm of a run.
@@ -33,7 +33,7 @@ pub(in crate::search) fn causes_of_harm(run: &Trace, harm: OutcomeKind, assumpti
     let duplicates = if is_duplicate(harm) { duplicate::all_in(run) } else { Vec::new() };
     // Flattening writes the circumstances into the scenario, so that a trial can edit their settings.
     let by_trial = Trial { run: run.spec().flattened(), harm, assumptions }.causes();
-    let blamed = blamed_in_order(&duplicates, &by_trial, assumptions);
+    let blamed = blamed_in_order(&duplicates, by_trial, assumptions);
 
     let mut causes = Vec::new();
     for (index, assumption) in assumptions.iter().enumerate() {
@@ -57,31 +57,27 @@ pub(in crate::search) fn causes_of_harm(run: &Trace, harm: OutcomeKind, assumpti
 
 /// The assumptions to blame, in the order of the duplicates that they explain. If duplicate 1 has an expired key and
 /// duplicate 2 is a second worker's, the list starts with `KeyRetention` and `StartedOnce`.
-///
-/// An assumption may appear several times. Only its first position matters.
 fn blamed_in_order(
     duplicates: &[Duplicate],
-    by_trial: &[AssumptionKind],
+    by_trial: Vec<AssumptionKind>,
     assumptions: &[Assumption],
 ) -> Vec<AssumptionKind> {
-    let mut blamed = Vec::new();
-    for duplicate in duplicates {
-        let by_origin = blamed_by_origin(*duplicate, assumptions);
-        blamed.extend_from_slice(if by_origin.is_empty() { by_trial } else { &by_origin });
-    }
-    // The loop may not have added the trial's causes. For example, a false report has no duplicates to loop over.
-    blamed.extend_from_slice(by_trial);
-    blamed
+    let mut blamed: Vec<Vec<AssumptionKind>> =
+        duplicates.iter().map(|duplicate| blamed_by_origin(*duplicate, assumptions)).collect();
+    // The trial's causes take the place of the first duplicate that no origin explains. Otherwise they come last.
+    let first_unexplained = blamed.iter().position(Vec::is_empty);
+    blamed.insert(first_unexplained.unwrap_or(blamed.len()), by_trial);
+    blamed.concat()
 }
 
 const fn is_duplicate(harm: OutcomeKind) -> bool {
     matches!(harm, OutcomeKind::QuietDuplicate | OutcomeKind::LoudDuplicate)
 }
 
-/// The assumptions that rule out the origin of a duplicate. Empty if the policy relied on a key to prevent it.
+/// Those of the policy's `assumptions` that the duplicate's origin disproves. Empty if the duplicate needs a trial.
 fn blamed_by_origin(duplicate: Duplicate, assumptions: &[Assumption]) -> Vec<AssumptionKind> {
-    // The service had already applied this key. The origin does not explain why it applied the key again.
-    if duplicate.has_known_key {
+    // The key should have stopped this duplicate, wherever its request came from.
+    if duplicate.key_was_already_applied {
         return Vec::new();
     }
     let candidates: &[AssumptionKind] = match duplicate.origin {
@@ -128,13 +124,13 @@ impl Trial<'_> {
             return Vec::new();
         }
 
-        // Blame each assumption that removes the harm on its own.
+        // Blame each assumption that cures the harm on its own.
         let kinds = self.assumptions.iter().map(|assumption| assumption.kind);
         let suspects: Vec<AssumptionKind> = kinds.filter(|kind| kind.can_cause(self.harm)).collect();
-        let sufficient: Vec<AssumptionKind> =
+        let single_cures: Vec<AssumptionKind> =
             suspects.iter().copied().filter(|kind| self.is_cured_by(&[*kind])).collect();
-        if !sufficient.is_empty() {
-            return sufficient;
+        if !single_cures.is_empty() {
+            return single_cures;
         }
 
         // If the harm remains even while all suspects hold, none of them is to blame.
@@ -174,15 +170,40 @@ impl Trial<'_> {
 }
 
 impl AssumptionKind {
+    /// Whether the failure of this assumption can cause the outcome. For example, a copied request can cause a
+    /// duplicate, but is never to blame for a false report.
+    pub(in crate::search) const fn can_cause(self, kind: OutcomeKind) -> bool {
+        match self {
+            Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies | Self::NoOverlap | Self::LockHolds => {
+                is_duplicate(kind)
+            }
+            Self::ChangeIntended | Self::UniqueArguments | Self::CompletedIsTrue => {
+                matches!(kind, OutcomeKind::FalseSuccess)
+            }
+            Self::FailedIsTrue | Self::FailedIsFinal => matches!(kind, OutcomeKind::FalseFailure),
+            // "The service accepts this client's requests." A rejected request has no effect, and does no harm.
+            Self::RequestsAccepted => false,
+            Self::SameArguments
+            | Self::ResendsConnect
+            | Self::OneKeySource
+            | Self::PersonWaits
+            | Self::RequestTime
+            | Self::KeyRetention
+            | Self::NoServiceCrash => is_duplicate_or_false_report(kind),
+        }
+    }
+
     /// Changes a run so that the assumption holds, or so that the client no longer depends on it. The comments quote
     /// what is assumed.
     fn enforce(self, parts: &mut Parts) {
         match self {
-            // These need no trial. If `RequestsAccepted` is false, nothing takes effect at all. The other three are
-            // handled by `blamed_by_origin`.
-            Self::RequestsAccepted | Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies => {}
-            // "A retry has the same arguments", and "a retry that changes the amount is meant to do so". Only a
-            // rewording or a strategy's `drift` changes the arguments.
+            // A trial never blames these, so the run stays as it is. The first three are blamed by origin, and the
+            // last causes no harm.
+            Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies | Self::RequestsAccepted => {}
+            // `SameArguments`: "A retry has the first call's arguments."
+            // `ChangeIntended`: "If a retry asks for $99 instead of $49, the user really wants $99."
+            // Both hold if no retry changes an argument. So remove the model's rewording, and the strategy's own
+            // changes to a retry (its `drift`).
             Self::SameArguments | Self::ChangeIntended => {
                 remove_circumstance(parts, CircumstanceKind::Rewording);
                 change_strategies(parts, |strategy| strategy.drift = None);
@@ -237,28 +258,6 @@ impl AssumptionKind {
             Self::NoServiceCrash => parts.base_scenario.contract.recorded = KeyRecording::WithEffect,
         }
     }
-
-    /// Whether the failure of this assumption can cause the outcome. For example, a copied request can cause a
-    /// duplicate, but is never to blame for a false report.
-    pub(in crate::search) const fn can_cause(self, kind: OutcomeKind) -> bool {
-        match self {
-            Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies | Self::NoOverlap | Self::LockHolds => {
-                is_duplicate(kind)
-            }
-            Self::ChangeIntended | Self::UniqueArguments | Self::CompletedIsTrue => {
-                matches!(kind, OutcomeKind::FalseSuccess)
-            }
-            Self::FailedIsTrue | Self::FailedIsFinal => matches!(kind, OutcomeKind::FalseFailure),
-            Self::RequestsAccepted
-            | Self::SameArguments
-            | Self::ResendsConnect
-            | Self::OneKeySource
-            | Self::PersonWaits
-            | Self::RequestTime
-            | Self::KeyRetention
-            | Self::NoServiceCrash => is_wrong(kind),
-        }
-    }
 }
 
 fn change_strategies(parts: &mut Parts, change: impl Fn(&mut Strategy)) {
@@ -269,13 +268,14 @@ fn remove_circumstance(parts: &mut Parts, kind: CircumstanceKind) {
     parts.circumstances.retain(|circumstance| circumstance.kind() != kind);
 }
 
-/// If two agents share a task, removes all but the first agent, even those with other tasks. Keys are stored by agent
-/// index, so removing only some agents would give the rest the wrong keys.
+/// Ensures that no two agents work on the same task.
 fn remove_workers(parts: &mut Parts) {
     let scenario = &mut parts.base_scenario;
     let agent_count = 1 + scenario.others.len();
     let agents_share_task = scenario.tasks().len() < agent_count;
     if agents_share_task {
+        // Remove even the agents with other tasks. Keys are stored by agent index, so an agent that moved up in the
+        // list would get the wrong key.
         scenario.others.clear();
     }
 }

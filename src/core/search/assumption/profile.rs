@@ -311,7 +311,7 @@ impl Client {
         };
 
         let mut reactions = vec![
-            (Setback::Refusal, *on_refused),
+            (Setback::Rejection, *on_refused),
             (Setback::Timeout, *on_timeout),
             (Setback::ServerError, *on_server_error),
             (Setback::ConnectionError, *on_reset),

@@ -44,7 +44,7 @@ const RULES: [fn(&Profile) -> Option<Row>; 15] = [
     arguments::unique_arguments,
     reports::assumption_for_completed,
     reports::assumption_for_failed,
-    ready_record::sdk_resends_are_never_refused,
+    ready_record::resends_connect,
     ready_record::failed_is_final,
     repeats::one_key_source,
     person_waits,

@@ -13,9 +13,9 @@ use super::profile::Profile;
 use crate::judgement::caveat;
 use crate::model::circumstance::Circumstance;
 use crate::model::fault::{Call, CallFault, Copies, LookupFault, MessageDelivery, RequestDelivery, ServiceOutcome};
-use crate::model::spec::{HasSpec as _, RunSpec, rename_changed_presets};
+use crate::model::spec::{HasSpec as _, KeySource, RunSpec, rename_changed_presets};
 use crate::model::strategy::Crash;
-use crate::model::{Fault, FaultPlan, SimDuration};
+use crate::model::{Fault, FaultPlan, Scenario, SimDuration};
 use crate::search::bounds::{Bounds, FaultKind};
 use crate::search::extra::exhaustion::MessageCount;
 use crate::search::extra::{Trigger, with_fault_plan};
@@ -95,6 +95,10 @@ impl Witness {
         Self { spec, plan: FaultPlan::default(), report_label: Trigger::Witness, affects_verdict: true }
     }
 
+    pub(super) fn settings(&self) -> &Scenario {
+        self.spec.settings()
+    }
+
     /// Adds a fault to one call.
     pub(super) fn on_call(self, call: u32, injection: Injection) -> Self {
         self.on_calls([call], injection)
@@ -121,6 +125,10 @@ impl Witness {
 
     pub(super) fn with(self, circumstance: Circumstance) -> Self {
         Self { spec: self.spec.with(|parts| parts.add(circumstance)), ..self }
+    }
+
+    pub(super) fn with_key(self, key: KeySource) -> Self {
+        Self { spec: self.spec.with(|parts| parts.set_key(key)), ..self }
     }
 
     pub(super) fn with_crash(self, crash: Crash) -> Self {

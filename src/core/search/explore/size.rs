@@ -25,6 +25,28 @@ use crate::search::walk::every_plan_while;
 use crate::sim::{EVENTS_MAX, Simulator};
 use crate::trace::{Event, EventKind};
 
+/// A way to guess the number of critical delays from the length of a run. A late message arrives in a gap between two
+/// events, so a run with more events has more critical delays.
+#[derive(Clone, Copy)]
+enum DelayGuess {
+    /// Every fourth gap matters.
+    Low,
+    /// Every gap matters.
+    High,
+    /// The search tries both ends of every gap.
+    WorstCase,
+}
+
+impl DelayGuess {
+    fn for_events(self, event_count: u64) -> u64 {
+        match self {
+            Self::Low => (event_count / 4).max(1),
+            Self::High => event_count,
+            Self::WorstCase => 2 * event_count,
+        }
+    }
+}
+
 /// Whether there are at most [`Bounds::PLANS_MAX`] plans within bounds.
 pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
     is_spec_affordable(&RunSpec::from_scenario(scenario.clone()), bounds)
@@ -32,9 +54,8 @@ pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
 
 pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> bool {
     let participants = &spec.participants();
-    // No estimate is needed if the search is affordable even with the longest possible run. At worst, the search tries
-    // two delays for each event: one at each end of the gap before the next event.
-    let most_critical_delays = 2 * u64::from(EVENTS_MAX);
+    // No estimate is needed if the search is affordable even with the longest possible run.
+    let most_critical_delays = DelayGuess::WorstCase.for_events(EVENTS_MAX.into());
     plans_at_most(participants, bounds, most_critical_delays) <= Bounds::PLANS_MAX
         || highest_estimate(participants, bounds) <= Bounds::PLANS_MAX
 }
@@ -64,8 +85,8 @@ fn estimate_from_run_length(participants: &Participants<'_>, bounds: &Bounds) ->
     // A run that exceeds the event limit fails, but its events up to that limit still give its length.
     Simulator::default().run_under(participants, &plan, participants.scenario.seed, &mut events).ok();
 
-    // Guess one critical delay for every four events. If that is too few, the other estimates raise the result.
-    let critical_delays = (events.len() as u64 / 4).max(1);
+    // If this guess is too low, the other estimates raise the result.
+    let critical_delays = DelayGuess::Low.for_events(events.len() as u64);
     plans_at_most(participants, bounds, critical_delays)
 }
 
@@ -105,7 +126,8 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
     // Leave out the kinds that delay a message. They need a run for each delay, and `estimate_from_first_call` has
     // already counted those runs.
     let kinds = bounds.kinds.iter().copied().filter(|kind| !kind.is_late()).collect();
-    // With jitter, a backoff has a random length. `pauses` says how many backoffs are tried at several lengths.
+    // With jitter, a backoff has a random length, and the search tries its first `pauses` backoffs at several lengths.
+    // This estimate does so only for the first backoff, and uses a rule of thumb for the later ones.
     let first_fault = Bounds { calls: 1, faults: 1, kinds, pauses: 1, ..Bounds::default() };
     let other_faults = Bounds { faults: bounds.faults - 1, ..bounds.clone() };
 
@@ -113,12 +135,11 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
     let mut highest: u64 = 0;
     every_plan_while(participants, &first_fault, |_, _, events| {
         let event_count = events.len() as u64;
-        // A late message can arrive between any two events.
-        let critical_delays = event_count;
+        let critical_delays = DelayGuess::High.for_events(event_count);
         // The first fault was tried on call 1 only, but it could hit any call.
         let plans = plans_at_most(participants, &other_faults, critical_delays)
             .saturating_mul(bounds.calls.into())
-            .saturating_mul(jitter_combinations(participants.scenario, bounds, events));
+            .saturating_mul(factor_for_later_backoffs(participants.scenario, bounds, events));
         let weighted_by_run_length = plans.saturating_mul(event_count) / EVENTS_PER_TYPICAL_RUN;
         highest = highest.max(weighted_by_run_length);
         ControlFlow::Continue(())
@@ -126,10 +147,8 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
     highest
 }
 
-/// A rough factor by which jitter multiplies the plans. [`Bounds::at_most`] does not allow for jitter.
-///
-/// As a rule of thumb, the factor is 1 if the search varies one backoff, and doubles with each further backoff.
-fn jitter_combinations(scenario: &Scenario, bounds: &Bounds, events: &[Event]) -> u64 {
+/// The rule of thumb for jitter: after the first backoff, each backoff that the search varies doubles the plans.
+fn factor_for_later_backoffs(scenario: &Scenario, bounds: &Bounds, events: &[Event]) -> u64 {
     if !scenario.has_jitter() {
         return 1;
     }
@@ -150,15 +169,17 @@ fn plans_at_most(participants: &Participants<'_>, bounds: &Bounds, critical_dela
 /// The number of calls if every agent uses all its attempts, and its SDK all its resends. With 3 attempts, 2
 /// resends and one crash, an agent makes at most 3 × (1 + 2) × (1 + 1) = 18 calls.
 pub(in crate::search) fn calls_at_most(participants: &Participants<'_>) -> u32 {
-    // `rules` holds the circumstances that a strategy cannot express, such as a crash in addition to `strategy.crash`.
-    let repeats_turn = participants.rules().is_some_and(|rules| rules.turn_repeats_at.is_some());
+    // The simulator's rules for the run's circumstances, if it has any.
+    let rules = participants.rules();
+    // Under `turn-repeats`, an agent finishes its operation and then runs it again.
+    let repeats_operation = rules.is_some_and(|rules| rules.turn_repeats_at.is_some());
     let calls = participants.agents().zip((0..).map(AgentId)).map(|(agent, id)| {
-        let crashes_again = participants.rules().is_some_and(|rules| rules.for_agent(id).circumstance_crash.is_some());
+        let crashes_again = rules.is_some_and(|rules| rules.for_agent(id).added_crash.is_some());
         let strategy = agent.strategy;
         let resends = strategy.transport.as_ref().map_or(0, |transport| transport.retries.get());
-        // After each crash, repeated turn or person's decision, the agent may use all its attempts again.
+        // After each crash, repeated operation or person's decision, the agent may use all its attempts again.
         let reasons_to_restart =
-            [strategy.crash.is_some(), crashes_again, repeats_turn, participants.can_person_decide()];
+            [strategy.crash.is_some(), crashes_again, repeats_operation, participants.can_person_decide()];
         let restarts: u32 = reasons_to_restart.into_iter().map(u32::from).sum();
         strategy.max_attempts.get() * (1 + resends) * (1 + restarts)
     });

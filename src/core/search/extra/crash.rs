@@ -28,16 +28,16 @@ pub(in crate::search) const DEFAULT_CRASH: Crash =
 /// Which agents crash at the worst moment.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum CrashScope {
-    /// One agent. It stops sharing its strategy, so that the other agents do not inherit the new crash.
+    /// One agent. It gets its own copy of the strategy, so that the other agents do not inherit the new crash.
     OneAgent,
     /// The first agent, and all that inherit its strategy.
     SharedStrategy,
 }
 
-/// One run for each of the [`crash_cases`] whose agent commits an effect when nothing goes wrong.
+/// One run for each of the [`crash_cases`]. An agent that causes no effect has no worst moment, and is skipped.
 pub(in crate::search) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, TooManyEvents> {
-    // Only a spec's `base_scenario` can be edited. Flattening writes the circumstances, such as a second worker, into
-    // that scenario. It then has the same agents as `settings()`.
+    // A circumstance such as `second-worker` may add an agent, which has to crash too. Flattening writes that agent
+    // into `base_scenario`, the part of a spec that can be edited.
     let spec = &spec.flattened();
     let scenario = spec.settings();
     let faultless = with_fault_plan(spec, FaultPlan::default());
@@ -63,23 +63,25 @@ pub(in crate::search) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, T
 }
 
 /// The crashes to try. In each case, the given agent's first effect sets the time of the crash.
-///
-/// Normally, there is one case for each agent, in which that agent crashes alone.
-///
-/// More cases are needed if several agents crash twice. Suppose that two workers share a strategy whose `crash` is at
-/// 3 s. The user adds a *second crash* of both workers at 60 s, with the circumstance `agent-restarts`. That second
-/// crash hits worker 2 only while it shares the strategy. `OneAgent` ends the sharing, so worker 2 would never crash
-/// twice. The workers are therefore also tested with `SharedStrategy`.
 fn crash_cases(spec: &RunSpec) -> Vec<(AgentId, CrashScope)> {
+    // Each agent crashes alone.
     let mut cases: Vec<_> = spec.agents().map(|agent| (agent, CrashScope::OneAgent)).collect();
 
-    let has_second_crash = |agent: &AgentId| {
+    // The circumstance `agent-restarts` can add another crash, say at 60 s, for all agents that share the first
+    // agent's strategy. An agent with its own strategy is spared. For worker 2 of two such agents, that means:
+    //
+    //     Scope            Worker 2's strategy   Worker 2 crashes
+    //     OneAgent         its own copy          at the worst moment
+    //     SharedStrategy   still shared          at the worst moment, and at 60 s
+    //
+    // Only the second row tests both crashes together, so add that case.
+    let has_added_crash = |agent: &AgentId| {
         let mut circumstances = spec.circumstances().iter();
-        circumstances.any(|circumstance| circumstance.second_crash_of(agent.index(), spec.settings()).is_some())
+        circumstances.any(|circumstance| circumstance.added_crash_of(agent.index(), spec.settings()).is_some())
     };
-    let agents_with_second_crash: Vec<AgentId> = spec.agents().filter(has_second_crash).collect();
-    if agents_with_second_crash.len() > 1 {
-        cases.extend(agents_with_second_crash.into_iter().map(|agent| (agent, CrashScope::SharedStrategy)));
+    let agents_with_added_crash: Vec<AgentId> = spec.agents().filter(has_added_crash).collect();
+    if agents_with_added_crash.len() > 1 {
+        cases.extend(agents_with_added_crash.into_iter().map(|agent| (agent, CrashScope::SharedStrategy)));
     }
     cases
 }
@@ -119,11 +121,10 @@ fn with_strategy_of_one_agent(spec: &RunSpec, agent: AgentId, new_strategy: Stra
         let is_first_agent = agent == AgentId::default();
         if is_first_agent {
             for other in 1..=parts.base_scenario.others.len() {
-                parts.unshare_strategy(other);
+                parts.ensure_own_strategy(other);
             }
         }
-        let own_strategy: &mut Strategy = parts.unshare_strategy(agent.index());
-        *own_strategy = new_strategy;
+        *parts.ensure_own_strategy(agent.index()) = new_strategy;
     })
 }
 
@@ -133,7 +134,7 @@ fn with_shared_strategy(spec: &RunSpec, new_strategy: Strategy) -> RunSpec {
         // the original strategy.
         for (agent_index, other) in (1..).zip(&spec.base_scenario().others) {
             if new_strategy.crash.as_ref().is_some_and(|crash| crash.at < other.starts_at) {
-                parts.unshare_strategy(agent_index);
+                parts.ensure_own_strategy(agent_index);
             }
         }
         parts.base_scenario.strategy = new_strategy;

@@ -117,8 +117,8 @@ fn add_scheduled_times(participants: &Participants<'_>, plan: &FaultPlan, times_
         times_ms.push(settings.starts_at.as_ms());
         times_ms.extend(pinned_key_deadlines(participants, agent, settings.starts_at).map(Time::as_ms));
         times_ms.extend(settings.strategy.crash.as_ref().map(|crash| crash.at.as_ms()));
-        let circumstance_crash = participants.rules().and_then(|rules| rules.for_agent(agent).circumstance_crash);
-        times_ms.extend(circumstance_crash.map(|crash| crash.at.as_ms()));
+        let added_crash = participants.rules().and_then(|rules| rules.for_agent(agent).added_crash);
+        times_ms.extend(added_crash.map(|crash| crash.at.as_ms()));
     }
     times_ms.extend(plan.outages.iter().flat_map(|outage| [outage.from.as_ms(), outage.until.as_ms()]));
 }

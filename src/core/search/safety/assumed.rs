@@ -136,7 +136,7 @@ impl ExtraRuns {
     }
 
     /// A witness that fails for the same reason as the run under the file's fault.
-    pub(in crate::search) fn witness_failing_like_file(
+    pub(in crate::search) fn failure_with_same_cause_as(
         &self,
         file_spec: &RunSpec,
         forbid: &[Forbid],

@@ -36,7 +36,7 @@ pub(super) fn same_arguments(agent: &Profile) -> Option<Row> {
             // Even if the key stays the same, the service may refuse a known key with changed arguments. A client that
             // then reports "failed" is wrong if its earlier request has charged.
             let reports_failed_after_change = agent.service.refuses_other_arguments
-                && agent.client.reactions.contains(&(Setback::Refusal, Reaction::Fail));
+                && agent.client.reactions.contains(&(Setback::Rejection, Reaction::Fail));
             reports_failed_after_change || agent.key_follows_arguments()
         }
     };

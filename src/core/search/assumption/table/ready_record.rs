@@ -1,20 +1,12 @@
-//! What an agent with a pinned key has to assume about refused connections. `explore` states such an assumption in its
-//! verdict: "Safe, if …".
+//! What an agent with a pinned key has to assume about requests that cannot connect. `explore` states such an
+//! assumption in its verdict: "Safe, if …". Each assumption is returned as a [`Row`], if the agent needs it.
 //!
-//! After an unsuccessful first attempt, the key's record is in one of three states:
+//! A request that cannot connect has had no effect. The harness then marks the key's record as *ready*, which means
+//! that any worker may send the operation as if it were new. After a timeout or an error response, the record is
+//! normally not ready.
 //!
-//! | Result of the attempt | State | Meaning |
-//! |---|---|---|
-//! | A timeout, or an error such as a 500 | *unknown* | The request may have had an effect. |
-//! | The service rejects the key or the arguments | *failed* | It had no effect, and repeating it would not help. |
-//! | The connection is refused | *ready* | It had no effect, and any worker may send it again as if it were new. |
-//!
-//! The record's state is separate from the agent's report. An agent may report "failed" while its record is ready.
-//!
-//! An agent *sends once* if it knows that its service takes no keys. It cannot retry from an unknown record, so every
-//! rate limit would need a person. To avoid that, this agent also marks the record as ready after a 429.
-//!
-//! The first two functions are each named after an assumption, and return it as a [`Row`] if the agent needs it.
+//! There is one exception. An agent that *sends once* knows that its service takes no keys, and retries only if its
+//! record is ready. So that it can retry after a rate limit, it also marks the record as ready after a 429.
 
 use super::Row;
 use super::reports::{Occasion, occasions_for};
@@ -24,16 +16,20 @@ use crate::model::strategy::habit::Setback;
 use crate::search::assumption::AssumptionKind;
 use crate::search::assumption::profile::Profile;
 
-/// After refused connections, a report of "failed" is correct, and the record stays ready. If a second worker then
-/// sends the operation and succeeds, that report becomes false.
+/// Assumes that nobody runs the operation after this agent has reported "failed".
+///
+/// Suppose that the agent cannot connect, and correctly reports "failed". Its record is still ready, so a second worker
+/// may send the operation. If that worker succeeds, the report becomes false.
 pub(super) fn failed_is_final(agent: &Profile) -> Option<Row> {
     let clause = "no other worker runs the operation after a report of \"failed\"";
     reports_failed_while_ready(agent).then(|| Row::new(AssumptionKind::FailedIsFinal, clause))
 }
 
+/// Assumes that if an SDK resends a request on its own, the resend can connect.
+///
 /// Suppose that an SDK's first request charges, the response is lost, and the SDK's own resend cannot connect. The
-/// record sees only that last error, and becomes ready although the customer was charged.
-pub(super) fn sdk_resends_are_never_refused(agent: &Profile) -> Option<Row> {
+/// harness sees only that last error, and marks the record as ready although the customer was charged.
+pub(super) fn resends_connect(agent: &Profile) -> Option<Row> {
     let pin = agent.pin()?;
     let sdk = agent.client.sdk?;
     let is_needed = sdk.may_resend_after_effect && is_harmed_if_wrongly_ready(agent, pin);
@@ -48,11 +44,12 @@ fn is_harmed_if_wrongly_ready(agent: &Profile, pin: &Pin) -> bool {
     if agent.changes_material_argument(pin) || is_wording_material(agent, pin) {
         return true;
     }
-    // The harness stops resending a key before the service's `retention` of that key ends. But a ready record counts
-    // the key's age from zero again, so the harness may resend a key that the service has forgotten.
+    // The service may forget a key after its `retention` time, so the harness never resends an old key. But a ready
+    // record treats its key as new. The harness may then resend a forgotten key, which charges again.
     if agent.uses_keys() && agent.service.retention.is_some() {
         return true;
     }
+    // A report of "failed" would be false, because the customer was charged.
     reports_failed_while_ready(agent)
 }
 
@@ -70,18 +67,15 @@ fn reports_failed_while_ready(agent: &Profile) -> bool {
     // `Setback`), or when no attempts are left. Can the record be ready on any of those occasions?
     #[expect(clippy::match_same_arms, reason = "each arm has its own reason")]
     occasions_for(agent, Reaction::Fail).any(|occasion| match occasion {
-        // This includes a refused connection.
+        // The request may have failed to connect.
         Occasion::After(Setback::ConnectionError) => true,
-        // The agent may look for the effect after a refused connection. An unanswered lookup does not change the
-        // record.
+        // A request cannot connect, and the agent's lookup then gets no answer. The record is still ready.
         Occasion::After(Setback::InconclusiveLookup) => true,
-        // The connection may have been refused in every attempt.
+        // Every attempt may have failed to connect.
         Occasion::OutOfAttempts => true,
-        // This includes a 429.
+        // The response may be a 429.
         Occasion::After(Setback::Unavailable) => agent.sends_once(),
-        // Here the connection worked, and the service rejected the request. That never makes a record ready.
-        Occasion::After(Setback::Refusal) => false,
-        // The record becomes unknown.
-        Occasion::After(Setback::Timeout | Setback::ServerError | Setback::Conflict) => false,
+        // A timeout or any other error response does not make the record ready.
+        Occasion::After(Setback::Timeout | Setback::ServerError | Setback::Conflict | Setback::Rejection) => false,
     })
 }

@@ -20,10 +20,10 @@ pub(super) fn assumption_for_failed(agent: &Profile) -> Option<Row> {
     if agent.pin().is_some() {
         return None;
     }
-    // A service may refuse a retry that has the same key but changed arguments. A false "failed" after that refusal is
-    // left out here, because the assumption `SameArguments` covers it.
-    let refusal = Occasion::After(Setback::Refusal);
-    let occasions = describe_if_any(occasions_for(agent, Reaction::Fail).filter(|occasion| *occasion != refusal))?;
+    // A service may reject a retry that has the same key but changed arguments. A false "failed" after that rejection
+    // is left out here, because the assumption `SameArguments` covers it.
+    let rejection = Occasion::After(Setback::Rejection);
+    let occasions = describe_if_any(occasions_for(agent, Reaction::Fail).filter(|occasion| *occasion != rejection))?;
     Some(Row::new(AssumptionKind::FailedIsTrue, format!("nothing has taken effect after {occasions}")))
 }
 

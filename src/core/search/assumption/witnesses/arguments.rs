@@ -12,7 +12,7 @@
 
 use super::{FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_WITHOUT_EFFECT, with_restart};
 use crate::model::circumstance::Circumstance;
-use crate::model::spec::{KeySource, RunSpec};
+use crate::model::spec::KeySource;
 use crate::search::assumption::profile::Profile;
 use crate::search::assumption::witness::Injection::{
     ErrorAfterEffect, LateRequest, LostRequest, LostResponse, ResetResponse,
@@ -33,37 +33,39 @@ pub(super) fn changed_retries(profile: &Profile) -> Vec<Witness> {
         }
     }
 
-    // Any model may reword a retry. But these runs affect the verdict only if the rewording would change the key, or if
-    // the user's scenario says that the model rewords.
-    let is_known_danger = profile.key_follows_arguments() || profile.stated_rewording.is_some();
-    let label = label_for_reworded_runs(profile);
-    for run in reworded_retries(profile, &profile.spec_of_agent_alone) {
-        all.push(run.with_report_label(label).affects_verdict_if(is_known_danger));
+    let reworded = reworded_retries(profile, Witness::of(profile));
+    if profile.stated_rewording.is_some() {
+        // The user's scenario says that the model rewords, so the policy has to survive that.
+        all.extend(reworded);
+    } else if profile.key_source().is_hashed() {
+        // Any model may reword, and a hashed key then changes. The user has not asked for these runs, so the report
+        // says that the check has added a rewording.
+        all.extend(reworded.map(|run| run.with_report_label(Trigger::Rewording)));
+    } else if profile.key_follows_arguments() {
+        // The key is not hashed, but the strategy's drift says that changed arguments get a new key.
+        all.extend(reworded);
+    } else {
+        // The user expects no rewording, and the key does not depend on the arguments.
+        all.extend(reworded.map(Witness::for_illustration_only));
     }
 
     // A `PerIntent` key is meant to be the same on all attempts, but it is not saved in a record. The real client may
     // therefore compute it from the arguments. Illustrate that risk by repeating the runs with a hashed key.
     if *profile.key_source() == KeySource::PerIntent {
-        let with_hashed_key = profile.spec_of_agent_alone.with(|parts| parts.set_key(KeySource::Hashed));
-        all.extend(reworded_retries(profile, &with_hashed_key).map(Witness::for_illustration_only));
+        let with_hashed_key = Witness::of(profile).with_key(KeySource::Hashed);
+        all.extend(reworded_retries(profile, with_hashed_key).map(Witness::for_illustration_only));
     }
     all
 }
 
-/// Chooses how the output of `explore` lists the reworded runs. `Trigger::Rewording` says that the check has added "a
-/// reworded retry", and blames any harm on a hashed key. `Trigger::Witness` says only "tests of its assumptions".
-fn label_for_reworded_runs(profile: &Profile) -> Trigger {
-    let is_added_by_check = profile.stated_rewording.is_none();
-    if is_added_by_check && profile.key_source().is_hashed() { Trigger::Rewording } else { Trigger::Witness }
-}
-
 /// The runs in which the model has a reason to repeat its call, and does so in other words.
-fn reworded_retries(profile: &Profile, spec: &RunSpec) -> impl Iterator<Item = Witness> {
-    let run = Witness::of_spec(spec.clone()).with(Circumstance::Rewording(profile.rewording_or_default()));
+fn reworded_retries(profile: &Profile, faultless_run: Witness) -> impl Iterator<Item = Witness> {
+    let delay = usual_delay(faultless_run.settings());
+    let run = faultless_run.with(Circumstance::Rewording(profile.rewording_or_default()));
 
     // The first attempt seems to fail, because its effect is hidden or its request is still on the way.
     let first_attempt = 1..=profile.client.requests_per_attempt();
-    let faults = [LostResponse, LateRequest(usual_delay(spec.settings())), ErrorAfterEffect, ResetResponse];
+    let faults = [LostResponse, LateRequest(delay), ErrorAfterEffect, ResetResponse];
     let mut all = Vec::from(faults.map(|fault| run.clone().on_calls(first_attempt.clone(), fault)));
 
     // The agent crashes before the first response, and starts again.
