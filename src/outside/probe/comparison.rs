@@ -9,10 +9,12 @@
 //! | `served_by` | a, b, c | a, d | *changed by a retry* |
 //! | `currency` | EUR, EUR, EUR | EUR, EUR | neither |
 //!
-//! From then on, two responses with the same `order_number` describe the same result.
+//! [`Comparison::relation`] then compares two responses by three heuristics:
 //!
-//! A second clue is a response's *object id*. That is a field that is named like an id, such as `id` or `order_id`, or
-//! else the `Location` header. [`Comparison::relation`] weighs the two clues, by rules that are heuristics.
+//! 1. A change in the top-level field `id` normally settles it: `{"id": 7}` and `{"id": 8}` are two orders.
+//! 2. Otherwise it looks at the distinguishing fields. The same `order_number` means the same order.
+//! 3. Unless those fields all agree, it also looks at the *object id*. That is a guess at the order's id: a field with
+//!    a name such as `order_id`, or else the `Location` header.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,7 +31,8 @@ const NAME_CHARS_MAX: usize = 64;
 /// that happened to tick between them would look like an order number.
 pub(super) const OPERATIONS_TO_LEARN_FROM: usize = 3;
 
-/// A fingerprint of each word of a response, by JSON pointer and position in the value.
+/// The fields of a response, as hashes. Each word of a value counts as a field of its own. A field's *path* is the JSON
+/// pointer of the value, followed by the position of the word.
 ///
 /// For example, `{"note": "order 7"}` has "order" at the path `/note#0`, and "7" at `/note#1`.
 #[derive(Clone, Debug, Default)]
@@ -102,18 +105,6 @@ pub(super) enum Relation {
     Unclear,
 }
 
-/// How the distinguishing fields of two responses compare.
-enum FieldMatch {
-    /// For example, both have the `order_number` 7.
-    Agree,
-    /// For example, they have the `order_number` 7 and 8.
-    Differ,
-    /// Some fields agree, and others differ.
-    Mixed,
-    /// No distinguishing field is present in both responses.
-    Absent,
-}
-
 /// The roles of the fields in one service's responses.
 #[derive(Debug, Default)]
 pub(super) struct Comparison {
@@ -123,7 +114,6 @@ pub(super) struct Comparison {
     changed_by_retry: BTreeSet<String>,
     /// Whether the object id differs between separate operations.
     has_unique_object_ids: bool,
-    retry_changes_object_id: bool,
     /// Whether the object id identifies only the response, so that a new id does not show a new order.
     object_id_is_per_response: bool,
 }
@@ -155,17 +145,11 @@ impl Comparison {
             separate.len() > 1 && neighbours(separate).all(|(one, next)| one.has_different_object_id(next));
         let retry_changes_object_id = neighbours(repeated).any(|(one, next)| one.has_different_object_id(next));
 
-        // Suppose that the retry got a new object id, but kept the `order_number` 7. The order is the same, so the id
-        // must belong to the response. Without a distinguishing field such as `order_number`, that does not follow:
-        // the service may have ignored the key, and made a second order.
+        // Suppose that a retry keeps `order_number` 7, but its object id changes from `/receipts/a` to `/receipts/b`.
+        // The order is the same, so that id names only the response. This reasoning needs a distinguishing field.
+        // Without one, the new object id may well belong to a second order.
         let object_id_is_per_response = retry_changes_object_id && !distinguishing.is_empty();
-        Self {
-            distinguishing,
-            changed_by_retry,
-            has_unique_object_ids,
-            retry_changes_object_id,
-            object_id_is_per_response,
-        }
+        Self { distinguishing, changed_by_retry, has_unique_object_ids, object_id_is_per_response }
     }
 
     /// Whether each operation gets an object id of its own.
@@ -179,60 +163,46 @@ impl Comparison {
 
     /// Whether two responses describe the same result.
     pub(super) fn relation(&self, one: &Reply, other: &Reply) -> Relation {
-        // A top-level field that is called exactly `id` outweighs both clues: `{"id": 7}` and `{"id": 8}` are two
-        // results. The exception is a service that wraps its results, as in `{"id": "msg_2", "order": {"id": 7}}`.
-        // There, the outer `id` identifies only the response.
-        let wraps_results = self.distinguishing.iter().any(|path| path.ends_with(ID_PATH) && path != ID_PATH);
-        if !wraps_results && one.fields.differs_at(&other.fields, ID_PATH) {
+        if one.fields.differs_at(&other.fields, ID_PATH) && !self.wraps_results() {
             return Relation::Different;
         }
 
-        let shares_unique_id = self.has_unique_object_ids && one.has_same_object_id(other);
-        let object_ids_differ = one.has_different_object_id(other);
-        match self.compare_distinguishing_fields(one, other) {
-            FieldMatch::Agree => Relation::Same,
-            // Separate orders never shared an object id, so a shared id outweighs the fields that differ.
-            FieldMatch::Differ => {
-                if shares_unique_id {
-                    Relation::Same
-                } else {
-                    Relation::Different
-                }
-            }
-            // The object id breaks the tie, provided that a retry keeps that id.
-            FieldMatch::Mixed => {
-                if self.retry_changes_object_id {
-                    Relation::Unclear
-                } else if shares_unique_id {
-                    Relation::Same
-                } else if object_ids_differ {
-                    Relation::Different
-                } else {
-                    Relation::Unclear
-                }
-            }
-            // The object id is the only clue.
-            FieldMatch::Absent => {
-                if shares_unique_id {
-                    Relation::Same
-                } else if object_ids_differ && !self.object_id_is_per_response {
-                    Relation::Different
-                } else {
-                    Relation::Unclear
-                }
-            }
+        let some_agree = self.distinguishing.iter().any(|path| one.fields.agrees_at(&other.fields, path));
+        let some_differ = self.distinguishing.iter().any(|path| one.fields.differs_at(&other.fields, path));
+
+        // For example, both have `order_number` 7.
+        if some_agree && !some_differ {
+            return Relation::Same;
+        }
+        // For example, they have `order_number` 7 and 8. That means two orders, unless the object id shows otherwise.
+        if some_differ && !some_agree {
+            return if self.share_unique_object_id(one, other) { Relation::Same } else { Relation::Different };
+        }
+        // The fields conflict, as with one `order_number` but two values of `invoice_number`. An object id that names
+        // only the response cannot break the tie.
+        if some_agree && some_differ && self.object_id_is_per_response {
+            return Relation::Unclear;
+        }
+
+        // The distinguishing fields conflict or are missing, so the object id decides.
+        if self.share_unique_object_id(one, other) {
+            Relation::Same
+        } else if one.has_different_object_id(other) && !self.object_id_is_per_response {
+            Relation::Different
+        } else {
+            Relation::Unclear
         }
     }
 
-    fn compare_distinguishing_fields(&self, one: &Reply, other: &Reply) -> FieldMatch {
-        let some_agree = self.distinguishing.iter().any(|path| one.fields.agrees_at(&other.fields, path));
-        let some_differ = self.distinguishing.iter().any(|path| one.fields.differs_at(&other.fields, path));
-        match (some_agree, some_differ) {
-            (true, false) => FieldMatch::Agree,
-            (false, true) => FieldMatch::Differ,
-            (true, true) => FieldMatch::Mixed,
-            (false, false) => FieldMatch::Absent,
-        }
+    /// Whether a nested `id` identifies the order, as in `{"id": "msg_2", "order": {"id": 7}}`. A change in the
+    /// top-level `id` then proves nothing.
+    fn wraps_results(&self) -> bool {
+        self.distinguishing.iter().any(|path| path.ends_with(ID_PATH) && path != ID_PATH)
+    }
+
+    /// An equal object id is evidence only if this service gives separate orders different object ids.
+    fn share_unique_object_id(&self, one: &Reply, other: &Reply) -> bool {
+        self.has_unique_object_ids && one.has_same_object_id(other)
     }
 
     /// Whether two responses are equal, apart from the fields that a retry was seen to change.

@@ -14,7 +14,7 @@ use serde_json::Value;
 use super::comparison::Fields;
 use super::redact::{Redactor, unmasked_excerpt};
 use super::template::{Endpoint, Framing, Request};
-use crate::evidence::reader::{self, Call, Input, Kind, Rule};
+use crate::evidence::reader::{self, Call, Input, Kind, Rule as FailureReason};
 use crate::evidence::{self, Fingerprint, Outcome, fields, payload};
 use crate::http::{client, encoding};
 use crate::mcp::http::find_response;
@@ -28,8 +28,8 @@ pub(super) struct Reply {
     pub(super) status: Option<u16>,
     /// Fingerprints of the id, the `Location` and the body as a whole.
     pub(super) evidence: evidence::Response,
-    /// The kind of failure, such as a timeout or a refusal. `None` for a success.
-    pub(super) failure: Option<Rule>,
+    /// Why the request failed, such as a timeout or a refusal. `None` for a success.
+    pub(super) failure: Option<FailureReason>,
     /// Fingerprints of the single fields.
     pub(super) fields: Fields,
     /// Whether it answers an MCP tool call, with a 2xx status or over stdio. Only the body then shows a failure.
@@ -38,10 +38,10 @@ pub(super) struct Reply {
     pub(super) is_marked_replay: bool,
     /// Whether the body has words such as "in progress".
     pub(super) says_in_progress: bool,
-    /// Whether it may mean that the first request is still running, and holds the key.
+    /// For a refusal: whether it may mean that the first request is still running, even without saying so.
     ///
-    /// This is true for a 409 or a tool's response, unless the body says that the operation has completed. The IETF
-    /// `Idempotency-Key` draft uses 409 only for a request that is still running.
+    /// The IETF `Idempotency-Key` draft gives that meaning to a 409. An MCP tool has no such status, so any of its
+    /// refusals may mean it. A body such as "already processed" rules it out.
     pub(super) may_mean_in_progress: bool,
     pub(super) retry_after: Option<Duration>,
     /// The `Location` header without its query, masked for display.
@@ -54,54 +54,76 @@ pub(super) struct Reply {
     unmasked_excerpt: String,
 }
 
+/// The parts of a response, without the values that the probe itself generated for the request, such as the key.
+///
+/// A service may echo those values. They differ between operations, and so could be mistaken for the service's own ids.
+struct Comparable<'a> {
+    headers: Vec<(&'a str, String)>,
+    location: Option<String>,
+    /// `None` if the body cannot be decoded.
+    body: Option<String>,
+    /// The parsed `body`. Plain text becomes a JSON string.
+    json: Value,
+    /// The JSON-RPC message with which an MCP tool responded.
+    rpc_response: Option<Message>,
+}
+
+impl<'a> Comparable<'a> {
+    fn new(headers: &'a HeaderMap, body: Option<&str>, rpc_response: Option<&Message>, request: &Request) -> Self {
+        let erase = |text: &str| request.operation.erase_generated_values(text);
+        let body = body.map(erase);
+        let text = body.as_deref().unwrap_or_default();
+        Self {
+            headers: client::header_pairs(headers).map(|(name, value)| (name, erase(value))).collect(),
+            location: location(headers).map(erase),
+            json: payload::parse(text.as_bytes()).unwrap_or_else(|| text.into()),
+            body,
+            rpc_response: rpc_response.map(|message| Message::parse(erase(&message.text))),
+        }
+    }
+
+    fn text(&self) -> &str {
+        self.body.as_deref().unwrap_or_default()
+    }
+}
+
 impl Reply {
     pub(super) fn new(response: &Response<Bytes>, request: &Request, redactor: &Redactor) -> Self {
-        // An echo of the key, `{{unique}}` or `{{uuid}}` differs between operations, and could be mistaken for an id.
-        // A text is *comparable* once those values are erased.
-        let comparable = |text: &str| request.operation.erase_generated_values(text);
-
         let status = response.status().as_u16();
         let is_tool_result = request.framing != Framing::NotMcp && response.status().is_success();
-        let message = if is_tool_result { find_response(response.headers(), response.body()) } else { None };
-
-        // Reports show the body as it came. Comparisons use its comparable form, as text or parsed.
-        let body = body_text(response, message.as_ref());
-        let shown_body = body.as_deref().unwrap_or("(undecodable body)");
-        let comparable_body = body.as_deref().map(comparable);
-        let comparable_text = comparable_body.as_deref().unwrap_or_default();
-        let json = payload::parse(comparable_text.as_bytes()).unwrap_or_else(|| comparable_text.into());
-
-        let comparable_headers: Vec<_> =
-            client::header_pairs(response.headers()).map(|(name, value)| (name, comparable(value))).collect();
-        let location = response.headers().get(LOCATION).and_then(|location| location.to_str().ok());
-        let location_without_query = location.and_then(|location| location.split('?').next());
+        let rpc_response = if is_tool_result { find_response(response.headers(), response.body()) } else { None };
+        let body = body_text(response, rpc_response.as_ref());
+        let comparable = Comparable::new(response.headers(), body.as_deref(), rpc_response.as_ref(), request);
 
         let evidence = if is_tool_result {
-            let comparable_message = message.as_ref().map(|message| Message::parse(comparable(&message.text)));
-            outcome::classify_http_response(response.status(), response.headers(), comparable_message.as_ref())
+            outcome::classify_http_response(response.status(), response.headers(), comparable.rpc_response.as_ref())
         } else {
-            let headers = comparable_headers.iter().map(|(name, value)| (*name, value.as_str()));
-            evidence::Response::http(status, headers, comparable_body.as_deref().map(str::as_bytes))
+            let headers = comparable.headers.iter().map(|(name, value)| (*name, value.as_str()));
+            evidence::Response::http(status, headers, comparable.body.as_deref().map(str::as_bytes))
         };
-        let input = match &message {
-            Some(message) => Input::Rpc(&message.json),
-            None => Input::Http { status, body: Some(&json) },
+        let failure = if evidence.outcome.looks_successful() {
+            None
+        } else if let Some(rpc_response) = &rpc_response {
+            Some(failure_reason(Input::Rpc(&rpc_response.json), request))
+        } else {
+            Some(failure_reason(Input::Http { status, body: Some(&comparable.json) }, request))
         };
-        let failure = if evidence.outcome.looks_successful() { None } else { Some(failure_rule(input, request)) };
 
-        let has_replay_header = comparable_headers.iter().any(|(name, value)| fields::marks_replay(name, value));
+        let has_replay_header = comparable.headers.iter().any(|(name, value)| fields::marks_replay(name, value));
         let has_replay_meta =
-            message.is_some_and(|message| message.json["result"]["_meta"]["idempotentReplayed"] == true);
+            rpc_response.is_some_and(|message| message.json["result"]["_meta"]["idempotentReplayed"] == true);
 
+        let shown_body = body.as_deref().unwrap_or("(undecodable body)");
+        let location_without_query = location(response.headers()).and_then(|location| location.split('?').next());
         Self {
             status: matches!(request.endpoint, Endpoint::Http(_)).then_some(status),
             evidence,
             failure,
-            fields: Fields::new(&json, location.map(comparable).as_deref()),
+            fields: Fields::new(&comparable.json, comparable.location.as_deref()),
             is_tool_result,
             is_marked_replay: has_replay_header || has_replay_meta,
-            says_in_progress: reader::says_in_progress(comparable_text),
-            may_mean_in_progress: (status == 409 || is_tool_result) && !reader::reports_completion(comparable_text),
+            says_in_progress: reader::says_in_progress(comparable.text()),
+            may_mean_in_progress: (status == 409 || is_tool_result) && !reader::reports_completion(comparable.text()),
             retry_after: retry_after(response.headers()),
             location: location_without_query.map(|location| redactor.text(location)),
             excerpt: redactor.body(shown_body),
@@ -117,19 +139,19 @@ impl Reply {
     /// Whether the service declined the request, for a reason other than a rate limit, a timeout or its own failure.
     pub(super) fn is_refusal(&self) -> bool {
         match self.failure {
-            None | Some(Rule::ServerError(_) | Rule::InternalError | Rule::Timeout) => false,
+            None | Some(FailureReason::ServerError(_) | FailureReason::InternalError | FailureReason::Timeout) => false,
             Some(_) => self.status != Some(429),
         }
     }
 
     /// Whether the error shows that the request was rejected before any effect, for example as invalid.
     pub(super) fn proves_no_effect(&self) -> bool {
-        self.failure.is_some_and(|rule| rule.kind() == Kind::Rejection)
+        self.failure.is_some_and(|reason| reason.kind() == Kind::Rejection)
     }
 
     /// Whether it is an error that may have followed an effect of its own request.
     pub(super) fn may_hide_effect(&self) -> bool {
-        self.failure.is_some_and(|rule| matches!(rule.kind(), Kind::OrdinaryError | Kind::AmbiguousError))
+        self.failure.is_some_and(|reason| matches!(reason.kind(), Kind::OrdinaryError | Kind::AmbiguousError))
     }
 
     /// Whether it asks the client to come back later. Status 423 is "Locked", and 425 is "Too Early".
@@ -178,15 +200,13 @@ impl Reply {
         self.evidence.is_distinct_from(&other.evidence)
     }
 
-    /// Whether this is the same kind of response, possibly about another object, like "409, order 1 exists" and "409,
-    /// order 2 exists".
-    ///
-    /// The status and the kind of failure must match. The wording must match too, unless the responses have different
-    /// object ids.
+    /// Whether this is the same kind of response, possibly about another object.
     pub(super) fn resembles(&self, other: &Self) -> bool {
-        self.status == other.status
-            && self.failure == other.failure
-            && (self.has_same_content(other) || self.has_other_id_or_numbers(other))
+        if self.status != other.status || self.failure != other.failure {
+            return false;
+        }
+        // Accept equal bodies, bodies with different ids, or texts such as "order 1 exists" and "order 2 exists".
+        self.has_same_content(other) || self.has_other_id_or_numbers(other)
     }
 
     /// The kind of response, for use in a sentence.
@@ -214,10 +234,14 @@ fn body_text(response: &Response<Bytes>, message: Option<&Message>) -> Option<St
 }
 
 /// Classifies a response that is known not to be a success.
-fn failure_rule(input: Input<'_>, request: &Request) -> Rule {
+fn failure_reason(input: Input<'_>, request: &Request) -> FailureReason {
     let reading = reader::read(input, Call { tool: request.framing.tool(), ..Call::default() });
-    // The reader sees no error in a 2xx response that lacks its JSON-RPC response.
-    if reading.kind == Kind::Success { Rule::OtherError } else { reading.rule }
+    // An MCP server may send a 200 without any JSON-RPC response. That call has failed, although it shows no error.
+    if reading.kind == Kind::Success { FailureReason::OtherError } else { reading.rule }
+}
+
+fn location(headers: &HeaderMap) -> Option<&str> {
+    headers.get(LOCATION)?.to_str().ok()
 }
 
 /// Seconds, or an HTTP date (RFC 9110, section 10.2.3), which is relative to the service's own clock if that is known.

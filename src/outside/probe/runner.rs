@@ -194,13 +194,31 @@ impl<'a> Runner<'a> {
     }
 
     /// Like [`Self::retry_until_final_or`], but records the requests under `role`, and retries for the time `budget`.
-    /// The pauses double, and are never shorter than `Retry-After`.
     pub(super) async fn retry_within(
         &mut self,
         role: Role,
         request: &Request,
         budget: Duration,
         also_stops_on: impl Fn(&Exchange) -> bool,
+    ) {
+        self.send_retries(role, request, budget, |retry, observations| {
+            observations.got_final_answer(retry) || also_stops_on(retry)
+        })
+        .await;
+    }
+
+    /// Retries for at most the lock wait, until `should_stop` accepts a response.
+    pub(super) async fn retry_until(&mut self, request: &Request, should_stop: impl Fn(&Exchange) -> bool) {
+        self.send_retries(Role::Retry, request, self.lock_wait(), |retry, _| should_stop(retry)).await;
+    }
+
+    /// The pauses between the retries double, and are never shorter than `Retry-After`.
+    async fn send_retries(
+        &mut self,
+        role: Role,
+        request: &Request,
+        budget: Duration,
+        should_stop: impl Fn(&Exchange, &Observations) -> bool,
     ) {
         self.honour_retry_after(request).await;
         let start = Instant::now();
@@ -217,7 +235,7 @@ impl<'a> Runner<'a> {
             let is_hopeless = last.is_rate_limited()
                 || matches!(last.ending, Ending::TimedOut)
                 || retry_after > self.retry_after_max();
-            if is_last_attempt || is_hopeless || self.observations.got_final_answer(last) || also_stops_on(last) {
+            if is_last_attempt || is_hopeless || should_stop(last, &self.observations) {
                 return;
             }
 

@@ -3,12 +3,12 @@
 //! For example, `replay` sends an order, and the number of orders (`--count`) rises from 10 to 11. It then retries
 //! under the same key, and counts again. A count of 12 would be a duplicate.
 //!
-//! Such an experiment is a *trial*. Every check starts with an empty `self.trial`, and uses these steps:
+//! Such an experiment is a *trial*. `self.trial` collects its requests, responses and counts, until
+//! `finish_single_operation_trial` stores it for judging and starts an empty one.
 //!
-//! 1. The `send` and `retry` methods add requests and their responses to it. Retries go on, within `--lock-wait`, until
-//!    a response is *final*: the result, or the service's usual refusal of a repeat, such as "409, already done".
-//! 2. The `count` methods add the new effects to it. They differ in how long they wait, because an effect can lag.
-//! 3. `finish_single_operation_trial` counts a last time, stores the trial for judging, and starts an empty one.
+//! A service *locks* a key while it handles a request, so a retry may get "409, in progress" at first. The probe then
+//! resends the retry for a limited time, until it gets a *final* response: the order, or a refusal such as "409,
+//! already done".
 
 use tokio::time::sleep;
 
@@ -39,29 +39,27 @@ impl Runner<'_> {
 
         self.observations.latency = first.duration();
         self.calibrate_count().await;
-        // A redirect may lead to the new order or to a login page. Accept it only if the request had an effect. After
-        // `calibrate_count`, `is_counting` is true only if the user gave a count and this request raised it.
-        if matches!(original.status, Some(301 | 302)) && !self.is_counting() {
+        // A redirect may lead to the new order or to a login page. Only an effect shows that it led to the order.
+        let has_counted_effect = self.effects().is_some_and(|effects| effects > 0);
+        if matches!(original.status, Some(301 | 302)) && !has_counted_effect {
             return Err(Error::FirstRequest { response: first.ending.to_string() });
         }
 
-        // This check discovers how the service responds to a repeat, so `retry_until_final_or` cannot recognise a final
-        // response yet. The closures tell it when to stop.
-        for replay in 0..REPLAYS {
-            if replay == 0 {
-                // A refusal may come from a lock that expires, so the first retry holds out for the result.
-                self.retry_until_final_or(&request, |retry| got_result(retry, original)).await;
-            } else {
-                self.retry_until_final_or(&request, |retry| got_result_or_lasting_refusal(retry, original)).await;
-            }
-            self.count_until_effects_reach(1).await;
+        // The key may still be locked just after the first request, so do not settle for a refusal yet.
+        self.retry_until(&request, |retry| got_result(retry, original)).await;
+        self.count_now().await;
 
+        // A service may recognise one retry and then forget the key. Retry a few more times, while all goes well.
+        for _ in 1..REPLAYS {
             let has_duplicate = self.effects().is_some_and(|effects| effects > 1);
             if has_duplicate || !got_result_or_lasting_refusal(self.trial.last(), original) {
                 break;
             }
+            self.retry_until(&request, |retry| got_result_or_lasting_refusal(retry, original)).await;
+            self.count_now().await;
         }
 
+        // A duplicate may show in the count much later than the first effect did.
         self.count_after_long_pause().await;
         self.finish_single_operation_trial(Check::Replay).await;
         Ok(())
@@ -82,7 +80,8 @@ impl Runner<'_> {
                 return;
             }
 
-            // To arrive together, the copies wait for each other before sending their first or their last byte.
+            // To arrive together, the copies wait for each other. The rounds alternate between waiting before the first
+            // byte of the request and waiting before its last byte.
             let release = if round.is_multiple_of(2) { Release::FirstByte } else { Release::LastByte };
             let operation = self.target.template.new_operation();
             let request = self.target.template.request(&operation);
@@ -91,6 +90,7 @@ impl Runner<'_> {
             self.send_copies(copies, release).await;
 
             self.lower_latency_estimate();
+            // Count before the retry, to tell the effects of the copies from an effect of the retry.
             self.count_now().await;
 
             // A service may wrongly free the key, or overwrite the stored response, when it refuses a copy. One more
@@ -115,6 +115,7 @@ impl Runner<'_> {
     }
 
     /// Retries with new tracing headers, such as `X-Request-Id`, which `traced_request` generates on each call.
+    /// For an MCP server, the retry also opens a new session, as a client does after reconnecting.
     pub(super) async fn volatile_headers(&mut self) {
         let template = &self.target.template;
         let operation = template.new_operation();
@@ -128,7 +129,8 @@ impl Runner<'_> {
     pub(super) async fn reordered_json(&mut self) {
         let mut request = self.target.template.new_request();
         if self.send_first_request(&request).await {
-            // The retries below stop at a refusal. So first let the service store its response and unlock the key.
+            // Give the service time to store its response and unlock the key. A refusal by the lock could otherwise be
+            // mistaken for a refusal of the reordered JSON.
             sleep(STORE_WAIT).await;
             *request.http.body_mut() = reorder(request.http.body());
             self.retry_until_final_or(&request, |retry| retry.is_refused() && !retry.is_temporary_error()).await;
@@ -163,6 +165,7 @@ impl Runner<'_> {
         self.send(Role::First, &request).await;
         let first = self.trial.first().clone();
         if first.success().is_none() {
+            // The handler may have written before it failed. Wait for those writes, or the retry would get the blame.
             self.count_until_steady().await;
             let fails_alike = |retry: &Exchange| {
                 retry.status() == first.status()

@@ -19,7 +19,7 @@ impl Runner<'_> {
         let template = &self.target.template;
         let request = template.new_request();
         if self.send_first_request(&request).await {
-            // The very first request may have included the service's warm-up, so keep the shorter latency.
+            // An earlier check measured the latency while the service may have been warming up. Keep the shorter time.
             self.observations.latency = self.observations.latency.min(self.trial.first().duration());
             let under_new_key = template.new_operation_with_payload_of(&request.operation);
             self.send(Role::NewKey, &template.request(&under_new_key)).await;
@@ -51,6 +51,7 @@ impl Runner<'_> {
     }
 
     /// Reuses a key for a *variant*, which is the same request with another body, user or URL. Then sends the control.
+    /// `role` says which of the three differs.
     pub(super) async fn reuse_key(&mut self, check: Check, role: Role) {
         let variant = &self.target.variants[&check];
         let request = self.target.template.new_request();
@@ -59,37 +60,37 @@ impl Runner<'_> {
         }
         sleep(STORE_WAIT).await;
 
-        // Another user's effects may be hidden from the main count, so they are counted separately, before and after
-        // each trial. For a variant with another body or URL, these extra counts are `None`.
-        let other_user_count_before = self.other_user_count(role).await;
-        // A changed body should be refused, so it is sent once. Another user or URL may have to wait for a lock.
-        let is_final = |exchange: &Exchange| role == Role::OtherBody || !exchange.is_temporary_error();
-        self.retry_within(role, &variant.request(&request.operation), self.lock_wait(), is_final).await;
+        // A service may show each user only their own orders. A variant with another user therefore needs a second
+        // count, which is read as that user. Its *baseline* is the value from which a trial's increase is measured.
+        let mut other_user_baseline = self.other_user_count(role).await;
+
+        // For another body, a refusal is the correct response, so the probe does not retry. For another user or URL,
+        // it retries while the service says "come back later", to see how the request is handled in the end.
+        let should_stop = |exchange: &Exchange| role == Role::OtherBody || !exchange.is_temporary_error();
+        self.retry_within(role, &variant.request(&request.operation), self.lock_wait(), should_stop).await;
         let expected_effects = self.trial.successes().filter(|reply| !reply.is_marked_replay).count() as u64;
-        let other_user_count_before_control =
-            self.finish_variant(check, role, expected_effects, other_user_count_before).await;
+        self.finish_variant_trial(check, role, expected_effects, &mut other_user_baseline).await;
 
         self.send(Role::Control, &variant.new_request()).await;
         let expected_effects = self.trial.successes().count() as u64;
-        self.finish_variant(check, role, expected_effects, other_user_count_before_control).await;
+        self.finish_variant_trial(check, role, expected_effects, &mut other_user_baseline).await;
     }
 
-    /// The number of effects that `--other-user` sees, since a service may show each user only their own. `None` if the
-    /// variant does not change the user, or that count is unavailable.
+    /// `None` if the variant does not change the user, or if the other user's count is unavailable.
     async fn other_user_count(&self, role: Role) -> Option<u64> {
         if role == Role::OtherUser { self.count_as_other_user().await } else { None }
     }
 
-    /// Finishes a trial, and notes by how much the other user's count rose. Returns that user's count after the trial.
-    async fn finish_variant(
+    /// Stores the trial with the increase of the other user's count, and resets the baseline for the next trial.
+    async fn finish_variant_trial(
         &mut self,
         check: Check,
         role: Role,
         expected_effects: u64,
-        other_user_count_before: Option<u64>,
-    ) -> Option<u64> {
+        other_user_baseline: &mut Option<u64>,
+    ) {
         self.count_until_effects_reach(expected_effects).await;
-        self.trial.other_users_count_increase = match (other_user_count_before, self.other_user_count(role).await) {
+        self.trial.other_users_count_increase = match (*other_user_baseline, self.other_user_count(role).await) {
             (Some(before), Some(after)) => after.checked_sub(before),
             _ => None,
         };
@@ -99,10 +100,9 @@ impl Runner<'_> {
         let effects_to_await = 0;
         self.finish_trial(check, effects_to_await).await;
         if is_effect_missing {
-            // Either the service dropped the write, or the count has stopped rising.
+            // The count itself may have stopped working. Test it by sending one more order.
             self.verify_count_rises().await;
         }
-        // The steps above may have added effects, so the next trial needs a fresh count to start from.
-        self.other_user_count(role).await
+        *other_user_baseline = self.other_user_count(role).await;
     }
 }

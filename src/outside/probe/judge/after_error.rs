@@ -1,10 +1,11 @@
-//! Judges `after-error`, which sends a request that makes the handler fail, and then retries it.
+//! Judges the `after-error` check. The probe has sent `--failing-data`, a body that makes the service's handler fail,
+//! and has then retried it. The retry may fail again, or succeed with one effect. It must not write a second time.
 //!
-//! The retry may fail again, or succeed with one effect. It must not write a second time, and its key must not be
-//! *stuck*. A key is stuck in two cases:
+//! The key must not be *stuck* either, which can happen in two ways:
 //!
-//! - The retry never gets an answer, as with an endless "409, in progress".
-//! - The retry gets "409, already done", although nothing was written.
+//! - The service *locks* the key while the handler runs, and forgets to unlock it after the error. Every retry then
+//!   gets "409, in progress".
+//! - The service marks the key as used, although nothing was written. Every retry then gets "409, already done".
 
 use super::{DUPLICATES_UNTESTED, Defect, Finding, Judge, RuleResult, fail, pass, unknown, warn};
 use crate::probe::trial::{Ending, Exchange};
@@ -51,26 +52,28 @@ impl Judge<'_> {
 
     fn outcome_of_retry_after_error(&self) -> RetryOutcome {
         let retry = self.trial.last();
-        let succeeded = retry.success().is_some();
-        if seems_to_fail_again(self.trial.first(), retry) {
-            // An MCP tool responds with the same status whether it fails or succeeds.
-            return if succeeded { RetryOutcome::Succeeded } else { RetryOutcome::FailedAgain };
-        }
+        let is_from_handler = seems_answered_by_handler(self.trial.first(), retry);
         // A *final answer* is the operation's result, or the service's usual way of saying "already done".
-        if self.retry_got_final_answer() {
-            return if succeeded { RetryOutcome::Succeeded } else { RetryOutcome::RefusedAsDone };
+        if !is_from_handler && !self.retry_got_final_answer() {
+            RetryOutcome::StillPending
+        } else if retry.success().is_some() {
+            RetryOutcome::Succeeded
+        } else if is_from_handler {
+            RetryOutcome::FailedAgain
+        } else {
+            RetryOutcome::RefusedAsDone
         }
-        RetryOutcome::StillPending
     }
 
     /// No harm was found. Warns if the trial proved too little, or if no retry can ever succeed.
     fn harmless_error(&self, outcome: RetryOutcome) -> Finding {
         let first = self.trial.first();
         let retry = self.trial.last();
+        // Without a count, only a header such as `Idempotent-Replayed` shows that the retry did not write again.
         if self.effects.is_none() && !retry.is_marked_replay() {
             return warn(DUPLICATES_UNTESTED);
         }
-        if outcome != RetryOutcome::RefusedAsDone && got_other_error(first, retry) {
+        if outcome == RetryOutcome::FailedAgain && got_other_error(first, retry) {
             return warn("no duplicate, but the retry got a different error; check that it is not a lock");
         }
         if is_rejected_as_invalid(first) {
@@ -80,34 +83,39 @@ impl Judge<'_> {
             ));
         }
 
-        // A stored error blocks every later attempt under the same key.
+        // A service that stores the error replays it to every later attempt. That deserves a warning if the operation
+        // still has to be done.
         let is_error_replayed = retry.success().is_none() && retry.is_marked_replay();
-        // A 503 (Service Unavailable) is temporary by definition, even if it does not ask the client to come back.
-        let is_error_temporary = first.is_temporary_error() || first.status() == Some(503);
         if is_error_replayed && self.effects == Some(0) {
             return warn("the error had no effect but is replayed, so no retry can succeed");
         }
-        if is_error_replayed && self.effects.is_none() && is_error_temporary {
+        // Without a count, go by whether the error invites a retry, as a `Retry-After` header or a 503 does.
+        let invites_retry = first.is_temporary_error() || first.status() == Some(503);
+        if is_error_replayed && self.effects.is_none() && invites_retry {
             return warn("a temporary error is replayed, so no retry can succeed");
         }
         pass(format!("no duplicate and no stuck key after {}", first.describe_status()))
     }
 }
 
-/// Whether the retry got the stored error, or a status that suggests another failure of the handler and not a lock.
-fn seems_to_fail_again(first: &Exchange, retry: &Exchange) -> bool {
+/// Guesses whether the retry's response came from the handler, and not from the code that checks the key.
+fn seems_answered_by_handler(first: &Exchange, retry: &Exchange) -> bool {
+    // The service has stored the handler's error, and replays it.
     if let (Some(error), Some(reply)) = (first.reply(), retry.reply())
         && reply.is_marked_replay
         && reply.has_same_content(error)
     {
         return true;
     }
-
-    let has_same_status = retry.status() == first.status() && !matches!(retry.ending, Ending::TimedOut);
-    // A different 5xx counts as a failure of the handler too. A 503 does not, because it only says that the service is
-    // unavailable for now.
-    let is_server_error = retry.status().is_some_and(|status| status >= 500 && status != 503);
-    (has_same_status || is_server_error) && !retry.is_locked_after(first)
+    if retry.is_locked_after(first) || matches!(retry.ending, Ending::TimedOut) {
+        return false;
+    }
+    // The first request's status came from the handler, so the same status probably does too.
+    if retry.status() == first.status() {
+        return true;
+    }
+    // The handler may also fail with another 5xx. A 503, however, only says that the service is unavailable for now.
+    retry.status().is_some_and(|status| status >= 500 && status != 503)
 }
 
 fn got_other_error(first: &Exchange, retry: &Exchange) -> bool {

@@ -6,7 +6,8 @@
 //! | "201, order 7" | Pass |
 //! | "201, order 8" | Fail: a duplicate |
 //! | "409, already done" | Warning: the retry is safe, but is refused instead of replayed. |
-//! | A bare 409 | Unknown: the service may have locked the key, and never released it. |
+//! | "409, in progress" | Fail: the service locked the key for the first request, and never released it. |
+//! | A bare 409 | It could mean either of the last two. Unknown, unless another check settles that. |
 //!
 //! `self.trial` has these requests with their responses. `self.effects` is their number of effects, or `None` without a
 //! reliable `--count`. A rule such as `ensure_no_duplicate` returns its finding as `Err`, so `?` skips the later rules.
@@ -20,8 +21,8 @@ impl Judge<'_> {
     pub(super) fn replay(&self) -> RuleResult<Finding> {
         let original = self.ensure_first_succeeded()?;
         self.ensure_no_duplicate()?;
-        // "409, already done" is a final answer, but "409, in progress" is not. The string argument goes into a message
-        // such as "the retry of a completed request got 500".
+        // A refusal counts as final unless it tells the client to come back later. So "409, in progress" ends the check
+        // here, but a bare 409 goes on to `refused_retry`. The string is for the message.
         self.ensure_retry_got_final_answer("of a completed request")?;
         if let Some(refusal) = self.trial.last().reply().filter(|reply| reply.is_refusal()) {
             return Ok(self.refused_retry(refusal, original));
@@ -34,57 +35,58 @@ impl Judge<'_> {
         Ok(pass("1 effect, and each retry got the same response"))
     }
 
-    /// The service refuses the retry of a completed request instead of replaying its response. A typical message is "1
-    /// effect, but the retry got 409 instead of 201; if that is a lock that expires, raise --lock-wait".
+    /// The service refuses the retry of a completed request instead of replaying its response.
     fn refused_retry(&self, refusal: &Reply, original: &Reply) -> Finding {
         let status = refusal.describe_status();
-        let has_original_body = refusal.has_same_content(original);
-        let has_original_id = refusal.has_same_object_id(original);
+        // The `changed-body` check sends another payload under a used key, which is a real conflict. Some services
+        // refuse an identical retry in the same words.
+        let looks_like_conflict = !refusal.has_same_content(original) && self.resembles_changed_body_refusal(refusal);
 
-        // The `changed-body` check sends another payload under a used key. Some services refuse that request and an
-        // identical retry in the same words.
-        let resembles_payload_conflict = !has_original_body && self.resembles_changed_body_refusal(refusal);
-        let changed_body_note = if resembles_payload_conflict { ", exactly as a changed payload does" } else { "" };
-
-        // A bare 409 may mean "already done", or come from a lock that is never released. Only the `retention` check
-        // can tell, because it retries after any lock should have expired. If that check ran, it reports a stuck lock
-        // itself.
-        let shows_result = has_original_body || has_original_id;
-        let was_retention_skipped = self.observations.trials_of(Check::Retention).is_empty();
-        if !shows_result && self.could_mean_locked(refusal) && was_retention_skipped {
+        if self.may_hide_stuck_lock(refusal, original) {
+            let response =
+                if looks_like_conflict { format!("{status}, exactly as a changed payload does") } else { status };
             return unknown(format!(
-                "each retry got {status}{changed_body_note}, which does not show that the first request finished, so the key may \
+                "each retry got {response}, which does not show that the first request finished, so the key may \
                  still be locked; pass a --retention that outlasts your locks"
             ));
         }
 
-        let remark = if resembles_payload_conflict {
-            ", so a client cannot tell an identical retry from a conflict"
-        } else if has_original_body || refusal.status == Some(422) {
-            // A locked key would get neither the result nor 422 (Unprocessable), so a longer wait would not help.
-            ""
-        } else {
-            "; if that is a lock that expires, raise --lock-wait"
-        };
-        warn(format!(
-            "1 effect, but the retry got {status} instead of {}{changed_body_note}{remark}",
-            original.describe_status()
-        ))
+        let observed = format!("1 effect, but the retry got {status} instead of {}", original.describe_status());
+        if looks_like_conflict {
+            return warn(format!(
+                "{observed}, exactly as a changed payload does, so a client cannot tell an identical retry from a conflict"
+            ));
+        }
+        // Waiting longer is pointless if the refusal already has the whole original body, or is a 422 (Unprocessable).
+        if refusal.has_same_content(original) || refusal.status == Some(422) {
+            return warn(observed);
+        }
+        warn(format!("{observed}; if that is a lock that expires, raise --lock-wait"))
     }
 
-    /// Whether `refusal` could mean that the key is still locked.
-    fn could_mean_locked(&self, refusal: &Reply) -> bool {
+    /// Whether `refusal` could come from a lock that is never released, without any other check noticing.
+    fn may_hide_stuck_lock(&self, refusal: &Reply, original: &Reply) -> bool {
+        // Only a 409 or an MCP error can be a lock here, and only if it does not say "already processed".
         if !refusal.may_mean_in_progress {
+            return false;
+        }
+        // "409, order 7" shows that the first request has finished.
+        if refusal.has_same_content(original) || refusal.has_same_object_id(original) {
+            return false;
+        }
+        // The `retention` check retries after every lock should have expired. If that check ran, leave the lock to it.
+        if !self.observations.trials_of(Check::Retention).is_empty() {
             return false;
         }
 
         // The `concurrent` check sends simultaneous copies, and so shows how this service responds while a key is
-        // locked. If a copy got "409, in progress", then a differently worded 409 means something else.
+        // locked. If a copy got "409, in progress", then a bare 409 means something else.
         let copies = self.observations.trials_of(Check::Concurrent).iter().flat_map(|trial| &trial.exchanges);
-        let mut lock_responses =
-            copies.filter_map(Exchange::reply).filter(|reply| reply.is_refusal() && reply.is_temporary_error());
-        // If no copy met a lock, `all` is true, and a lock remains possible.
-        lock_responses.all(|lock_response| lock_response.resembles(refusal))
+        let lock_responds_differently = copies
+            .filter_map(Exchange::reply)
+            .filter(|reply| reply.is_refusal() && reply.is_temporary_error())
+            .any(|lock_response| !lock_response.resembles(refusal));
+        !lock_responds_differently
     }
 
     /// Adds the cause to a duplicate, if the retries show it.
@@ -101,8 +103,8 @@ impl Judge<'_> {
     fn cause_shown_by_retries(&self) -> Option<Cause> {
         let retries = &self.trial.exchanges[1..];
         let first_retry = retries.first()?;
-        // The service recognised every retry, as a header such as `Idempotent-Replayed` or a refusal shows. Yet there
-        // is a duplicate, so the service must have run the handler regardless.
+        // A header such as `Idempotent-Replayed`, or a refusal, shows that the service recognised a retry. If it
+        // recognised every retry and still made a duplicate, it must run the handler regardless.
         if retries.iter().all(Exchange::is_marked_replay) {
             return Some(Cause::HandlerRunsOnReplay);
         }
@@ -113,11 +115,14 @@ impl Judge<'_> {
         // An error suggests that the service knew the key, but had no response to replay.
         let Some(reply) = first_retry.success() else { return Some(Cause::ResponseNeverStored) };
 
-        // The first retry got order 7 again. If the last one did too, the key was kept, and the handler ran despite the
-        // replay. Otherwise the replay deleted the key, and a later retry made order 8.
         if self.has_replay_mark_or_first_id(first_retry) {
-            let is_key_kept = self.has_replay_mark_or_first_id(self.trial.last());
-            return Some(if is_key_kept { Cause::HandlerRunsOnReplay } else { Cause::ReplayDeletesKey });
+            return Some(if self.has_replay_mark_or_first_id(self.trial.last()) {
+                // The retries got the orders 7, 7. The key was kept, but the handler ran despite the replay.
+                Cause::HandlerRunsOnReplay
+            } else {
+                // The retries got the orders 7, 8. The key was gone after one replay.
+                Cause::ReplayDeletesKey
+            });
         }
 
         // An unchanged count shows that the first retry was replayed, even if its response is only `{"ok": true}`.

@@ -1,8 +1,12 @@
 //! `retryscope probe` has sent an order and retried it. Those requests are one *trial*. Did the last retry get a proper
 //! response?
 //!
-//! If an order got "201, order 7", its retry should get the same. Such a success, which reports the finished operation,
-//! is a *result*. A refusal such as "409, already done" is a final answer too, but "409, in progress" is not.
+//! Suppose that the order got "201, order 7". Its retry may get:
+//!
+//! - A *result*, which is a success that reports the finished order: "201, order 7".
+//! - A refusal for good: "409, already done". This refusal and a result are the two kinds of *final answer*.
+//! - A request to wait, because the service still holds a lock on the key. That can be an error ("409, in progress") or
+//!   a success ("202, processing").
 //!
 //! A rule returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
 
@@ -10,25 +14,25 @@ use super::{Defect, Finding, Judge, RuleResult, fail, unknown, warn};
 use crate::probe::reply::Reply;
 
 impl Judge<'_> {
-    /// If the service normally gives each result an id, a successful last retry must have an id too. A bare
-    /// `{"ok": true}` breaks this rule. A `Location` header counts as an id.
+    /// If the service normally gives each order an id, a successful retry must not get a bare `{"ok": true}`.
     pub(super) fn ensure_retry_has_id(&self) -> RuleResult {
         if !self.comparison.has_unique_object_ids() {
             return Ok(());
         }
         let Some(retry) = self.trial.last().success() else { return Ok(()) };
-        let trial_has_result = self.observations.results(self.trial).next().is_some();
-        if !trial_has_result {
+        // If every success was a "202, processing", no id is due yet.
+        if self.observations.results(self.trial).next().is_none() {
             return Ok(());
         }
 
-        // The rule also fails if no result of the trial has an id.
-        let first_with_id = self.observations.results(self.trial).find(|result| result.has_object_id());
-        let retry_has_id = first_with_id.is_some_and(|original| retry.has_same_kind_of_id_as(original));
-        if !retry_has_id {
-            return Err(fail(Defect::OtherResult, "1 effect, but the retry's response lost the id of the result"));
+        // An id is due. There are two kinds: a field in the body, and the `Location` header. The retry must have the
+        // kind that the client saw first.
+        if let Some(first_with_id) = self.observations.results(self.trial).find(|result| result.has_object_id())
+            && retry.has_same_kind_of_id_as(first_with_id)
+        {
+            return Ok(());
         }
-        Ok(())
+        Err(fail(Defect::OtherResult, "1 effect, but the retry's response lost the id of the result"))
     }
 
     /// Warns about harmless differences between a replay and the original response.
@@ -52,7 +56,8 @@ impl Judge<'_> {
 
     /// Call this before judging a retry that may have been refused.
     ///
-    /// A refused retry says nothing about the key if the service refuses the payload under any key.
+    /// A service may refuse a payload that it has seen before, such as a taken user name, even under a new key. A
+    /// refused retry then does not show that the service recognised the key.
     pub(super) fn ensure_new_keys_are_accepted(&self) -> RuleResult {
         if !self.observations.accepts_new_operations() {
             return Err(unknown("the service refuses this payload under any new key; put {{unique}} in --data"));
@@ -85,7 +90,7 @@ impl Judge<'_> {
         let waited = retry.ended.saturating_sub(self.trial.first().ended);
         let observed = format!("the retry still got {} after {:.1} s", retry.describe_status(), waited.as_secs_f64());
         match retry.retry_after() {
-            // The probe gave up sooner than the service asked, so the lock may yet expire.
+            // The probe gave up sooner than the service asked, so the service's lock on the key may yet expire.
             Some(requested) if requested > waited => {
                 unknown(format!("{observed}, with Retry-After: {}; raise --lock-wait", requested.as_secs()))
             }

@@ -1,13 +1,11 @@
-//! Interprets the two extra experiments, or *trials*, that the probe makes after it has found a duplicate.
+//! The probe has found a duplicate order, and has made extra experiments, or *trials*, to learn why. This module
+//! interprets them, and answers two questions:
 //!
-//! A request *runs* if the service executes its handler. The probe knows that a request ran if the service's *count* of
+//! - [`classify_repeats`]: does the service recognise the repeats of a completed request?
+//! - [`race_cause`]: why did simultaneous copies of a new request make two orders?
+//!
+//! A request *runs* if the service executes its handler. The probe knows that a request ran if the service's count of
 //! effects rises. Without a count, it looks for a new result, such as a new order ID.
-//!
-//! - The *diagnosis* trial completes a request. It repeats that request as simultaneous *copies*, and then as *retries*
-//!   one after another. If the results have the order IDs 1, 2, 1, 2, 1, then two workers each have their own key
-//!   store.
-//! - A *staggered* trial sends two copies in turn while a request is running. If the first copy is refused and the
-//!   second runs, the refusal has freed the key.
 
 use crate::probe::comparison::{Comparison, Relation};
 use crate::probe::judge::Cause;
@@ -15,29 +13,22 @@ use crate::probe::observations::Observations;
 use crate::probe::reply::Reply;
 use crate::probe::trial::{Exchange, Role, Trial};
 
-/// How the service treated the repeats in the diagnosis trial. The table has examples of the order IDs that they get,
-/// after the first request has got order 1. A `*` marks a repeat that ran, and so made a new order. An ID without a `*`
-/// is a replay.
-///
-/// | Variant              | Copies    | Retries    | Explanation                                                |
-/// |----------------------|-----------|------------|------------------------------------------------------------|
-/// | `NoneRuns`           | 1, 1      | 1, 1, 1    | The service recognises every repeat.                       |
-/// | `OncePerWorker`      | 2*, 1     | 2, 1, 2    | Each worker has its own key store.                         |
-/// | `FewRunThenStop`     | 2*, 2     | 2, 2, 2    | A new result replaces the first. At most one retry runs.   |
-/// | `SomeKeepRunning`    | 1, 1      | 2*, 2, 3*  | Several retries run, as when each replay deletes the key.  |
-/// | `AllRunUnlessLocked` | 2*, a 409 | 3*, 4*, 5* | The key is locked during a request, but not kept after it. |
-/// | `AllRun`             | 2*, 3*    | 4*, 5*, 6* | The service ignores the key.                               |
+/// Which repeats of a completed request ran.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RepeatPattern {
     NoneRuns,
+    /// The service has several worker processes, and each knows only the keys that it has seen itself.
     OncePerWorker,
-    FewRunThenStop,
+    FewRun,
     SomeKeepRunning,
     AllRunUnlessLocked,
     AllRun,
 }
 
-/// `None` if the diagnosis trial is missing, or cannot show which repeats ran.
+/// Reads the *diagnosis* trial. That trial completes one request, repeats it as simultaneous *copies*, and then repeats
+/// it as *retries*, one after another.
+///
+/// `None` if the trial is missing, or cannot show which repeats ran.
 pub(super) fn classify_repeats(observations: &Observations) -> Option<RepeatPattern> {
     let trial = observations.diagnosis.as_ref()?;
     let retries_sent = trial.with_role(Role::Retry).count() as u64;
@@ -56,28 +47,38 @@ pub(super) fn classify_repeats(observations: &Observations) -> Option<RepeatPatt
 
     let copies_that_ran = handler_runs(trial, observations, |exchange| exchange.role == Role::Copy);
     let retries_that_ran = handler_runs(trial, observations, |exchange| exchange.role == Role::Retry);
-    let repeats = if copies_that_ran == 0 && retries_that_ran == 0 {
-        RepeatPattern::NoneRuns
-    } else if retries_that_ran == 0 {
-        // Only copies ran. They either replaced the stored result, or reached workers that did not know the key yet.
-        if no_repeat_got_first_result(trial, &comparison) {
-            RepeatPattern::FewRunThenStop
+
+    // The examples show the order IDs that the repeats get, after the first request has got order 1.
+    if retries_that_ran == 0 {
+        return Some(if copies_that_ran == 0 {
+            // Copies: 1, 1. Retries: 1, 1, 1.
+            RepeatPattern::NoneRuns
+        } else if is_first_result_gone(trial, &comparison) {
+            // Copies: 2, 2. Retries: 2, 2, 2. Order 2 has replaced order 1 in the key store.
+            RepeatPattern::FewRun
         } else {
+            // Copies: 2, 1. Retries: 2, 1, 2. One worker replays order 1, and another replays order 2.
             RepeatPattern::OncePerWorker
-        }
-    } else if retries_that_ran < retries_sent && replays_older_result(trial, &comparison) {
-        // The results 1, 2, 1 show that two stored results exist at once.
+        });
+    }
+
+    let is_any_retry_recognised = retries_that_ran < retries_sent;
+    Some(if is_any_retry_recognised && replays_older_result(trial, &comparison) {
+        // Copies: 1, 1. Retries: 2, 1, 2. Again there are two workers, but the copies reached only the first.
         RepeatPattern::OncePerWorker
     } else if retries_that_ran == 1 {
-        RepeatPattern::FewRunThenStop
-    } else if retries_that_ran < retries_sent {
+        // Retries: 1, 2, 2, 2. A single run does not show that the service keeps losing the key.
+        RepeatPattern::FewRun
+    } else if is_any_retry_recognised {
+        // Retries: 2, 2, 3, 3. The service loses the key again and again, as when each replay deletes it.
         RepeatPattern::SomeKeepRunning
     } else if trial.with_role(Role::Copy).any(|copy| copy.is_refused_with(409)) {
+        // Copies: 2, refused. Retries: 3, 4, 5. The key is locked while a request runs, but is forgotten afterwards.
         RepeatPattern::AllRunUnlessLocked
     } else {
+        // Copies: 2, 3. Retries: 4, 5, 6. The service ignores the key.
         RepeatPattern::AllRun
-    };
-    Some(repeats)
+    })
 }
 
 /// How often the handler ran for the selected requests of a trial: by the count, or else by their new results.
@@ -111,10 +112,8 @@ fn any_result_differs_from_first(trial: &Trial, comparison: &Comparison) -> bool
         .is_some_and(|first| trial.successes().any(|reply| are_probably_different(comparison, reply, first)))
 }
 
-/// Whether every repeat got a different result from the first request.
-///
-/// If each worker had its own key store, some repeats would reach the first request's worker, and get its result.
-fn no_repeat_got_first_result(trial: &Trial, comparison: &Comparison) -> bool {
+/// Whether it is certain that no repeat got the first request's result.
+fn is_first_result_gone(trial: &Trial, comparison: &Comparison) -> bool {
     let Some((first, repeats)) = trial.exchanges.split_first() else { return false };
     // Even a replay may differ a little from the original, so `Relation::Unclear` does not count as another result.
     let is_certainly_other_result = |repeat: &Exchange| {
@@ -157,29 +156,33 @@ fn are_probably_different(comparison: &Comparison, one: &Reply, other: &Reply) -
     }
 }
 
-/// Explains a duplicate among simultaneous copies. `race` is the ordinary trial that found the duplicate, before the
-/// extra trials were made. The possible causes are:
+/// Explains the duplicate in `race`, a trial that sent simultaneous copies of a new request.
 ///
-/// - `ClaimNotAtomic`: two copies both found the key free.
+/// Before a request runs, it must *claim* its key: check that the key is free, and mark it as taken. The service should
+/// refuse the other copies meanwhile. Two mistakes let a second copy run:
+///
+/// - `ClaimNotAtomic`: two copies both found the key free, before either had marked it.
 /// - `RefusalFreesOrOverwritesKey`: refusing one copy freed the key for the next.
-/// - `ClaimOrRefusal`: the evidence fits either cause.
+///
+/// Returns `ClaimOrRefusal` if the evidence fits both.
 pub(super) fn race_cause(race: &Trial, observations: &Observations) -> Cause {
     // If no copy was refused, no refusal can have freed the key.
-    if !race.with_role(Role::Copy).any(was_turned_away) {
+    if !race.with_role(Role::Copy).any(counts_as_refused) {
         return Cause::ClaimNotAtomic;
     }
     let proven_cause = observations.staggered.iter().find_map(|trial| staggered_cause(trial, observations));
     proven_cause.unwrap_or(Cause::ClaimOrRefusal)
 }
 
-/// The cause of the race's duplicate, according to one staggered trial.
+/// A *staggered* trial tells the two mistakes apart. It starts a request, and sends two copies in turn while that
+/// original is running.
 ///
 /// `None` if the requests did not overlap as planned, for example because the handler is too fast.
 fn staggered_cause(trial: &Trial, observations: &Observations) -> Option<Cause> {
     let [original, first_copy, second_copy] = trial.exchanges.as_slice() else { return None };
     original.success()?;
     let has_duplicate = handler_runs(trial, observations, |_| true) > 1;
-    if !was_turned_away(first_copy) {
+    if !counts_as_refused(first_copy) {
         // The first copy ran before anything was refused, so no refusal was needed for a duplicate.
         let ran_without_refusal = has_duplicate && first_copy.success().is_some();
         return ran_without_refusal.then_some(Cause::ClaimNotAtomic);
@@ -189,9 +192,9 @@ fn staggered_cause(trial: &Trial, observations: &Observations) -> Option<Cause> 
     if second_copy.sent < first_copy.ended {
         return None;
     }
-    if was_turned_away(second_copy) {
-        // The original request stores the key when it ends. A copy would then be refused even if the key had been
-        // freed in between, so a late refusal proves nothing.
+    if counts_as_refused(second_copy) {
+        // A service may also refuse a copy because the original has completed. So a refusal that comes after the end
+        // of the original does not show that the key stayed taken.
         if second_copy.ended >= original.ended {
             return None;
         }
@@ -203,7 +206,7 @@ fn staggered_cause(trial: &Trial, observations: &Observations) -> Option<Cause> 
     has_duplicate.then_some(Cause::RefusalFreesOrOverwritesKey)
 }
 
-/// Whether the service's own code turned a request away. A rate limit usually comes before that code.
-fn was_turned_away(exchange: &Exchange) -> bool {
+/// Any error response counts as a refusal, except for a rate limit, which usually applies before the key is looked at.
+fn counts_as_refused(exchange: &Exchange) -> bool {
     exchange.reply().is_some_and(|reply| !reply.is_success()) && !exchange.is_rate_limited()
 }

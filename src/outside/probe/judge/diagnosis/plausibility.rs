@@ -13,7 +13,7 @@
 //! |---|---|---|
 //! | `NoneRuns` | 1, 1, 1, 1 | The service recognises every repeat. |
 //! | `OncePerWorker` | 1, 2, 1, 2 | The service has several worker processes, and each knows only its own keys. |
-//! | `FewRunThenStop` | 1, 2, 2, 2 | An early repeat runs, and the later ones are recognised. |
+//! | `FewRun` | 1, 2, 2, 2 | An early repeat runs, and the later ones are recognised. |
 //! | `SomeKeepRunning` | 1, 1, 2, 2, 3 | Some repeats are recognised, but others keep running. |
 //! | `AllRun`, `AllRunUnlessLocked` | 1, 2, 3, 4 | Every repeat runs, unless it meets a lock. |
 
@@ -70,7 +70,7 @@ impl RepeatPattern {
         match cause {
             // If the key were ignored, every repeat would run. `OncePerWorker` needs no rule here, because the caller
             // has already blamed such a duplicate on separate key stores.
-            Cause::KeyIgnored => matches!(self, Self::NoneRuns | Self::FewRunThenStop | Self::SomeKeepRunning),
+            Cause::KeyIgnored => matches!(self, Self::NoneRuns | Self::FewRun | Self::SomeKeepRunning),
             // If a replay deleted the key, the next repeat would run and store it again. So every second one would run.
             Cause::ReplayDeletesKey => self != Self::SomeKeepRunning,
             // If the service ran the handler even when it replays a response, the repeats would have had effects.
