@@ -6,7 +6,7 @@ use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
 
 use super::switching::run_not_shown_message;
-use super::{App, Origin, View};
+use super::{App, View};
 use crate::runs::grid::Grid;
 use crate::screens::reply::SaveRequest;
 
@@ -47,11 +47,10 @@ impl App {
         }
 
         self.pause_at(clock_time.min(self.trace().end()));
-        // A caller of the library may reload even during a lesson or a challenge, whose screens must stay open.
+        // Esc returns to earlier screens, which still show the old scenario. Replace those screens, unless they belong
+        // to a lesson or a challenge.
         if self.follows_file() {
-            // The screens under this one show the old scenario, so Esc must lead to the new run instead.
-            let root_depth = 0;
-            self.rebuild_stack_for_changed_run(root_depth, Origin::Ordinary);
+            self.make_escape_lead_to_reloaded_run();
         }
 
         match (self.view(), comparison_axis) {
@@ -65,17 +64,23 @@ impl App {
     }
 
     /// Simulates the reloaded scenario, and shows its run. Returns an error message if the run has too many events.
+    ///
+    /// The run is one cell of a [`Grid`], the table of every strategy under every fault. That table is rebuilt too.
     fn show_reloaded_run(&mut self, spec: RunSpec) -> Result<(), String> {
-        // The editor keeps its undo history even after its screen has closed. If that history is about the current
-        // run, add the reload as one more edit, so that the user can undo the reload.
+        // The editor keeps its undo history even after its screen has closed. If that history is about the run on
+        // screen, add the reload as one more edit, so that the user can undo the reload.
         if let Some(editor) = &mut self.analysis.edit
             && editor.spec() == self.place.grid.current_spec()
         {
             editor.replace_spec(spec.clone());
-            self.place.grid.replace_opened_scenario(spec);
+            // The grid keeps the file's version of the scenario, so that the user can still pick it after later edits.
+            self.place.grid.set_scenario_from_file(spec);
             return self.try_show_edited().map_err(|error| format!("Not shown: {error}."));
         }
-        self.try_replace_grid_and_rewind(Grid::around_spec_sharing_settings(&spec)).map_err(run_not_shown_message)
+
+        // For a fair comparison, the grid's preset strategies take some settings from the file, such as its timeout.
+        let grid = Grid::with_presets_adapted_to(&spec);
+        self.try_replace_grid_and_rewind(grid).map_err(run_not_shown_message)
     }
 
     /// Takes the pending request to write a file.

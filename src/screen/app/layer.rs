@@ -6,7 +6,7 @@
 //! A [`Context`] names a set of key bindings. Three methods return a context, and they usually agree:
 //!
 //! - `context` says what the user is working with. If the help covers the menu, that is still the menu.
-//! - `context_for_hints` says which keys the key bar and the help list. It differs from `context` only on the
+//! - `context_of_listed_keys` says which keys the key bar and the help list. It differs from `context` only on the
 //!   lesson's title page, which has extra keys.
 //! - `context_for_input` says which keys work right now. If the help is open, those are the help's own keys.
 
@@ -88,12 +88,12 @@ impl App {
             Layer::Help { .. } => Context::Help,
             // The join screen's keys, such as `k` for another address, are among the lesson's bindings.
             Layer::Join => Context::Lesson,
-            _ => self.context_for_hints(),
+            _ => self.context_of_listed_keys(),
         }
     }
 
     /// The context whose keys appear in the key bar and the help.
-    pub(super) fn context_for_hints(&self) -> Context {
+    pub(super) fn context_of_listed_keys(&self) -> Context {
         match self.context() {
             // `FirstPage` adds the digits, which pick a strategy, to the lesson's keys. A *locked* lesson (Ctrl-L)
             // accepts only the presenter's keys, so it does not offer the digits.

@@ -64,7 +64,7 @@ impl App {
             Some(cell) if !self.grid().is_contract_switched() => self.switch_run_keeping_clock(cell),
             // The copy lacks the run, or the user has switched it to another contract. Build a new grid, in which
             // every strategy gets this run's timeout, crash and rewording.
-            _ => self.replace_grid_and_rewind(Grid::around_spec_sharing_settings(run)),
+            _ => self.replace_grid_and_rewind(Grid::with_presets_adapted_to(run)),
         }
         // Whichever way the run was found, show it from its start.
         self.pause_at(Time::ZERO);

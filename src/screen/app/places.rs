@@ -20,7 +20,7 @@ use retryscope_core::model::Time;
 
 use super::App;
 use super::lesson::Progress;
-use super::player::Playhead;
+use super::player::OngoingPlayback;
 use crate::lesson::state::LessonState;
 use crate::runs::grid::Grid;
 use crate::runs::message_faults::WhatIf as MessageFaults;
@@ -100,10 +100,10 @@ pub(super) struct Place {
     pub(super) origin: Origin,
     /// A run for each strategy and fault, one of which is the current run.
     pub(super) grid: Grid,
-    /// The time on the clock. Keys set it, and a playhead moves it.
+    /// The time on the clock. Keys set it, and a playback moves it.
     pub(super) clock_time: Time,
     /// The playback in progress, if any.
-    pub(super) playhead: Option<Playhead>,
+    pub(super) playback: Option<OngoingPlayback>,
     /// How far a page has played.
     pub(super) progress: Progress,
     pub(super) run: RunState,
@@ -118,7 +118,7 @@ impl Place {
             origin: Origin::Ordinary,
             grid,
             clock_time,
-            playhead: None,
+            playback: None,
             // A page opens at its end, until it is told to play.
             progress: Progress::OpenedAtEnd,
             run: RunState::default(),

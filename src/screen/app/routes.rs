@@ -119,7 +119,7 @@ impl App {
     pub fn selectable_count(&self) -> usize {
         let Analysis { cases: incidents, why, compare, .. } = &self.analysis;
         // Use the same key bindings as the hints in the footer. They belong to the open popup, or else to the screen.
-        let listed = match self.context_for_hints() {
+        let listed = match self.context_of_listed_keys() {
             Context::Question => Some(self.lesson_or_quiz.poll().option_count()),
             // The digits pick a strategy. `FirstPage` is the lesson's title page.
             Context::Run | Context::Summary | Context::FirstPage => Some(self.place.grid.strategies.len()),

@@ -1,7 +1,4 @@
 //! The state of the screens, and the questions that other modules ask about it.
-//!
-//! `view()` names the open screen. On a lesson page, it returns `View::Page`, and `drawn_view()` says what the page
-//! shows, such as `View::Run`. `context()` names the key bindings in force.
 
 use std::cell::LazyCell;
 use std::path::PathBuf;
@@ -27,7 +24,7 @@ use crate::screens::why::state::Why;
 
 /// The state of the secondary screens, computed when they open rather than for each frame.
 ///
-/// The struct and its fields are public API. That is why it keeps its name, and also holds `quiz_out` and `phones`.
+/// `quiz_out` and `phones` belong to no screen. They stay here because they are released fields.
 #[derive(Debug, Default)]
 pub struct Analysis {
     /// The Incidents screen.
@@ -45,7 +42,7 @@ pub struct Analysis {
     pub advising: Option<AdviceState>,
 }
 
-/// The runs that two screens last worked on. Each screen uses its run to tell whether its state is out of date.
+/// Two screens cache results about a run. Each remembers that run, to notice when the user has chosen another one.
 #[derive(Debug, Default)]
 pub(super) struct AdviceAndMapRuns {
     /// For Advice, the questionnaire that recommends how to retry.
@@ -85,6 +82,17 @@ impl App {
     /// Whether the summary is on screen, by itself or as a lesson page.
     pub(super) fn shows_summary(&self) -> bool {
         self.drawn_view() == View::Summary
+    }
+
+    /// Whether a comparison is on screen, by itself or as a lesson page.
+    pub(super) fn shows_comparison(&self) -> bool {
+        self.drawn_view() == View::Compare
+    }
+
+    /// Whether the screen for a single run is drawn. That screen also draws all lesson pages other than summaries and
+    /// comparisons.
+    pub(super) fn shows_run_screen(&self) -> bool {
+        self.drawn_view() == View::Run
     }
 
     /// Whether the open screen is a level of the game.
@@ -128,22 +136,24 @@ impl App {
         Some(self.search_screen().selected_run(self.spec())?.to_scenario())
     }
 
-    /// Whether the current screen can show and hide code.
+    /// Whether the screen offers the panel with the pseudocode of the harness or the service.
     pub(crate) fn has_code(&self) -> bool {
-        // Only a simulated run has code.
-        if self.drawn_view() != View::Run || self.is_observed() {
+        if !self.shows_run_screen() || self.is_on_text_only_page() {
             return false;
         }
-        let is_covered = matches!(self.context(), Context::Details | Context::Menu);
-        if is_covered {
+        // The run was recorded from a real client, whose code is unknown.
+        if self.is_observed() {
             return false;
         }
-        // A lesson page counts as `View::Run` even if it shows only text or a slide. Of those pages, only the slide
-        // with the recipe has code.
-        if self.is_on_text_only_page() {
+        let is_covered_by_popup = matches!(self.context(), Context::Details | Context::Menu);
+        if is_covered_by_popup {
             return false;
         }
-        self.slide().is_none() || self.is_on_recipe()
+        // A lesson page can show a *slide*, such as a checklist, in place of its run. Only the recipe's slide has code.
+        if self.slide().is_some() {
+            return self.is_on_recipe();
+        }
+        true
     }
 
     pub(crate) fn shows_code(&self) -> bool {
@@ -164,8 +174,9 @@ impl App {
         )
     }
 
-    /// The game of a challenge, if it is on screen and uncovered. Only then does a seat offer the game's buttons.
+    /// The game of a challenge. `None` if another screen is open, or if a popup such as the help covers the game.
     pub(crate) fn visible_game_state(&self) -> Option<&GameState> {
-        if self.layer() == Layer::Screen(View::Game) { self.challenges().game() } else { None }
+        let is_game_on_top = self.layer() == Layer::Screen(View::Game);
+        if is_game_on_top { self.challenges().game() } else { None }
     }
 }

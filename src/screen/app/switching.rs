@@ -142,6 +142,12 @@ impl App {
         Ok(())
     }
 
+    /// After a reload, every covered screen is about the old scenario. So the stack is rebuilt from its root.
+    pub(super) fn make_escape_lead_to_reloaded_run(&mut self) {
+        let root_depth = 0;
+        self.rebuild_stack_for_changed_run(root_depth, Origin::Ordinary);
+    }
+
     /// The depth of the highest place that does not edit or analyse a run, or 0 (the root) if there is none.
     fn depth_below_analysis_screens(&self) -> usize {
         let is_analysis = |view| matches!(view, View::Editor | View::Why | View::WhatIf | View::Search | View::Advice);
@@ -159,7 +165,7 @@ impl App {
     /// | Summary, Why, Editor | Summary, new Run, Editor |
     /// | old Run, Why, Editor | new Run, Editor |
     /// | Summary, Compare, Run | Summary, new Run |
-    pub(super) fn rebuild_stack_for_changed_run(&mut self, base_depth: usize, origin: Origin) {
+    fn rebuild_stack_for_changed_run(&mut self, base_depth: usize, origin: Origin) {
         if self.place_below().is_none() {
             return;
         }

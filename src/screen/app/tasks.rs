@@ -54,10 +54,19 @@ impl App {
 
     /// Blocks until all background tasks have finished. For exports and tests.
     pub fn finish_tasks(&mut self) {
-        self.tasks().for_each(AnyTask::finish);
+        self.background_searches().for_each(AnyTask::finish);
         if self.awaits_grade_or_par() {
             self.analysis.challenges.grading.wait();
             self.collect_grades();
+        }
+    }
+
+    /// The user can ask to save the advice while its search is still running. That save waits for the result.
+    pub(super) fn save_advice_if_requested_and_ready(&mut self) {
+        let Some(advice) = &mut self.analysis.advising else { return };
+        let is_save_due = advice.take_save();
+        if is_save_due {
+            self.save_request = Some(SaveRequest::Advice);
         }
     }
 
@@ -108,7 +117,7 @@ impl App {
     }
 
     /// The tasks of Search, Map and Advice. Grading is polled separately, by `collect_grades`.
-    pub(super) fn tasks(&mut self) -> impl Iterator<Item = &mut dyn AnyTask> {
+    pub(super) fn background_searches(&mut self) -> impl Iterator<Item = &mut dyn AnyTask> {
         let advising = self.analysis.advising.iter_mut().map(|advising| advising.search_mut() as &mut dyn AnyTask);
         let search_screen = &mut self.evidence;
         search_screen.tasks().into_iter().chain(advising)

@@ -32,7 +32,7 @@ pub(crate) struct PageInput<'a> {
     pub(crate) has_user_moved_clock: bool,
     /// The sentence that replaces the page's text until its run has ended. It introduces the run, or comments on the
     /// stop.
-    pub(crate) interim_sentence: Option<&'a Text>,
+    pub(crate) sentence_while_playing: Option<&'a Text>,
     pub(crate) shows_code: bool,
     /// The presenter's note, if notes are switched on.
     pub(crate) note: Option<String>,

@@ -74,7 +74,7 @@ pub(crate) fn interim_text(
     scene: &Scene<'_>,
     columns: usize,
 ) -> Option<TextBlock> {
-    let sentence = input.interim_sentence?;
+    let sentence = input.sentence_while_playing?;
     let mut text = TextBlock::default();
     text.is_tall = is_tall;
     let appearance = input.view.appearance;

@@ -132,6 +132,10 @@ impl Grid {
         self.choice = cell;
     }
 
+    pub(crate) const fn move_cursor_to_column(&mut self, column: usize) {
+        self.choice.strategy = column;
+    }
+
     /// Whether the grid holds a run that was recorded from a real client, even if another run is on screen.
     pub(crate) const fn has_recorded_run(&self) -> bool {
         self.seen.is_some()
@@ -192,8 +196,8 @@ impl Grid {
         shown
     }
 
-    /// Makes [`Self::select_cell`] forget any time that was requested earlier.
-    pub(crate) const fn reset_requested_time(&mut self, at: Time) {
+    /// Replaces the requested time that [`Self::select_cell`] remembers.
+    pub(crate) const fn set_requested_time(&mut self, at: Time) {
         self.clock = [at; 2];
     }
 
@@ -232,6 +236,14 @@ impl Grid {
         cell.fault * self.strategies.len() + cell.strategy
     }
 
+    const fn presets(&self) -> &Sets {
+        &self.sets
+    }
+
+    const fn scenario_as_opened_and_as_edited(&self) -> &[Scenario; 2] {
+        &self.own
+    }
+
     pub(crate) const fn scenario_as_opened(&self) -> &Scenario {
         let [opened, _edited] = &self.own;
         opened
@@ -266,7 +278,7 @@ impl Grid {
 impl Grid {
     /// The standard grid around `own`, which is selected.
     pub fn new(own: Scenario) -> Self {
-        Self::around_spec_sharing_nothing(&RunSpec::from_scenario(own))
+        Self::with_unchanged_presets(&RunSpec::from_scenario(own))
     }
 
     /// The standard grid around an edited scenario.

@@ -48,7 +48,7 @@ impl App {
         } else if self.lesson_or_quiz.is_at_end() {
             self.lesson_or_quiz.restart();
             // Showing the first page loads its runs, which can then play.
-            self.show_end_of_page();
+            self.load_page_at_end();
             self.play_page();
         } else {
             self.page_forward();
@@ -57,7 +57,7 @@ impl App {
 
     fn reading_time(&self) -> Duration {
         // If the run has paused midway, only one sentence about that moment is on screen.
-        if let Some(sentence) = self.interim_sentence() {
+        if let Some(sentence) = self.sentence_while_playing() {
             return Duration::from_millis(MS_PER_WORD * sentence.split_whitespace().count() as u64);
         }
 

@@ -32,7 +32,7 @@ impl App {
             self.return_to_lesson();
         }
         self.lesson_or_quiz.open_chapter(chapter);
-        self.show_end_of_page();
+        self.load_page_at_end();
     }
 
     /// Called after `action` has turned the page. Closes a prepared answer if the new page is outside it.
@@ -56,7 +56,7 @@ impl App {
             Destination::Page(page) => {
                 self.return_to_lesson();
                 self.lesson_or_quiz.open_page(page);
-                self.show_end_of_page();
+                self.load_page_at_end();
             }
         }
     }

@@ -16,11 +16,11 @@ impl App {
             .zip(lesson.poll().totals_by_option())
             .map(|(option, votes_by_round)| (option.right, option.text.clone(), votes_by_round[voting_round]));
 
-        // A page may withhold its text until its run has ended. Meanwhile it shows an *interim sentence*, which
+        // A page may withhold its text until its run has ended. Meanwhile it shows a sentence that
         // introduces the run. If an answer page or a summary has no such sentence, it plays without any text.
         let page_text = lesson.text_with_question(lesson.page());
         let is_playing_summary = self.is_page_unfinished() && self.shows_summary();
-        let (text_on_screen, next_text) = if let Some(sentence) = self.interim_sentence() {
+        let (text_on_screen, next_text) = if let Some(sentence) = self.sentence_while_playing() {
             (vec![sentence.clone()], page_text)
         } else if self.is_playing_answer() || is_playing_summary {
             (Vec::new(), page_text)

@@ -10,7 +10,7 @@ impl App {
     pub(crate) fn start_talk(&mut self) {
         self.start_at(View::Page);
         self.begin_lesson();
-        self.show_end_of_page();
+        self.load_page_at_end();
     }
 
     pub(in crate::app) fn started_with_lesson(&self) -> bool {
@@ -25,7 +25,7 @@ impl App {
     pub(super) fn push_page(&mut self, origin: Origin) {
         self.push(Place::new(View::Page, self.grid().clone(), self.clock_time()).opened_by(origin));
         self.begin_lesson();
-        self.show_end_of_page();
+        self.load_page_at_end();
     }
 
     /// Closes any quiz, and returns to the lesson's page. Opens the lesson if it is not open yet.
@@ -35,7 +35,7 @@ impl App {
         }
         self.close_quiz();
         // A page that is on screen skips to its end. A covered page reappears as the user left it.
-        if self.is_on_lesson_page() { self.show_end_of_page() } else { self.uncover_or_open_page() }
+        if self.is_on_lesson_page() { self.load_page_at_end() } else { self.uncover_or_open_page() }
     }
 
     /// In a workshop, the audience takes a quiz before the lesson. That quiz has covered the title page until now, so

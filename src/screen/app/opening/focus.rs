@@ -40,7 +40,7 @@ impl App {
         let focused = self.focused_run();
         // A game or an incident keeps its run outside the place's grid, so that run needs a grid of its own.
         if matches!(self.view(), View::Game | View::Incidents) {
-            return Place::new(view, Grid::around_spec_sharing_settings(focused.spec()), focused.end());
+            return Place::new(view, Grid::with_presets_adapted_to(focused.spec()), focused.end());
         }
 
         let mut place = Place::new(view, self.grid().clone(), self.clock_time().min(self.end_of_run()));

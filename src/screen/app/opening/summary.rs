@@ -25,7 +25,7 @@ impl App {
             self.unwind_to(depth);
         } else {
             let grid = match &talk_spec {
-                Some(spec) => Grid::around_spec_sharing_nothing(spec),
+                Some(spec) => Grid::with_unchanged_presets(spec),
                 None => previous_grid.clone(),
             };
             self.push(Place::new(View::Summary, grid, self.clock_time()).opened_by(origin));
@@ -60,7 +60,7 @@ impl App {
                 continue;
             }
             let has_wanted_runs = match talk_spec {
-                Some(spec) => place.grid.matches_grid_around(spec),
+                Some(spec) => place.grid.matches_fresh_grid_for(spec),
                 None => place.grid.cell_of(previous_grid.current_spec()).is_some(),
             };
             if has_wanted_runs {

@@ -1,9 +1,9 @@
 //! Where a lesson page is relative to its *planned stop*, at which it pauses its run and waits for the speaker.
 //!
-//! During a playback, the page has a `Playhead`, whose schedule gives the stop in playing time, such as 3 s into the
+//! During a playback, the page has a schedule, which gives the stop in playing time, such as 3 s into the
 //! animation. Without a playback, only the run's simulated clock is known.
 
-use super::Playhead;
+use super::OngoingPlayback;
 use crate::app::App;
 use crate::lesson::input::StopProgress;
 
@@ -19,14 +19,16 @@ impl App {
     }
 
     pub(in crate::app) fn is_at_planned_stop(&self) -> bool {
-        let Some(Playhead { schedule, position }) = &self.place.playhead else { return false };
+        let Some(OngoingPlayback { schedule, position }) = &self.place.playback else { return false };
         !self.player.playing && schedule.stop_time() == Some(position.played)
     }
 
     /// Whether the page is at its stop or beyond it.
     pub(in crate::app) fn has_reached_planned_stop(&self) -> bool {
-        match &self.place.playhead {
-            Some(Playhead { schedule, position }) => schedule.stop_time().is_some_and(|stop| stop <= position.played),
+        match &self.place.playback {
+            Some(OngoingPlayback { schedule, position }) => {
+                schedule.stop_time().is_some_and(|stop| stop <= position.played)
+            }
             None => self.has_clock_reached_stop(),
         }
     }

@@ -1,21 +1,21 @@
 //! Puts a playback at a given moment, without playing up to it.
 //!
-//! A `Playhead` is a playback in progress. Its `Position` has the simulated time twice: `at` is rounded for the clock's
+//! A playback's `Position` has the simulated time twice: `at` is rounded for the clock's
 //! label, and `motion` is exact, so that messages move smoothly.
 
 use retryscope_core::model::Time;
 
-use super::Playhead;
+use super::OngoingPlayback;
 use crate::app::App;
 use crate::runs::pace::Pace;
 use crate::runs::schedule::{Position, Schedule, Span};
 
 impl App {
-    /// Pauses all runs of the summary at `at`. The summary's only clock is a playhead, so this starts a playback first.
+    /// Pauses all runs of the summary at `at`. The summary's only clock is its playback, so this starts one first.
     pub(in crate::app) fn seek_in_summary(&mut self, at: Time) {
         self.replay();
         self.player.pause();
-        let Some(Playhead { schedule, position }) = &mut self.place.playhead else { return };
+        let Some(OngoingPlayback { schedule, position }) = &mut self.place.playback else { return };
         // The schedule would round the clock to a tick or an event, so set the requested time itself.
         *position = Position { at, motion: at, ..schedule.position(schedule.playing_time(at)) };
         if at >= schedule.span().end {
@@ -30,10 +30,10 @@ impl App {
             self.set_clock(position.at);
             // The export takes its positions from a schedule of its own, so this one is empty.
             let schedule = Schedule::new(&[], Pace::RUN, Span::between(position.at, position.at));
-            self.place.playhead = Some(Playhead { schedule, position });
+            self.place.playback = Some(OngoingPlayback { schedule, position });
             self.place.progress = self.place.progress.marked_unfinished();
         } else {
-            self.place.playhead = None;
+            self.place.playback = None;
             self.clamp_clock_to_run();
             self.place.progress = self.place.progress.marked_finished();
         }

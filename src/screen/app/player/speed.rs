@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use super::Playhead;
+use super::OngoingPlayback;
 use crate::app::{App, View};
 use crate::keys::step::StepDirection;
 use crate::runs::schedule::FRAME;
@@ -26,7 +26,7 @@ impl App {
         }
 
         // While the picture stands still, no frame is needed until it changes.
-        if let Some(Playhead { schedule, position }) = &self.place.playhead
+        if let Some(OngoingPlayback { schedule, position }) = &self.place.playback
             && let Some(time_to_change) = schedule.next_change(position.played)
             && time_to_change > FRAME
         {

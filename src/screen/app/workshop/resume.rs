@@ -47,7 +47,7 @@ impl App {
 
         self.lesson_or_quiz = lesson;
         self.talk.elapsed = Duration::from_secs(checkpoint.talked_s.into());
-        self.show_end_of_page();
+        self.load_page_at_end();
         for quiz in quizzes {
             self.keep_closed_quiz(quiz);
         }
@@ -100,7 +100,7 @@ impl App {
         // The host may have locked the keyboard to the keys for presenting.
         self.lesson_or_quiz.locked = false;
         self.talk.elapsed = Duration::ZERO;
-        self.show_end_of_page();
+        self.load_page_at_end();
         if let Some(phones) = &mut self.analysis.phones {
             // The open question closes first, so that no vote arrives after the others have been cleared.
             phones.close_vote(&mut self.lesson_or_quiz);

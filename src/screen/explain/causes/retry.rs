@@ -8,14 +8,7 @@
 //! | Two agents each sent a request | `agent 1 and agent 2 both worked on task-42` |
 //! | One agent sent two requests | `response 1 was lost, so the agent retried` |
 //!
-//! The last case is explained by an [`Interval`], which is the agent's events between two requests, and often by an
-//! [`Obstacle`], which is whatever kept the earlier request from getting a successful response.
-//!
-//! A [`History`] is the run up to the time on screen.
-//!
-//! Effects and requests have separate orders. `original` and `duplicate` are effects, in the order of the ledger.
-//! `first` and `second` are requests, in the order of sending. If request 1 is delayed until after request 2 has taken
-//! effect, then request 1 is `first`, but its effect is the `duplicate`.
+//! The methods here belong to [`History`], which is the run up to the time on screen.
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps;
@@ -69,8 +62,8 @@ pub(super) enum Trigger {
     NeedlessRepeat { has_succeeded: bool },
 }
 
-/// A request that took effect, and that its agent sent again all the same.
-struct RepeatedRequest<'a> {
+/// Of two requests that both took effect, the one that the agent sent first.
+struct FirstRequest<'a> {
     request: &'a Message,
     effect: &'a Charge,
     /// Whether the service forgot the request's pinned key while the harness still relied on it.
@@ -78,17 +71,28 @@ struct RepeatedRequest<'a> {
 }
 
 impl<'a> History<'a> {
+    /// Explains two effects of one task. `original` comes before `duplicate` in the ledger.
     pub(super) fn explain_repeat(self, original: &Charge, duplicate: &Charge) -> Repeat {
-        let (Some(original_delivery), Some(duplicate_delivery)) = (original.request, duplicate.request) else {
+        // Each effect names the message that caused it. That message is either a request as the agent sent it, or a
+        // copy that the network made of such a request.
+        let (Some(one_message), Some(other_message)) = (original.request, duplicate.request) else {
             return Repeat::unexplained();
         };
-        let [first, second] = self.requests_in_sending_order(original_delivery, duplicate_delivery);
+        let request_of_original = self.request_as_sent(one_message);
+        let request_of_duplicate = self.request_as_sent(other_message);
 
-        if first.id == second.id {
-            // A copy is made after the request, so it has the higher ID.
-            let copy = original_delivery.max(duplicate_delivery);
-            return self.explain_redelivery(first, copy);
+        if request_of_original.id == request_of_duplicate.id {
+            // Messages are numbered in the order of sending, so the higher ID belongs to a copy.
+            let copy = one_message.max(other_message);
+            return self.explain_redelivery(request_of_original, copy);
         }
+
+        let (first, second, effect_of_first) = if request_of_original.id < request_of_duplicate.id {
+            (request_of_original, request_of_duplicate, original)
+        } else {
+            // The request that was sent first was delayed, and took effect last.
+            (request_of_duplicate, request_of_original, duplicate)
+        };
         if first.agent != second.agent {
             let task = &self.trace.task_of(second.agent).id;
             let clause = format!("{} and {} both worked on {task}", first.agent, second.agent);
@@ -96,20 +100,20 @@ impl<'a> History<'a> {
             return Repeat::new(second.agent, Trigger::OtherAgent, clause, causes);
         }
 
-        // A delivery may be a copy that the network made. `request_as_sent` leads back to the agent's own request.
-        let took_effect_in_sending_order = self.request_as_sent(original_delivery).id == first.id;
-        let effect_of_first = if took_effect_in_sending_order { original } else { duplicate };
         let key_expired_early = self.has_key_expired_early(original, duplicate);
-        self.explain_retry(&RepeatedRequest { request: first, effect: effect_of_first, key_expired_early }, second)
+        self.explain_retry(&FirstRequest { request: first, effect: effect_of_first, key_expired_early }, second)
     }
 
     fn explain_redelivery(self, request: &Message, copy: MessageId) -> Repeat {
         // Only a request that goes through a queue has a lease: the time after which the queue delivers it again.
         let lease = self.trace.lease_of(request);
-        // The network makes all its copies at once, so later messages need not be searched. A queue can make another
-        // copy at any time.
-        let search_until = if lease.is_some() { self.snapshot.at } else { self.trace.message(copy).sent_at };
-        let deliveries = self.count_deliveries(request, search_until);
+        let last_copy_sent_by = match lease {
+            // A queue may have gone on making copies, up to the time on screen.
+            Some(_) => self.snapshot.at,
+            // The network makes all its copies at the same instant.
+            None => self.trace.message(copy).sent_at,
+        };
+        let deliveries = self.count_deliveries(request, last_copy_sent_by);
 
         let times = times_in_words(deliveries);
         let name = message_name(self.trace, request);
@@ -129,19 +133,29 @@ impl<'a> History<'a> {
             .count()
     }
 
-    /// Why an agent sent `second` after `repeated`. Both requests took effect.
-    fn explain_retry(self, repeated: &RepeatedRequest<'a>, second: &Message) -> Repeat {
-        let mut intervals =
-            self.intervals_after(repeated.request).take_while(|interval| interval.retry.id <= second.id);
+    /// Why an agent sent `second` after `first`. Both requests took effect.
+    ///
+    /// An [`Interval`] holds the agent's events from one request to the next. Usually one interval leads from `first`
+    /// to `second`. There are more if a request between them had no effect:
+    ///
+    /// ```text
+    /// request 1 charges      `first`
+    ///   response 1 is lost     first interval
+    /// request 2 is lost
+    ///   the agent restarts     last interval
+    /// request 3 charges      `second`
+    /// ```
+    fn explain_retry(self, first: &FirstRequest<'a>, second: &Message) -> Repeat {
+        let mut intervals = self.intervals_after(first.request).take_while(|interval| interval.retry.id <= second.id);
         let Some(first_interval) = intervals.next() else { return Repeat::unexplained() };
-        let mut repeat = self.explain_interval(repeated, &first_interval);
+        let mut repeat = self.explain_interval(first, &first_interval);
 
-        // `second` may not be the next request. For example, the agent's retry is lost, and a restart then sends the
-        // request that takes effect. Both reasons are given.
+        // In the example, the agent's retry loop initiates request 2, but a restart initiates request 3. Give both
+        // reasons.
         if let Some(last_interval) = intervals.last()
             && last_interval.initiator != first_interval.initiator
         {
-            let mut later = self.explain_interval(repeated, &last_interval);
+            let mut later = self.explain_interval(first, &last_interval);
             // An interval's last cause is always the decision to send again.
             let decision_to_resend = later.causes.pop();
             repeat.causes.extend(decision_to_resend);
@@ -150,30 +164,20 @@ impl<'a> History<'a> {
         repeat
     }
 
-    /// Why the request that ends an interval was sent. The causes are the previous request's obstacle, if it had one,
-    /// and then the decision to send again.
+    /// Why the agent sent `interval.retry` after `interval.previous`.
     ///
-    /// If requests 1 and 3 took effect, the last interval lies between requests 2 and 3. Then `repeated` is request 1,
-    /// `previous` is request 2, and `retry` is request 3.
-    ///
-    /// The first of these that the interval contains is the reason:
-    ///
-    /// 1. A person's decision that the operation has failed.
-    /// 2. A restart that lost the agent's progress.
-    /// 3. A lookup that failed, or did not find the effect.
-    /// 4. An obstacle, such as a lost response.
-    ///
-    /// Without any of them, the repeat was needless.
-    fn explain_interval(self, repeated: &RepeatedRequest<'a>, interval: &Interval<'a>) -> Repeat {
+    /// The causes start with the [`Obstacle`], if any, that kept the previous request from getting a successful
+    /// response. They end with the decision to send again.
+    fn explain_interval(self, first: &FirstRequest<'a>, interval: &Interval<'a>) -> Repeat {
         let Interval { previous, retry, initiator, .. } = *interval;
-        let agent_id = repeated.request.agent;
+        let agent_id = first.request.agent;
         let agent = agent_name(self.trace, agent_id);
-        let repeated_name = self.trace.message_label(repeated.request.id);
+        let first_name = self.trace.message_label(first.request.id);
         let obstacle = self.obstacle(previous);
         let mut causes = Vec::from_iter(obstacle.as_ref().map(Obstacle::cause));
 
         if let Some(decision) = self.person_decision_between(previous, retry) {
-            let clause = format!("the person looked before {repeated_name} took effect, and chose \"failed\"");
+            let clause = format!("the person looked before {first_name} took effect, and chose \"failed\"");
             causes.push(Cause::new(decision.at, StageAnchor::Step(*decision), &clause));
             return Repeat::new(agent_id, Trigger::Person, clause, causes);
         }
@@ -183,15 +187,16 @@ impl<'a> History<'a> {
                 // The obstacle is the crash itself, which the restart's clause already covers.
                 causes.clear();
             }
-            let clause = self.restart_clause(restart, &repeated_name, repeated.key_expired_early);
+            let clause = self.restart_clause(restart, &first_name, first.key_expired_early);
             causes.push(Cause::of_agent(restart, &clause));
             return Repeat::new(agent_id, Trigger::Restart, clause, causes);
         }
 
+        // The agent looked for the effect, but the lookup failed or found nothing.
         if let Some(lookup_end) = interval.lookup_end {
-            let miss = self.lookup_miss(lookup_end, repeated.effect);
-            let effect_name = self.trace.effect_id(repeated.effect.id);
-            let clause = format!("{}, so {agent} retried", miss.clause(&repeated_name, &effect_name));
+            let miss = self.lookup_miss(lookup_end, first.effect);
+            let effect_name = self.trace.effect_id(first.effect.id);
+            let clause = format!("{}, so {agent} retried", miss.clause(&first_name, &effect_name));
             causes.push(Cause::of_agent(lookup_end, &clause));
             return Repeat::new(agent_id, Trigger::Lookup(miss), clause, causes);
         }
@@ -199,7 +204,7 @@ impl<'a> History<'a> {
         let is_sdk_retry = initiator == Initiator::Sdk;
         let sender = if is_sdk_retry { "the SDK" } else { &agent };
         if let Some(obstacle) = obstacle {
-            causes.extend(self.decision_after_obstacle(repeated, interval));
+            causes.extend(self.decision_after_obstacle(first, interval));
             let trigger = Trigger::Obstacle { problem: obstacle.problem, is_sdk_retry };
             return Repeat::new(agent_id, trigger, format!("{}, so {sender} retried", obstacle.clause), causes);
         }
@@ -214,18 +219,18 @@ impl<'a> History<'a> {
 
     /// The decision to retry, as a cause. For an agent, the cause points at the end of the agent's wait. An SDK's
     /// decision is not visible, so that cause points at the sending of the retry.
-    fn decision_after_obstacle(self, repeated: &RepeatedRequest<'a>, interval: &Interval<'a>) -> Option<Cause> {
-        let agent = agent_name(self.trace, repeated.request.agent);
+    fn decision_after_obstacle(self, first: &FirstRequest<'a>, interval: &Interval<'a>) -> Option<Cause> {
+        let agent = agent_name(self.trace, first.request.agent);
         if interval.initiator == Initiator::Sdk {
             let clause = format!("the SDK sent the request again, without telling {agent}");
             return Some(Cause::of_sender(interval.retry, &clause));
         }
 
-        let clause = if repeated.key_expired_early {
+        let clause = if first.key_expired_early {
             "the harness trusted the service to remember the key, and resent".to_owned()
         } else {
-            let repeated_name = self.trace.message_label(repeated.request.id);
-            format!("{agent} could not know whether {repeated_name} had taken effect, and retried")
+            let first_name = self.trace.message_label(first.request.id);
+            format!("{agent} could not know whether {first_name} had taken effect, and retried")
         };
         Some(Cause::of_agent(self.end_of_wait(interval.previous)?, &clause))
     }

@@ -49,16 +49,16 @@ pub(super) enum LineId {
     Cache,
     /// `key = new_key()`, or another key that is made for each attempt.
     KeyInLoop,
-    /// `if amount changed: break`. A simple run merges this line into `CannotResend`.
+    /// `if amount changed: break`
     ArgsChanged,
-    /// The call waits for another worker's attempt.
+    /// The call waits for another worker's attempt: `if op in flight: wait(…)`.
     InFlight,
     /// `if op has succeeded: return "completed"`
     RecordCompleted,
     /// `if op was always refused: return "failed"`
     RecordFailed,
-    /// `if key too old: break`, for a key that the service may have forgotten. In a simple run, this line checks the
-    /// arguments too, as in the example at the top of this file.
+    /// The service may have forgotten the key: `if key too old: break`. The combined line
+    /// `if amount changed or key too old: break` has this ID too.
     CannotResend,
     Call,
     /// `if success: return "completed"`
@@ -83,10 +83,15 @@ pub(super) enum LineId {
 
 /// A condition that would be wider than this uses short names, such as `429` for `rate limited`.
 const CONDITION_COLUMNS: usize = 32;
-const TIMEOUT: Names = Names { explained: &[], long: "timeout", short: "timeout" };
-const LOOKUP_FAILED: Names = Names { explained: &[], long: "lookup failed", short: "lookup failed" };
+const TIMEOUT: Names = single_name("timeout");
+const LOOKUP_FAILED: Names = single_name("lookup failed");
 /// The most columns of an operation ID in the code.
 const ID_COLUMNS: usize = 24;
+
+/// The [`Names`] of a result that has neither an abbreviation nor a form with an explanation.
+const fn single_name(name: &'static str) -> Names {
+    Names { explained: &[], long: name, short: name }
+}
 
 /// The code of a run's first agent. `task` supplies the operation ID, so that both sides of a diff can show the same
 /// one.

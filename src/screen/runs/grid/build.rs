@@ -4,8 +4,8 @@
 //! has five columns: the four preset strategies, and "mine". All use the scenario's task, contract and network.
 //!
 //! The presets wait 30 s, so they might look safer than "mine" for that reason alone. For a fair comparison, a grid can
-//! *share* three settings of the user's strategy with the presets: its timeout, its crash and its rewording of a retry.
-//! If the timeout is shared, all five columns wait 10 s.
+//! *share* three settings of the user's strategy with the presets: its timeout, whether the agent crashes, and whether
+//! the model rewords a retry. If the timeout is shared, all five columns wait 10 s.
 
 use std::sync::{Arc, OnceLock};
 
@@ -63,37 +63,39 @@ impl GridBuilder {
         let own_columns = [&own_specs.opened, &own_specs.edited].map(Column::of_spec);
         let chosen_column = Column::of_spec(chosen);
         let columns = list_columns(&sets, &own_columns, &chosen_column, circumstances.has_rewording(), preset_timeout);
-        let (mut strategies, column_keys): (Vec<_>, Vec<_>) =
+        let (strategies, column_keys): (Vec<_>, Vec<_>) =
             columns.into_iter().map(|column| (column.strategy, column.key)).unzip();
 
         let own_scenarios = [&own_specs.opened, &own_specs.edited].map(|spec| spec.base_scenario().clone());
         let mut faults = list_rows(&sets, &own_scenarios);
 
-        // `list_columns` has included the chosen strategy, but the chosen fault may still need a row.
+        let column = strategies.iter().position(|strategy| *strategy == chosen_column.strategy);
         let chosen_cell = Cell {
-            strategy: find_or_push(&mut strategies, &chosen.base_scenario().strategy),
+            strategy: column.expect("`list_columns` always includes the chosen column"),
             fault: find_or_push(&mut faults, &chosen.base_scenario().fault),
         };
         let cell_count = strategies.len() * faults.len();
+
+        // The cursor starts on the chosen run, at 00:00. The grid keeps two times, because the user can later request
+        // a time after the end of a run, and is then shown that end.
+        let summary_cursor = chosen_cell;
+        let requested_and_shown_time = [Time::ZERO; 2];
         let mut grid = Grid {
+            // The inputs of the runs.
             base: chosen.base_scenario().clone(),
+            own: own_scenarios,
             sets,
             strategies,
             faults,
             circumstances,
             preset_timeout,
-
-            // The released field `own` holds `Scenario`s, which cannot say that a key is pinned. `details` therefore
-            // keeps the full specs too.
-            own: own_scenarios,
             details: SpecDetails::new(chosen, own_specs, column_keys),
 
             chosen: chosen_cell,
-            // `choice` is the cursor on the Summary screen. It starts on the chosen cell.
-            choice: chosen_cell,
-            // Playback starts at 00:00.
-            clock: [Time::ZERO; 2],
-            // `seen` is a run that was recorded from a real client. A new grid has only simulated runs.
+            choice: summary_cursor,
+            clock: requested_and_shown_time,
+
+            // A new grid has only simulated runs, and no run that was seen in a real client's traffic.
             seen: None,
             shows_seen: false,
 
@@ -109,13 +111,13 @@ impl GridBuilder {
 }
 
 impl Grid {
-    /// A grid in which the presets keep their own settings, as in a lesson's summary.
-    pub(crate) fn around_spec_sharing_nothing(spec: &RunSpec) -> Self {
+    /// The grid around `spec` in which the presets keep their own settings, as in a lesson's summary.
+    pub(crate) fn with_unchanged_presets(spec: &RunSpec) -> Self {
         GridBuilder::new(spec).build(spec)
     }
 
-    /// A grid in which the presets take the timeout, crash and rewording of `spec`.
-    pub(crate) fn around_spec_sharing_settings(spec: &RunSpec) -> Self {
+    /// The grid around `spec` that shares all three settings with the presets.
+    pub(crate) fn with_presets_adapted_to(spec: &RunSpec) -> Self {
         GridBuilder::new(spec).share_timeout(spec).share_crash_and_rewording(spec).build(spec)
     }
 

@@ -1,7 +1,8 @@
 //! A column of the grid of runs: a strategy, and how it makes its key.
 //!
-//! The *pinned preset* is the built-in strategy `pinned-key`, also under its older name `pinned-intent-key`.
-//! `Policy::recipe()` returns it.
+//! The built-in strategy `pinned-key`, or *pinned preset*, needs special treatment. The options of a pinned key list
+//! the material arguments, and the preset makes that list anew for each run. For example, the subject of an e-mail
+//! must not be material in a run in which the model rewords it. So the preset's column cannot store those options.
 
 use retryscope_core::internal::spec::{KeySource, Parts, Policy, RunSpec};
 use retryscope_core::model::{SimDuration, Strategy};
@@ -14,34 +15,32 @@ pub(super) struct Column {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ColumnKey {
-    /// The key of the pinned preset. Each run chooses its material arguments anew, because an argument that the model
-    /// rewords in that run must not be material.
+    /// The key is pinned with the default options for each run.
     PinnedPreset,
-    /// Every run of the column makes its key in this way.
-    Fixed(KeySource),
+    SameInEveryRun(KeySource),
 }
 
 impl Column {
     pub(super) fn of_spec(spec: &RunSpec) -> Self {
         let Policy { strategy, key } = spec.policy();
-        // The pinned preset may have another timeout. Any other change, such as a custom key lifetime, makes it a
-        // custom strategy.
-        let with_usual_timeout = Strategy { timeout: Policy::recipe().strategy.timeout, ..strategy.clone() };
-        let is_pinned_preset = Policy::is_pinned_key_preset(&with_usual_timeout) && has_default_pinned_key(spec);
-        let key = if is_pinned_preset { ColumnKey::PinnedPreset } else { ColumnKey::Fixed(key) };
-        Self { strategy, key }
+        if is_pinned_preset_apart_from_timeout(&strategy) && has_default_pin_options(spec) {
+            return Self { strategy, key: ColumnKey::PinnedPreset };
+        }
+        Self { strategy, key: ColumnKey::SameInEveryRun(key) }
     }
 
     pub(super) fn of_preset(strategy: &Strategy) -> Self {
         // Look up the built-in policy with this strategy, to learn how it makes its key.
         let Policy { strategy, key } = Policy::restored_from(strategy);
-        let key = if Policy::is_pinned_key_preset(&strategy) { ColumnKey::PinnedPreset } else { ColumnKey::Fixed(key) };
-        Self { strategy, key }
+        if Policy::is_pinned_key_preset(&strategy) {
+            return Self { strategy, key: ColumnKey::PinnedPreset };
+        }
+        Self { strategy, key: ColumnKey::SameInEveryRun(key) }
     }
 
     pub(super) fn hashed() -> Self {
         let Policy { strategy, key } = Policy::hashed();
-        Self { strategy, key: ColumnKey::Fixed(key) }
+        Self { strategy, key: ColumnKey::SameInEveryRun(key) }
     }
 
     /// Replaces the timeout, unless the strategy has SDK retries (`transport`), which its own timeout has to outlast.
@@ -61,18 +60,25 @@ impl Column {
     }
 
     pub(super) fn is_hashed(&self) -> bool {
-        matches!(&self.key, ColumnKey::Fixed(key) if key.is_hashed())
+        matches!(&self.key, ColumnKey::SameInEveryRun(key) if key.is_hashed())
     }
 
     /// Whether the strategy leaves open which key a reworded retry carries. If a `per-intent` key is neither hashed nor
     /// pinned, the harness could resend its first key, or compute another from the new words.
     pub(super) fn is_ambiguous_under_rewording(&self) -> bool {
-        matches!(&self.key, ColumnKey::Fixed(key) if !key.defines_reworded_retry(&self.strategy))
+        matches!(&self.key, ColumnKey::SameInEveryRun(key) if !key.defines_reworded_retry(&self.strategy))
     }
 }
 
-/// Whether pinning the key with the default options would change nothing.
-fn has_default_pinned_key(spec: &RunSpec) -> bool {
-    let with_default_pin = spec.with(Parts::pin_key);
-    spec.key() == with_default_pin.key()
+/// The timeout is ignored, because a grid can give the user's timeout to all its presets.
+fn is_pinned_preset_apart_from_timeout(strategy: &Strategy) -> bool {
+    let pinned_preset = Policy::recipe();
+    let with_preset_timeout = Strategy { timeout: pinned_preset.strategy.timeout, ..strategy.clone() };
+    Policy::is_pinned_key_preset(&with_preset_timeout)
+}
+
+/// Whether the key is pinned, and the user has changed none of its options, such as its lifetime.
+fn has_default_pin_options(spec: &RunSpec) -> bool {
+    let copy_pinned_with_defaults = spec.with(Parts::pin_key);
+    spec.key() == copy_pinned_with_defaults.key()
 }

@@ -1,11 +1,11 @@
 //! Tells whether an existing grid of runs can be reused in place of a new one.
 //!
-//! A grid has a column for each strategy and a row for each fault. It lists the *presets*, which are built in, and then
-//! any custom strategy or fault from the user's own scenario.
+//! A grid has a column for each strategy and a row for each fault. A *fresh* grid for a spec has the four preset
+//! strategies and faults, unchanged. If the spec's strategy or fault is not among those, it adds a column or a row.
 //!
-//! When a speaker presses `s`, the app needs the talk's 16 runs, with all presets unchanged. A grid may be
-//! open already, but the speaker may have changed its contract or its timeout. Building a new grid to compare with
-//! would simulate every cell, so this module compares only the inputs.
+//! When a speaker presses `s`, the app needs a fresh grid, to show the talk's 16 runs. A grid may be open already, but
+//! the speaker may have changed its contract or its timeout. Building a fresh grid to compare with would simulate
+//! every cell, so this module compares only the inputs.
 
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
@@ -15,10 +15,10 @@ use super::column_list::list_columns;
 use super::{Grid, Sets};
 
 impl Grid {
-    /// Whether `Self::around_spec_sharing_nothing(spec)` would have the same runs as this grid.
-    pub(crate) fn matches_grid_around(&self, spec: &RunSpec) -> bool {
-        let has_standard_presets = self.sets == Sets::default();
-        // A new grid has only simulated runs, and none that was recorded from a real client.
+    /// Whether this grid has the same runs as a fresh grid for `spec`.
+    pub(crate) fn matches_fresh_grid_for(&self, spec: &RunSpec) -> bool {
+        let has_standard_presets = *self.presets() == Sets::default();
+        // A fresh grid has only simulated runs, and none that was recorded from a real client.
         !self.has_recorded_run()
             && has_standard_presets
             && self.circumstances() == spec.circumstances()
@@ -27,25 +27,23 @@ impl Grid {
             && !self.has_custom_cells_besides(spec.base_scenario())
     }
 
-    /// Whether each column has the kind of key and the timeout that a new grid around `spec` would give it.
+    /// Whether each column has the same kind of key and the same timeout as in a fresh grid.
     ///
-    /// For example, if the user edits their scenario's timeout, the preset columns take that timeout too. A new grid
-    /// would give the presets their default timeouts.
+    /// For example, editing the timeout to 10 s changes the presets of the open grid too. In a fresh grid, the presets
+    /// always wait 30 s.
     fn has_keys_and_timeouts_for(&self, spec: &RunSpec) -> bool {
-        // A new grid has no columns from earlier edits, and does not override the timeout of the presets.
         let columns_from_edits = [];
         let timeout_override = None;
-        let expected = list_columns(
-            &self.sets,
-            &columns_from_edits,
-            &Column::of_spec(spec),
-            self.has_rewording(),
-            timeout_override,
-        );
+        // If the model rewords its retries, a grid also gets a column with a hashed key, to show that key failing.
+        let model_rewords = self.has_rewording();
+        let fresh_columns =
+            list_columns(self.presets(), &columns_from_edits, &Column::of_spec(spec), model_rewords, timeout_override);
 
-        let has_same_keys = expected.iter().map(|column| &column.key).eq(&self.details.column_keys);
-        let has_same_timeouts =
-            expected.iter().zip(&self.strategies).all(|(column, actual)| column.strategy.timeout == actual.timeout);
+        let has_same_keys = fresh_columns.iter().map(|column| &column.key).eq(&self.details.column_keys);
+        let has_same_timeouts = fresh_columns
+            .iter()
+            .zip(&self.strategies)
+            .all(|(column, actual)| column.strategy.timeout == actual.timeout);
         has_same_keys && has_same_timeouts
     }
 
@@ -61,13 +59,12 @@ impl Grid {
         cell == *scenario
     }
 
-    /// Whether this grid has a custom column or row that a grid around `scenario` would lack. Custom columns and rows
-    /// come from `self.own`, which holds the user's scenario as opened and as last edited.
-    fn has_custom_cells_besides(&self, scenario: &Scenario) -> bool {
-        let presets = &self.sets;
-        self.own.iter().any(|own| {
-            let adds_column = own.strategy != scenario.strategy && !presets.strategies.contains(&own.strategy);
-            let adds_row = own.fault != scenario.fault && !presets.faults.contains(&own.fault);
+    /// Whether the user's scenario adds a column or a row that a fresh grid for `wanted` would lack.
+    fn has_custom_cells_besides(&self, wanted: &Scenario) -> bool {
+        let presets = self.presets();
+        self.scenario_as_opened_and_as_edited().iter().any(|Scenario { strategy, fault, .. }| {
+            let adds_column = *strategy != wanted.strategy && !presets.strategies.contains(strategy);
+            let adds_row = *fault != wanted.fault && !presets.faults.contains(fault);
             adds_column || adds_row
         })
     }

@@ -24,12 +24,11 @@ use super::{Cell, Grid};
 
 #[derive(Clone, Debug)]
 pub(super) struct SpecDetails {
-    /// Each cell's spec starts as a copy of this. If the run has several agents, the copy supplies the keys of all but
-    /// the first agent. The cell's column supplies the first agent's key.
+    /// A run can have several agents, and a column gives only the first agent's key. This spec is kept for the keys of
+    /// the other agents.
     template: RunSpec,
     own_specs: OwnSpecs,
-    /// How each column makes its key. Most columns have a `Fixed` way, which is the same in every run. The preset
-    /// `pinned-key` has `PinnedPreset` instead, because each run decides which of its arguments are material.
+    /// How each column makes its key.
     pub(super) column_keys: Vec<ColumnKey>,
 }
 
@@ -41,10 +40,10 @@ pub(super) struct OwnSpecs {
 }
 
 impl SpecDetails {
-    pub(super) fn new(selected: &RunSpec, own_specs: OwnSpecs, column_keys: Vec<ColumnKey>) -> Self {
+    pub(super) fn new(spec: &RunSpec, own_specs: OwnSpecs, column_keys: Vec<ColumnKey>) -> Self {
         // A strategy's `drift` (the arguments that a retry changes) may be large. Each cell replaces the strategy
         // anyway, so drop it to make the copies cheap.
-        let template = selected.with(|parts| parts.base_scenario.strategy.drift = None);
+        let template = spec.with(|parts| parts.base_scenario.strategy.drift = None);
         Self { template, own_specs, column_keys }
     }
 }
@@ -62,8 +61,9 @@ impl Grid {
         }
         spec.with(|parts| {
             circumstances.add_to(parts);
-            // The circumstances may make the model reword an argument, such as the subject of an e-mail. That argument
-            // must then not be material. `pin_key` works out the material arguments again.
+            // The options of a pinned key list the material arguments. For the preset `pinned-key`, that list leaves
+            // out any argument that the model rewords. The circumstances may have added a rewording, so pin the key
+            // again to update the list.
             if self.details.column_keys.get(cell.strategy) == Some(&ColumnKey::PinnedPreset) {
                 parts.pin_key();
             }
@@ -71,6 +71,7 @@ impl Grid {
     }
 
     pub(super) fn spec_without_circumstances(&self, cell: Cell) -> RunSpec {
+        // Everything in the template is replaced, except the keys of the other agents.
         self.details.template.with(|parts| {
             // `..self.base.clone()` would also copy the base's strategy, which may be large.
             let Scenario { name, task, contract, network, horizon, seed, others, about, expect, .. } = &self.base;
@@ -91,19 +92,22 @@ impl Grid {
 
             match self.details.column_keys.get(cell.strategy) {
                 Some(ColumnKey::PinnedPreset) => parts.pin_key(),
-                Some(ColumnKey::Fixed(key)) if key.to_key_policy() == parts.base_scenario.strategy.key => {
+                Some(ColumnKey::SameInEveryRun(key)) if key.to_key_policy() == parts.base_scenario.strategy.key => {
                     parts.set_key(key.clone());
                 }
                 // A user of the library has changed `strategies`, so the stored key is outdated or missing.
-                Some(ColumnKey::Fixed(_)) | None => parts.set_policy(Policy::of(parts.base_scenario.strategy.clone())),
+                Some(ColumnKey::SameInEveryRun(_)) | None => {
+                    parts.set_policy(Policy::of(parts.base_scenario.strategy.clone()));
+                }
             }
         })
     }
 
     /// A column's strategy, and the source of its key.
-    pub(crate) fn policy(&self, strategy: usize) -> Policy {
-        let any_cell_in_column = Cell { strategy, ..self.chosen };
-        self.spec_without_circumstances(any_cell_in_column).policy()
+    pub(crate) fn policy(&self, column: usize) -> Policy {
+        // Any row will do, so take that of the cell which the user has chosen.
+        let cell = Cell { strategy: column, fault: self.chosen.fault };
+        self.spec_without_circumstances(cell).policy()
     }
 
     /// The cell that has exactly this run.
@@ -122,7 +126,7 @@ impl Grid {
     }
 
     /// Replaces the opened version of the user's scenario, after its file was reloaded. The edited version stays.
-    pub(crate) fn replace_opened_scenario(&mut self, reloaded: RunSpec) {
+    pub(crate) fn set_scenario_from_file(&mut self, reloaded: RunSpec) {
         let [opened, _edited] = &mut self.own;
         *opened = reloaded.base_scenario().clone();
         self.details.own_specs.opened = reloaded;

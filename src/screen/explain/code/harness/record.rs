@@ -36,9 +36,6 @@ use super::{
     LOOKUP_FAILED, LineId, after_failed_lookup, after_last_attempt, any_of, code_for, exit_line, results_leading_to,
 };
 
-/// How an attempt ended, such as `REFUSED` or `RESET`. Its field `long` is its name in the pseudocode.
-type AttemptResult = Names;
-
 const AMOUNT: &str = "amountCents";
 /// The most columns of an argument's name.
 const NAME_COLUMNS: usize = 16;
@@ -52,7 +49,7 @@ pub(super) fn lines(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
 fn before_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
     let stop = if stops_with_break(run) { "break" } else { code_for(Reaction::Escalate) };
     let args_changed = material_name(run, pin).map(|name| format!("{name} changed"));
-    // A harness sends only once if it knows that the service takes no keys.
+    // `sends_once` means that the service takes no keys, so the harness never repeats a request that may have run.
     let cannot_resend = if pin.sends_once() { "already sent" } else { "key too old" };
 
     let mut lines = Vec::new();
@@ -75,8 +72,8 @@ fn before_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
         lines.push((LineId::CannotResend, format!("if {condition}: {stop}")));
     }
 
-    // Once the service has refused every attempt so far, the record answers any further call with "failed". A strategy
-    // that fails on a refusal has left the loop by then. Only the other strategies need this line.
+    // Most strategies return as soon as a request is refused. A strategy that retries instead comes back to the top of
+    // the loop. If the service has refused every attempt, the record then ends the call without sending it again.
     if !fails_on_refusal(run) {
         lines.push((LineId::RecordFailed, format!("if op was always refused: {}", code_for(Reaction::Fail))));
     }
@@ -94,7 +91,8 @@ fn after_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
     let mut provable_failures = results_leading_to(strategy, &[Reaction::Fail]);
     provable_failures.retain(|result| may_prove_no_effect(result, pin));
     if provable_failures == [REFUSED] {
-        lines.push((LineId::Fail, format!("if all attempts {}: {failed}", REFUSED.long)));
+        // The usual case gets a shorter wording.
+        lines.push((LineId::Fail, format!("if all attempts refused: {failed}")));
     } else if !provable_failures.is_empty() {
         lines.push((LineId::Fail, format!("if {}, and {NO_EFFECT}: {failed}", any_of(&provable_failures))));
     }
@@ -107,7 +105,7 @@ fn after_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
 
     if let Some(reaction) = after_failed_lookup(strategy) {
         if reaction == Reaction::Fail {
-            let text = format!("if {}, and {NO_EFFECT}: {failed}", LOOKUP_FAILED.long);
+            let text = format!("if lookup failed, and {NO_EFFECT}: {failed}");
             lines.push((LineId::LookupFailedWithoutEffect, text));
         }
         lines.push((LineId::LookupFailed, exit_line(&[LOOKUP_FAILED], failure_as_unknown(reaction))));
@@ -116,17 +114,16 @@ fn after_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
 }
 
 /// Whether this result can ever prove that its attempt had no effect. A timeout, for example, never can.
-fn may_prove_no_effect(result: &AttemptResult, pin: &Pin) -> bool {
-    let is_refused = *result == REFUSED;
-    // If the connection never opened, nothing was sent.
-    let may_be_unsent = *result == RESET;
-    // A rate limit (429) is normally no proof. The first request may have charged, and the 429 may be the response to
-    // a retry that the SDK sent by itself.
-    //
-    // The exception is a harness that sends only once. That harness treats a rate-limited request as never sent,
-    // because it could otherwise never try again after a rate limit.
-    let is_trusted_rate_limit = *result == RATE_LIMITED && pin.sends_once();
-    is_refused || may_be_unsent || is_trusted_rate_limit
+fn may_prove_no_effect(result: &Names, pin: &Pin) -> bool {
+    match *result {
+        // The service rejected the request, or the connection may never have opened.
+        REFUSED | RESET => true,
+        // A rate limit (429) is normally no proof. The request may have charged, and the 429 may answer a retry that
+        // the SDK sent by itself. But without keys, that doubt would make every rate limit a case for a person. So a
+        // harness for a service without keys accepts the risk, and assumes that its SDK does not retry.
+        RATE_LIMITED => pin.sends_once(),
+        _ => false,
+    }
 }
 
 fn after_loop(run: &RunSpec) -> Vec<(LineId, String)> {
@@ -157,7 +154,11 @@ fn material_name(run: &RunSpec, pin: &Pin) -> Option<String> {
     let changed = material.iter().find(|name| retry_args.iter().flatten().any(|args| args.contains_key(*name)));
 
     let name = changed.or_else(|| material.get(AMOUNT)).or_else(|| material.first())?;
-    Some(if name == AMOUNT { "amount".to_owned() } else { fit(&truncated_name(name), NAME_COLUMNS, "…") })
+    if name == AMOUNT {
+        return Some("amount".to_owned());
+    }
+    // `truncated_name` applies the general limit for names on screen. A line of code has even less room.
+    Some(fit(&truncated_name(name), NAME_COLUMNS, "…"))
 }
 
 /// Whether a line is among the first to be hidden if the listing is too long for its area.
@@ -172,16 +173,20 @@ pub(super) fn is_detail(id: LineId, pin: &Pin) -> bool {
     }
 }
 
-/// The line to highlight if the record has stopped a call. `check` is `LineId::ArgsChanged` or `LineId::CannotResend`.
-pub(super) fn line_of_stopped_call(run: &RunSpec, check: LineId) -> LineId {
+/// The line that returns if the record stops a call because its key is too old, or it was already sent.
+pub(super) fn line_of_blocked_repeat(run: &RunSpec) -> LineId {
+    // A `break` leads to the `return` after the loop.
+    if stops_with_break(run) { LineId::Exhausted } else { LineId::CannotResend }
+}
+
+/// The line that returns if the record stops a call because a material argument has changed.
+pub(super) fn line_of_blocked_change(run: &RunSpec) -> LineId {
     if stops_with_break(run) {
-        // The `break` leads to the last line.
         LineId::Exhausted
     } else if can_start_after_success(run) {
-        // Each check has a line of its own.
-        check
+        LineId::ArgsChanged
     } else {
-        // Both checks share the line `if amount changed or key too old`.
+        // `before_attempt` has written the combined line `if amount changed or key too old`.
         LineId::CannotResend
     }
 }

@@ -36,8 +36,9 @@ pub(super) fn return_line(trace: &Trace, snapshot: &Snapshot<'_>, report: Report
         return Some(line);
     }
 
-    let exit = exit_without_record(trace, snapshot)?;
-    if trace.spec().key().pin().is_none() {
+    let exit = exit_of_strategy_alone(trace, snapshot)?;
+    let is_key_pinned = trace.spec().key().pin().is_some();
+    if !is_key_pinned {
         return Some(exit.line);
     }
 
@@ -61,9 +62,10 @@ fn line_of_unsent_call(trace: &Trace, reported_at: Time) -> Option<LineId> {
     let last_step_of_harness = steps::at(trace, first_agent, reported_at)
         .rfind(|step| !matches!(step.what, StepKind::WaitsForPerson(_) | StepKind::PersonDecides { .. }))?;
     match last_step_of_harness.what {
-        // A harness "refuses" a call with another material argument, and "blocks" one whose key may be forgotten.
-        StepKind::BlocksChangedCall(_) => Some(record::line_of_stopped_call(spec, LineId::ArgsChanged)),
-        StepKind::BlocksRepeat => Some(record::line_of_stopped_call(spec, LineId::CannotResend)),
+        // A material argument, such as the amount, differs from the saved one.
+        StepKind::BlocksChangedCall(_) => Some(record::line_of_blocked_change(spec)),
+        // The service may have forgotten the key.
+        StepKind::BlocksRepeat => Some(record::line_of_blocked_repeat(spec)),
         StepKind::ReturnsStoredResult(RecordState::Completed) => Some(LineId::RecordCompleted),
         StepKind::ReturnsStoredResult(_) => Some(record::line_of_stored_failure(spec)),
         _ => None,
@@ -78,7 +80,7 @@ struct Exit {
 }
 
 /// The exit that the strategy alone would take after the first agent's last action.
-fn exit_without_record(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Exit> {
+fn exit_of_strategy_alone(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Exit> {
     let strategy = &trace.scenario().strategy;
     // The agent has reported. So if its last action called for a retry, it had no attempts left.
     let out_of_attempts = Exit { line: LineId::Exhausted, reaction: after_last_attempt(strategy) };

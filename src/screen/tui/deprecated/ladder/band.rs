@@ -51,7 +51,7 @@ pub struct Cell {
     pub slope: &'static str,
     /// The colour. `None` in an empty cell.
     pub role: Option<StyleRole>,
-    /// The earliest time at which a message passes. Redrawing a cell's only dot replaces this time.
+    /// The time at which a message passes through the cell.
     pub at: Time,
     /// The marker at the end of a lost message.
     pub end: Option<Glyph>,
@@ -134,26 +134,25 @@ impl Band {
             cell.strong |= drawn_dots;
         }
 
-        // A cell can show many dots, but has only one time, slope and colour. A strong line takes priority for those.
-        let earlier_dots = if line.is_strong() {
-            // Disregard any weak lines in the cell.
-            before.strong
-        } else if before.strong == 0 {
-            // This line is weak, and so are all earlier lines in the cell.
-            before.dots
-        } else {
-            // This line is weak, and gives way to the strong line in the cell.
+        // A cell can show many dots, but has only one time, slope and colour. A weak line leaves those three to any
+        // strong line in the cell.
+        if !line.is_strong() && before.strong != 0 {
             return;
-        };
+        }
 
-        // If no other position in the cell is taken, this point alone describes the cell.
-        let is_only_dot = earlier_dots == 0 || earlier_dots == dot_at_point;
-        cell.at = if is_only_dot { at } else { before.at.min(at) };
-
-        // The slope must belong to a line of the cell's colour, so a new colour brings a new slope.
-        let changes_colour = before.role != Some(line.role);
-        if is_only_dot || changes_colour {
+        let dots_of_same_strength = if line.is_strong() { before.strong } else { before.dots };
+        let dots_at_other_points = dots_of_same_strength & !dot_at_point;
+        if dots_at_other_points == 0 {
+            // This point has the cell to itself.
+            cell.at = at;
             cell.slope = line.ascii_symbol(y % CELL_HEIGHT);
+        } else {
+            // Several points share the cell, which takes the earliest of their times.
+            cell.at = before.at.min(at);
+            // The slope must belong to a line of the cell's colour, so a new colour brings a new slope.
+            if before.role != Some(line.role) {
+                cell.slope = line.ascii_symbol(y % CELL_HEIGHT);
+            }
         }
         cell.role = Some(line.role);
     }
@@ -163,8 +162,8 @@ impl Band {
         if at <= until
             && let Some(cell) = self.cell(axis.dot(at), line.y(at))
         {
-            let end = Some(if line.is_dashed { Glyph::Unsure } else { Glyph::Lost });
-            *cell = Cell { end, role: Some(line.role), at, ..*cell };
+            let loss_marker = if line.is_dashed { Glyph::Unsure } else { Glyph::Lost };
+            *cell = Cell { end: Some(loss_marker), role: Some(line.role), at, ..*cell };
         }
     }
 }

@@ -14,7 +14,8 @@ pub fn role(trace: &Trace, message: &Message) -> StyleRole {
     }
     let Some(arrives_at) = message.arrives_at() else { return StyleRole::Lost };
 
-    // A message that is not on time can also be early. To count as late, it must be slower than usual too.
+    // Real latencies vary, so in a recorded run `is_on_time` tolerates a little over twice the usual latency. A slow
+    // message is late only if it exceeds that tolerance. A simulated run has no tolerance.
     let is_slower_than_usual = arrives_at - message.sent_at > trace.scenario().network.latency;
     let is_late = is_slower_than_usual && !trace.is_on_time(message);
     let is_from_first_agent = message.agent.index() == 0;
@@ -32,13 +33,15 @@ pub fn role(trace: &Trace, message: &Message) -> StyleRole {
 
 /// The messages to draw, of those that were sent by `until`, in order.
 ///
-/// A long run has too many messages to draw, so [`Axis::thinned`] takes a sample. It divides the axis into buckets, and
-/// returns the indices of a few items from each bucket. Its arguments are the number of items, the width of a bucket
-/// in *dots* (half columns), and a function that counts the items up to a given time.
+/// A long run has too many messages to draw. [`Axis::thinned`] therefore divides the axis into buckets, and takes a
+/// sample of a few messages from each bucket.
 pub(super) fn visible_messages<'a>(trace: &'a Trace, axis: &Axis, until: Time) -> impl Iterator<Item = &'a Message> {
+    /// The width of a bucket in Braille dots, of which a column has two.
     const BUCKET_DOTS: usize = 1;
-    let sent_count = trace.sent_until(until);
-    let mut indices = axis.thinned(sent_count, BUCKET_DOTS, |at| trace.sent_until(at));
+
+    let count_sent_until = |at| trace.sent_until(at);
+    let sent_count = count_sent_until(until);
+    let mut indices = axis.thinned(sent_count, BUCKET_DOTS, count_sent_until);
     if indices.len() < sent_count {
         // The sample may have missed the lost and delayed messages, so add a second sample of only those.
         let faulty = trace.irregular_messages();
