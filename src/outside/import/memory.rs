@@ -8,6 +8,7 @@
 use super::error::ImportError;
 use super::finding::ITEMS_PER_FINDING_MAX;
 use super::task::{Call, Task};
+use super::tool::ToolUse;
 
 /// The greatest total weight that one import keeps. An ordinary span or event weighs 1, and a tool call weighs more.
 pub const RECORDS_MAX: usize = 1_200_000;
@@ -39,6 +40,21 @@ pub(super) struct MemoryUsage {
 impl MemoryUsage {
     pub(super) const fn since(self, before: Self) -> Self {
         Self { weight: self.weight - before.weight, text_bytes: self.text_bytes - before.text_bytes }
+    }
+
+    /// Counts a tool call in a transcript, without its arguments and its result.
+    pub(super) fn count_tool_call(&mut self, id: &str) {
+        self.weight += CALL_WEIGHT;
+        self.text_bytes += bytes_for_long_names([id]);
+    }
+
+    /// Counts the writes of one tool call. The call's own weight already covers the first write.
+    pub(super) fn count_writes(&mut self, writes: &[ToolUse]) {
+        self.weight += CALL_WEIGHT * (writes.len() - 1);
+        for write in writes {
+            self.text_bytes += bytes_for_long_names([&write.tool_name, write.payload.key.text().unwrap_or_default()]);
+            self.text_bytes += write.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
+        }
     }
 
     pub(super) const fn add(&mut self, more: Self) -> Result<(), ImportError> {

@@ -158,7 +158,7 @@ impl Transcripts {
     }
 
     /// The conversations in which the import looks for duplicates.
-    fn conversations_to_check(&self) -> impl Iterator<Item = &Conversation> {
+    fn conversations_except_trace_copies(&self) -> impl Iterator<Item = &Conversation> {
         let has_traced_tools = self.traced_steps.has_tools();
         self.conversations.iter().filter(move |conversation| !is_copy_of_traced_steps(conversation, has_traced_tools))
     }

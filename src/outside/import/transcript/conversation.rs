@@ -91,7 +91,7 @@ pub(super) struct Conversation {
     // For pairing results with calls.
     /// Every call id so far, with the calls that still wait for a result under that id. The list is empty once they
     /// have all ended. If several calls wait under one id, the latest call gets the next result.
-    calls_by_id: HashMap<String, Vec<WaitingCall>>,
+    waiting_calls_by_id: HashMap<String, Vec<WaitingCall>>,
     latest_call_id: String,
     /// The tools that were called. Some formats use a tool's name in place of an id.
     tool_names: HashSet<Fingerprint>,
@@ -100,7 +100,7 @@ pub(super) struct Conversation {
     /// An agent may run `curl` again while its first `curl` is still in the background. The first result then comes too
     /// late to explain the retry, and is ignored. To detect this case, the map has the latest call that wrote under
     /// each name, such as `Bash: curl`.
-    latest_call_by_tool_and_program: HashMap<Arc<str>, ToolCallIndex>,
+    latest_call_by_tool_name: HashMap<Arc<str>, ToolCallIndex>,
 
     // For deciding whether anything changed between a write and its repeat.
     changes: Changes,
@@ -138,7 +138,7 @@ struct Write {
     /// not. `None` until the write succeeds.
     receipt: Option<Receipt>,
     /// A hash of the argument that identifies the task, such as an order id. The user names it with `--task-field`.
-    task_name: Option<Fingerprint>,
+    task_field_value: Option<Fingerprint>,
     format: Format,
     turn: usize,
     /// How often other tools had undone something before this write. In "charge, refund, charge", the charges have the
@@ -220,11 +220,15 @@ impl Conversation {
         self.memory.text_bytes += bytes.saturating_sub(replaced.map_or(0, |message| message.len()));
     }
 
+    pub(super) const fn tool_call_count(&self) -> usize {
+        self.call_identities.len()
+    }
+
     pub(super) fn call_ids(&self) -> impl Iterator<Item = &str> {
-        self.calls_by_id.keys().map(String::as_str)
+        self.waiting_calls_by_id.keys().map(String::as_str)
     }
 
     pub(super) fn has_call(&self, id: &str) -> bool {
-        self.calls_by_id.contains_key(id)
+        self.waiting_calls_by_id.contains_key(id)
     }
 }

@@ -28,11 +28,11 @@ impl Owners {
     pub(in crate::import) fn new<'a>(files: impl Iterator<Item = &'a Transcripts>) -> Self {
         let mut owners = HashMap::new();
         for (file, transcripts) in files.enumerate() {
-            // `conversations_to_check` leaves out the conversations that the import ignores. An ignored conversation
+            // The import ignores a conversation that only repeats a trace in the same file. An ignored conversation
             // must not own a call, or nothing would judge that call.
-            for (position, conversation) in transcripts.conversations_to_check().enumerate() {
+            for (position, conversation) in transcripts.conversations_except_trace_copies().enumerate() {
                 let candidate =
-                    Owner { id: ConversationId { file, position }, call_count: conversation.call_identities.len() };
+                    Owner { id: ConversationId { file, position }, call_count: conversation.tool_call_count() };
                 for identity in conversation.call_identities.iter().flatten() {
                     let owner = owners.entry(*identity).or_insert(candidate);
                     if candidate.call_count > owner.call_count {

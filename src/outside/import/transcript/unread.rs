@@ -1,16 +1,13 @@
-//! Counts the tool calls that no reader understood, so that none is dropped silently.
+//! Counts the tool calls that are in an unknown format, so that none is dropped silently.
 //!
-//! Each record (one JSON line or message) is searched for objects that look like a tool call. If it has more than the
-//! readers found, the others are *unread*, unless a call with the same id is read from another record.
+//! A *record* is one JSON line or message, and a *reader* is the parser for one log format. This module searches each
+//! record for objects that look like a tool call. If it finds three, and the reader returned two, one call is *unread*.
 //!
 //! An object looks like a call in one of two ways:
 //!
 //! - It is *declared* as one, by a type such as `"type": "tool_use"` or by a parent key such as `tool_calls`.
 //! - It is a *lookalike*, which only has a tool and arguments, such as `{"tool": "pay", "args": {}}`. This is weaker
 //!   evidence, because a benchmark lists its expected calls in the same way.
-//!
-//! If the readers find no call at all in a file, a *fallback* count applies too. It accepts further signs of a call,
-//! such as a `<tool_call>` tag in the model's text.
 
 use std::collections::HashSet;
 
@@ -24,7 +21,8 @@ const CALL_TYPES: [&str; 5] = ["tooluse", "toolcall", "functioncall", "toolinvoc
 /// JSON keys whose value is a tool call or a list of them.
 pub(in crate::import) const CALL_LIST_KEYS: [&str; 8] =
     ["toolUse", "toolCall", "tool_call", "tool_calls", "toolCalls", "functionCall", "function_call", "toolInvocations"];
-/// JSON keys that are not searched in a record, because they hold a call's data or repeat earlier messages.
+/// JSON keys whose values are normally not searched for calls. They hold a call's arguments or result, the definitions
+/// of tools, or copies of messages.
 const SKIPPED_KEYS: [&str; 14] = [
     "input",
     "args",
@@ -43,7 +41,8 @@ const SKIPPED_KEYS: [&str; 14] = [
 ];
 const ID_KEYS: [&str; 8] =
     ["call_id", "toolCallId", "tool_call_id", "toolUseId", "tool_use_id", "callID", "callId", "id"];
-/// A call in an unknown format has a member that names its tool, and one with its arguments.
+/// A lookalike has one of these keys, and one of the `ARGUMENT_KEYS`. The key `action` names the tool in some formats,
+/// and holds the arguments in others.
 const TOOL_KEYS: [&str; 5] = ["tool", "toolName", "tool_name", "function_name", "action"];
 const ARGUMENT_KEYS: [&str; 10] = [
     "args",
@@ -55,6 +54,7 @@ const ARGUMENT_KEYS: [&str; 10] = [
     "tool_input",
     "tool_args",
     "action_input",
+    // Some logs have the result in place of separate arguments: `{"action": "curl URL", "observation": "ok"}`.
     "observation",
 ];
 /// How models write a call as text.
@@ -71,23 +71,24 @@ struct Search {
 impl Search {
     const DECLARED: Self = Self { includes_lookalikes: false, skipped_keys: &SKIPPED_KEYS };
     const WITH_LOOKALIKES: Self = Self { includes_lookalikes: true, skipped_keys: &SKIPPED_KEYS };
-    /// Skips only the definitions of tools.
-    const WITH_LOOKALIKES_AND_DATA: Self = Self { includes_lookalikes: true, skipped_keys: &["tools"] };
+    /// Also searches inside arguments and results. Skips only the definitions of tools.
+    const WIDEST: Self = Self { includes_lookalikes: true, skipped_keys: &["tools"] };
 }
 
 #[derive(Debug, Default)]
 pub(super) struct UnreadCalls {
+    /// The ids of all calls that the readers returned.
     read_ids: HashSet<Fingerprint>,
-    /// The ids of the calls that may be unread. Another record may repeat one of these calls in a form that a reader
-    /// understands, so `read_ids` are subtracted at the end.
+    /// The ids of the calls that may be unread.
     candidate_ids: HashSet<Fingerprint>,
     unread_without_id: usize,
-    /// The number of signs of a call. It is used only if no call was read.
-    fallback_count: usize,
+    /// The number of weak signs of a call, such as a `<tool_call>` tag in the model's text. These signs count only if
+    /// the readers return no call from the whole file.
+    weak_signs: usize,
 }
 
 impl UnreadCalls {
-    /// Compares a record with what was read from it.
+    /// Compares a record with what was read from it. `parsed` is `None` if no reader understood the record.
     pub(super) fn add(&mut self, record: &Value, parsed: Option<&ParsedRecord>) {
         let entries = parsed.map_or(&[][..], |parsed| &parsed.entries);
         let mut read_count = 0;
@@ -96,7 +97,7 @@ impl UnreadCalls {
                 self.read_ids.insert(Fingerprint::of(call.id.as_str()));
                 read_count += 1;
             } else if let Entry::AssistantMessage(text) = entry {
-                self.fallback_count +=
+                self.weak_signs +=
                     text.lines().filter(|line| CALL_TAGS.iter().any(|tag| line.starts_with(tag))).count();
             }
         }
@@ -113,28 +114,31 @@ impl UnreadCalls {
     /// `member` is that one field, wrapped in an object: `{"metadata": ...}`.
     pub(super) fn add_non_record(&mut self, member: &Value) {
         self.add_unread(&find_calls(member, Search::DECLARED), 0);
-        // The fallback uses a wider search.
-        self.fallback_count += find_calls(member, Search::WITH_LOOKALIKES_AND_DATA).len();
+        self.weak_signs += find_calls(member, Search::WIDEST).len();
     }
 
-    /// Takes the objects in one record that look like calls, of which a reader has understood `read_count`.
+    /// Takes the objects in one record that look like calls, and the number of calls that the reader returned.
     fn add_unread(&mut self, calls: &[&Value], read_count: usize) {
-        if calls.len() <= read_count {
+        let unread_count = calls.len().saturating_sub(read_count);
+        if unread_count == 0 {
             return;
         }
         let ids: Vec<Fingerprint> = calls.iter().copied().filter_map(call_id).map(Fingerprint::of).collect();
-        let without_id = calls.len() - ids.len();
-        // It is not known which of the calls were read, so assume that those with an id were read first.
-        let read_without_id = read_count.saturating_sub(ids.len());
-        self.unread_without_id += without_id - read_without_id;
-        // All ids are kept, because `count` subtracts those that were read.
+        let calls_without_id = calls.len() - ids.len();
+
+        // A call with an id is judged at the end of the file, because a later record may repeat it in a known format.
         self.candidate_ids.extend(ids);
+        // Calls without an id cannot be told apart, so assume that as many as possible are unread. For example, if the
+        // reader missed one call, and two calls have no id, one of the two counts as unread.
+        self.unread_without_id += calls_without_id.min(unread_count);
     }
 
+    /// The number of unread calls, once the whole file has been added.
     pub(super) fn count(&self) -> usize {
-        let count = self.unread_without_id + self.candidate_ids.difference(&self.read_ids).count();
-        // Both numbers may include the same declared calls, so they are not added up.
-        if self.read_ids.is_empty() { count.max(self.fallback_count) } else { count }
+        let unread_with_id = self.candidate_ids.difference(&self.read_ids).count();
+        let unread = unread_with_id + self.unread_without_id;
+        // An unread call may also have counted as a weak sign, so the two numbers are not added up.
+        if self.read_ids.is_empty() { unread.max(self.weak_signs) } else { unread }
     }
 }
 
@@ -214,7 +218,7 @@ fn is_lookalike(members: &Map<String, Value>) -> bool {
 
 fn has_call_type(object: &Value) -> bool {
     let Some(kind) = object["type"].as_str().or(object["part_kind"].as_str()) else { return false };
-    // The AI SDK's `tool-NAME` and opencode's `tool` hold a call and its result.
+    // A call of `pay` has the type `tool-pay` in Vercel's AI SDK, and `tool` in opencode. Both formats add a `state`.
     if kind.starts_with("tool") && object.get("state").is_some() {
         return true;
     }

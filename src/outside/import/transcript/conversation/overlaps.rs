@@ -1,83 +1,101 @@
 //! Drops the tasks that would report the same *finding*, such as a possible duplicate, a second time.
 //!
-//! Tasks can overlap because one tool call, such as a shell line or a script, may make several writes. Here, a tool
-//! call is identified by its index in the conversation.
-//!
-//! Codex's `exec` tool runs a script that can call other tools. Suppose that the agent runs such a script twice:
+//! Such tasks come from shell lines with several writes, and from scripts. The Codex agent's `exec` tool runs a
+//! *script*, which can call other tools. Here, the agent runs a script twice. Each number is a tool call's index:
 //!
 //! ```text
-//! 4  exec "tools.pay(...)"    a script
-//! 5  pay                      the *real call* that script 4 makes
+//! 4  exec "tools.pay(...)"    a script, from whose source code the import *guesses* a write
+//! 5  pay                      the *real write* that script 4 makes
 //! 6  exec "tools.pay(...)"    the retry
-//! 7  pay                      the real call that script 6 makes
+//! 7  pay                      the real write that script 6 makes
 //! ```
 //!
-//! The import also guesses writes from a script's source code, so this payment gives two tasks:
-//!
-//! | Task | `tool_calls` | `parent_scripts` |
-//! |---|---|---|
-//! | The *guess* | `[4, 6]`, the scripts themselves | `[]` |
-//! | The real calls | `[5, 7]` | `[4, 6]` |
-//!
-//! Real calls are more reliable. A guess is *superseded* if the log has a real call for each of its scripts, as here.
+//! This payment gives two tasks: the guesses 4 and 6, and the real writes 5 and 7. Real writes are more reliable. So
+//! once the log shows any real write of a script, that script's guesses are *superseded*: they are only a fallback.
 
 use std::collections::HashSet;
 
-use super::Write;
+use super::{Conversation, ToolCallIndex, WaitingCall, Write, WriteIndices};
 use crate::import::finding::FindingKind;
 use crate::import::task::Task;
 
-/// A task, and where its writes came from.
-pub(super) struct Candidate {
-    task: Task,
-    has_finding: bool,
-    /// The tool call of each write.
-    tool_calls: Vec<usize>,
-    /// For each real call, the index of the script that made it.
-    parent_scripts: Vec<usize>,
-    is_superseded_guess: bool,
-}
+impl Conversation {
+    /// Takes the writes of a call that Codex has just logged, such as call 5. If a script is running, marks the writes
+    /// as made by that script.
+    pub(super) fn link_to_running_script(&mut self, real_writes: WriteIndices) {
+        let Some(guesses) = self.guesses_of_running_script() else { return };
+        let script = self.writes[guesses.start].tool_call_index;
+        for write in &mut self.writes[real_writes] {
+            write.parent_script = Some(script);
+        }
+        for guess in &mut self.writes[guesses] {
+            guess.is_superseded_guess = true;
+        }
+    }
 
-impl Candidate {
-    /// Notes where the writes came from, before `build_task` consumes them.
-    pub(super) fn new(writes: Vec<Write>, build_task: impl FnOnce(Vec<Write>) -> Task) -> Self {
-        let tool_calls = writes.iter().map(|write| write.tool_call_index).collect();
-        let parent_scripts = writes.iter().filter_map(|write| write.parent_script).collect();
-        let is_superseded_guess = writes.iter().all(|write| write.is_superseded_guess);
-        let task = build_task(writes);
-        Self { has_finding: FindingKind::of(&task).is_some(), task, tool_calls, parent_scripts, is_superseded_guess }
+    fn guesses_of_running_script(&self) -> Option<WriteIndices> {
+        let latest_request = self.waiting_calls_by_id.get(&self.events.latest_request_id)?.last()?;
+        // While a script runs, the model's latest request is either the script itself (`Writes`), or a request for more
+        // of its output (`Poll`). Both variants hold the script's guesses.
+        let (WaitingCall::Writes(writes) | WaitingCall::Poll(writes)) = latest_request else { return None };
+        // A command is a shell line or a piece of code, unlike a direct call of `pay`.
+        let is_script = self.writes[writes.start].is_command();
+        if is_script { Some(writes.clone()) } else { None }
     }
 }
 
-pub(super) fn emit_distinct(candidates: impl Iterator<Item = Candidate>, emit: &mut dyn FnMut(Task)) {
-    // Running `curl -d a=1 URL; curl -d b=2 URL` twice gives a task for `a` and a task for `b`. Both tasks point at the
-    // same two tool calls, so only the first is kept. `has_finding` is compared too, so that a harmless `a` cannot hide
-    // a finding for `b`.
+/// Where the writes of one task came from.
+pub(super) struct TaskOrigin {
+    /// `[4, 6]` for the guesses, and `[5, 7]` for the real writes.
+    tool_calls: Vec<ToolCallIndex>,
+    /// `[]` for the guesses, and `[4, 6]` for the real writes.
+    parent_scripts: Vec<ToolCallIndex>,
+    has_only_superseded_guesses: bool,
+}
+
+impl TaskOrigin {
+    pub(super) fn of(writes: &[Write]) -> Self {
+        Self {
+            tool_calls: writes.iter().map(|write| write.tool_call_index).collect(),
+            parent_scripts: writes.iter().filter_map(|write| write.parent_script).collect(),
+            has_only_superseded_guesses: writes.iter().all(|write| write.is_superseded_guess),
+        }
+    }
+}
+
+pub(super) fn emit_distinct(tasks: impl Iterator<Item = (Task, TaskOrigin)>, emit: &mut dyn FnMut(Task)) {
     let mut seen = HashSet::new();
-    let distinct = candidates.filter(|candidate| seen.insert((candidate.tool_calls.clone(), candidate.has_finding)));
-    emit_preferring_real_calls(distinct, emit);
-}
-
-/// Emits every task that is not a superseded guess. Then emits the superseded guesses that add a finding.
-fn emit_preferring_real_calls(candidates: impl Iterator<Item = Candidate>, emit: &mut dyn FnMut(Task)) {
-    let mut reported_scripts = HashSet::new();
-    let mut superseded_with_finding = Vec::new();
-    for candidate in candidates {
-        if candidate.has_finding {
-            reported_scripts.extend(candidate.parent_scripts.iter().copied());
+    let mut scripts_with_real_finding = HashSet::new();
+    let mut guesses_with_finding = Vec::new();
+    for (task, origin) in tasks {
+        // Running `curl -d a=1 URL; curl -d b=2 URL` twice gives a task for `a` and a task for `b`. Both tasks have the
+        // same tool calls, so only the first task is kept. But a harmless `a` must not hide a finding for `b`, so
+        // `has_finding` is compared too.
+        let has_finding = FindingKind::of(&task).is_some();
+        let is_first = seen.insert((origin.tool_calls.clone(), has_finding));
+        if !is_first {
+            continue;
         }
-        if !candidate.is_superseded_guess {
-            emit(candidate.task);
-        } else if candidate.has_finding {
-            superseded_with_finding.push(candidate);
+
+        if has_finding {
+            scripts_with_real_finding.extend(origin.parent_scripts);
+        }
+        if !origin.has_only_superseded_guesses {
+            emit(task);
+        } else if has_finding {
+            // The tool call of a guess is the script itself.
+            let scripts = origin.tool_calls;
+            guesses_with_finding.push((task, scripts));
         }
     }
 
-    // A real call that never ends is not logged. So a guess may show a finding that the real calls miss.
-    for guess in superseded_with_finding {
-        let is_reported = guess.tool_calls.iter().any(|script| reported_scripts.contains(script));
-        if !is_reported {
-            emit(guess.task);
+    // The real writes may be incomplete. Suppose that a script calls `reserve`, which is logged, and then `pay`, which
+    // hangs and is never logged. Only a guess shows that payment. So if the real writes gave no finding, the import
+    // falls back on the guesses.
+    for (task, scripts) in guesses_with_finding {
+        let is_already_reported = scripts.iter().any(|script| scripts_with_real_finding.contains(script));
+        if !is_already_reported {
+            emit(task);
         }
     }
 }

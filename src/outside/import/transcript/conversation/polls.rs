@@ -43,6 +43,6 @@ impl Conversation {
     fn was_called_again(&self, first_write: usize) -> bool {
         let write = &self.writes[first_write];
         // For a command, `tool_name` includes the program, as in `Bash: curl`.
-        self.latest_call_by_tool_and_program[&write.tool_name] > write.tool_call_index
+        self.latest_call_by_tool_name[&write.tool_name] > write.tool_call_index
     }
 }

@@ -19,7 +19,7 @@ impl Conversation {
 
         let id = if result.is_for_latest_call { &self.latest_call_id } else { &result.id };
         // If the call has already ended, this result is a repeated line, and is ignored.
-        let Some(call) = self.calls_by_id.get_mut(id).and_then(Vec::pop) else { return };
+        let Some(call) = self.waiting_calls_by_id.get_mut(id).and_then(Vec::pop) else { return };
         match call {
             // A call such as `create_issue`, or a shell line, which may hold several writes.
             WaitingCall::Writes(writes) => {
@@ -42,7 +42,7 @@ impl Conversation {
     }
 
     fn is_orphan(&self, id: &str) -> bool {
-        let Some(waiting) = self.calls_by_id.get(id) else { return true };
+        let Some(waiting) = self.waiting_calls_by_id.get(id) else { return true };
         // An answered id keeps its entry, which is then empty. A second result for `call_7` is only a repeated line. A
         // second result for a tool's name, such as `charge`, belongs to another call, which the log lacks.
         waiting.is_empty() && self.is_empty_or_tool_name(id)
@@ -70,13 +70,14 @@ impl Conversation {
     /// An orphan needs no warning if it may belong to an unanswered call of this conversation, because a call without a
     /// result already counts as a possible effect. Each unanswered call explains one orphan at most.
     pub(in crate::import::transcript) fn orphans_to_report(&self) -> impl Iterator<Item = &Orphan> {
-        let mut unanswered_calls: usize = self.calls_by_id.values().map(Vec::len).sum();
+        let mut unanswered_calls: usize = self.waiting_calls_by_id.values().map(Vec::len).sum();
         let has_waiting_call_without_own_id =
-            self.calls_by_id.iter().any(|(id, calls)| !calls.is_empty() && self.is_empty_or_tool_name(id));
+            self.waiting_calls_by_id.iter().any(|(id, calls)| !calls.is_empty() && self.is_empty_or_tool_name(id));
 
         self.orphans.iter().filter(move |orphan| {
             // This happens if a result was logged before its call.
-            let has_call_with_same_id = self.calls_by_id.get(&orphan.call_id).is_some_and(|calls| !calls.is_empty());
+            let has_call_with_same_id =
+                self.waiting_calls_by_id.get(&orphan.call_id).is_some_and(|calls| !calls.is_empty());
             // If the call or the result has no id of its own, the two may belong together although their ids differ.
             let may_have_call =
                 has_call_with_same_id || has_waiting_call_without_own_id || self.is_empty_or_tool_name(&orphan.call_id);

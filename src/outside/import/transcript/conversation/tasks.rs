@@ -1,18 +1,18 @@
 //! Groups the writes of a finished conversation into tasks: a write and its retries.
 //!
-//! A resumed session copies earlier tool calls, so one call may be in several conversations. The longest of those
-//! *owns* the call, so that it is counted and reported only once.
+//! A resumed session copies earlier tool calls, so one call may be in several conversations. The longest such
+//! conversation *owns* the call, so that the call is counted and reported only once.
 
 use std::collections::HashSet;
 use std::sync::Arc;
 
 use serde_json::Map;
 
-use super::overlaps::{self, Candidate};
-use super::{Conversation, Write, repeats};
+use super::overlaps::{self, TaskOrigin};
+use super::{Conversation, ToolCallIndex, Write, repeats};
 use crate::evidence::Fingerprint;
 use crate::evidence::arguments::Arguments;
-use crate::evidence::history::{self, LoggedCall, Membership};
+use crate::evidence::history::{self, LoggedCall};
 use crate::import::access::Access;
 use crate::import::count::{self, Coverage};
 use crate::import::task::{End, Lookup, Outcome, Task, split_into_tasks};
@@ -28,39 +28,25 @@ impl Conversation {
         emit: &mut dyn FnMut(Task),
     ) -> usize {
         let mut writes = std::mem::take(&mut self.writes);
-        // If the agent repeated a call after a vague error, assume that the first call may have taken effect.
-        // `self.changes` lists what the agent changed in between, such as a file, which can explain the repeat instead.
+        // An error such as "something went wrong" normally counts as no effect. But if the agent repeated the call
+        // without changing anything first, the outcome is revised to "may have taken effect".
         repeats::revise_outcomes(&mut writes, &self.changes);
-        let memberships = assign_to_tasks(&writes);
-        let mut writes_by_task = split_into_tasks(writes, &memberships, |write| &mut write.call);
+        let mut writes_by_task = group_by_task(writes);
 
-        // Drop a task if one other conversation owns all of it. If the owners differ, this may be the only
-        // conversation that shows the calls together, as when a resumed session retries a copied call.
-        let other_owner =
-            |write: &Write| owners.other_owner(self.call_identities[write.tool_call_index], conversation_id);
-        writes_by_task.retain(|writes| {
-            let first_owner = other_owner(&writes[0]);
-            let is_copy = first_owner.is_some() && writes.iter().all(|write| other_owner(write) == first_owner);
-            !is_copy
+        // A call's owner, or `None` if this conversation owns the call.
+        let other_owner = |call: ToolCallIndex| owners.other_owner(self.call_identities[call], conversation_id);
+        writes_by_task.retain(|writes| !is_copied_task(writes, other_owner));
+        mark_calls_counted_elsewhere(&mut writes_by_task, other_owner);
+
+        // Repeating a shell line with two writes gives two tasks, but is only one mistake. `emit_distinct` recognises
+        // such tasks by their *origin*: the tool calls that they came from.
+        let tasks = writes_by_task.into_iter().map(|writes| {
+            let origin = TaskOrigin::of(&writes);
+            (self.build_task(writes, conversation_id), origin)
         });
+        overlaps::emit_distinct(tasks, emit);
 
-        // The import's summary counts a tool call once, even if it is a shell line with several writes.
-        let mut counted_tool_calls = HashSet::new();
-        for write in writes_by_task.iter_mut().flatten() {
-            let counts_here = other_owner(write).is_none() && counted_tool_calls.insert(write.tool_call_index);
-            write.call.is_counted_elsewhere = !counts_here;
-        }
-
-        // Repeating a shell line with two writes gives two tasks, but should give only one finding. So each task is
-        // at first a *candidate*, which may be dropped if it overlaps another.
-        let candidates = writes_by_task.into_iter().map(|task_writes| {
-            // The candidate first notes which tool calls the writes came from, because a `Task` does not keep that.
-            let build_task = |writes| self.build_task(writes, conversation_id);
-            Candidate::new(task_writes, build_task)
-        });
-        overlaps::emit_distinct(candidates, emit);
-
-        self.call_identities.iter().filter(|identity| owners.other_owner(**identity, conversation_id).is_none()).count()
+        (0..self.tool_call_count()).filter(|&call| other_owner(call).is_none()).count()
     }
 
     fn build_task(&self, mut writes: Vec<Write>, conversation_id: ConversationId) -> Task {
@@ -98,12 +84,13 @@ impl Conversation {
     }
 }
 
-fn assign_to_tasks(writes: &[Write]) -> Vec<Membership> {
+fn group_by_task(writes: Vec<Write>) -> Vec<Vec<Write>> {
     let empty_arguments = Arguments::from_payload(Map::new());
     let mut calls = Vec::with_capacity(writes.len());
-    for write in writes {
+    for write in &writes {
         let facts = write.call.grouping_facts(Fingerprint::of(&write.tool_name));
-        let mut call = LoggedCall { name: write.task_name, turn: repeat_period(write), ..facts };
+        // With `--task-field order_id`, the user declares that the value of that argument names the task.
+        let mut call = LoggedCall { name: write.task_field_value, turn: turn_for_grouping(write), ..facts };
 
         // Absent arguments normally mean that the log omits them, so they match any arguments. But suppose that the
         // tool declines `pay()` with "amount is required". That call probably had no arguments at all. It gets an empty
@@ -113,19 +100,42 @@ fn assign_to_tasks(writes: &[Write]) -> Vec<Membership> {
         }
         calls.push(call);
     }
-    history::group(&calls)
+
+    // A membership says to which task a write belongs, and why. `split_into_tasks` stores that reason in `write.call`.
+    let memberships = history::group(&calls);
+    split_into_tasks(writes, &memberships, |write| &mut write.call)
 }
 
-/// Identifies the *period* of a write: the stretch of the conversation in which repeating a successful call counts as a
-/// duplicate. `None` if repeating this write after a success always starts a new task.
-fn repeat_period(write: &Write) -> Option<Fingerprint> {
-    // If a tool creates nothing, a repeat is usually deliberate.
+/// Two equal, successful calls are taken for one task if they are in the same *turn*. A new turn starts when the
+/// user speaks, because the user may have asked for the second call.
+fn turn_for_grouping(write: &Write) -> Option<Fingerprint> {
+    // If a tool creates nothing, a repeat is usually deliberate. With `None`, a repeat after a success is a new task.
     if write.access != Access::Create {
         return None;
     }
-    // A second charge may be intended after the user has spoken, or after an undo such as a refund. So each of those
-    // starts a new period.
+    // In "charge, refund, charge", the second charge is probably intended. So an undo also counts as a new turn.
     Some(Fingerprint::of((write.turn, write.earlier_undo_count)))
+}
+
+/// Whether a single other conversation owns every call of the task, and so reports the task itself.
+fn is_copied_task(writes: &[Write], other_owner: impl Fn(ToolCallIndex) -> Option<ConversationId>) -> bool {
+    let Some(first_owner) = other_owner(writes[0].tool_call_index) else { return false };
+    // If a call and its retry have different owners, this may be the only conversation that shows them together.
+    writes.iter().all(|write| other_owner(write.tool_call_index) == Some(first_owner))
+}
+
+/// The import's totals must include each tool call once. So only its owner counts a call, and a shell line with several
+/// writes is counted at only one of those writes.
+fn mark_calls_counted_elsewhere(
+    writes_by_task: &mut [Vec<Write>],
+    other_owner: impl Fn(ToolCallIndex) -> Option<ConversationId>,
+) {
+    let mut counted_tool_calls = HashSet::new();
+    for write in writes_by_task.iter_mut().flatten() {
+        let is_owned = other_owner(write.tool_call_index).is_none();
+        let counts_here = is_owned && counted_tool_calls.insert(write.tool_call_index);
+        write.call.is_counted_elsewhere = !counts_here;
+    }
 }
 
 /// Whether the timestamps give each call a duration and keep the calls in order.
