@@ -60,13 +60,6 @@ impl Outcome {
 }
 
 /// A response, reduced to its outcome and fingerprints of the object that it describes.
-///
-/// | To ask whether two responses | Use |
-/// |---|---|
-/// | Have the same id or `Location` | `same_object` |
-/// | Have the same body | `same_body` |
-/// | Have the same body, apart from numbers | `same_wording` |
-/// | Describe two objects, even if they have no ids | `is_distinct_from` |
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Response {
     pub outcome: Outcome,
@@ -127,8 +120,8 @@ impl Response {
         Self { id: object_id(body).map(Fingerprint::of), body: Some(BodyFingerprints::of(body)), ..self }
     }
 
-    /// Counts each unkeyed success as an effect even if the results are identical, as for a tool that always returns
-    /// "OK".
+    /// Marks this as the result of a tool that is assumed to execute every call. Each success without an idempotency
+    /// key is then an effect, even if the tool always returns the same "OK".
     pub const fn as_execution(self) -> Self {
         Self { each_success_is_effect: true, ..self }
     }
@@ -193,11 +186,13 @@ impl Response {
         self.body.map(|body| body.wording) == other.body.map(|body| body.wording)
     }
 
-    /// Whether this describes another object than `other`: by its id, or like "order 2" after "order 1".
+    /// Whether this provably describes another object than `other`. False if the responses leave that open.
     pub fn is_distinct_from(&self, other: &Self) -> bool {
         if let Some(is_same) = self.same_object(other) {
             return !is_same;
         }
+        // There are no ids to compare. After "Created order 1", "Created order 2" shows a second order. Other wording,
+        // such as "Already done 5 s ago", proves nothing, because its number may mean something else.
         let (Some(own), Some(other)) = (self.body, other.body) else { return false };
         own.wording == other.wording && own.numbers != other.numbers
     }
@@ -341,20 +336,24 @@ impl EffectRange {
 pub fn estimate<'a>(responses: impl IntoIterator<Item = &'a Response>) -> EffectRange {
     let mut range = EffectRange::default();
     let mut first_success = None;
-    let mut objects = HashSet::new();
+    let mut counted_objects = HashSet::new();
     let mut was_replayed = false;
     for response in responses {
         match response.outcome {
             Outcome::Success => {
-                let is_first_or_differs_from_first = first_success.is_none_or(|first| response.is_distinct_from(first));
+                // Any success may be an effect.
+                range.max += 1;
+
+                // "Already done" after "Created order 1" proves no further effect.
+                if first_success.is_some_and(|first| !response.is_distinct_from(first)) {
+                    continue;
+                }
                 first_success.get_or_insert(response);
-                // Any success may be an effect, but only a new object proves one. With the ids 1, 2 and 2, the third
-                // differs from the first, so the set is needed to see that it is not new. The set alone is not enough:
-                // "Already done 5 s ago" has a new number, but describes no new object.
-                if is_first_or_differs_from_first && objects.insert(response.object_fingerprint()) {
+
+                // Each object counts once, so the orders 1, 2 and 2 prove two effects.
+                if counted_objects.insert(response.object_fingerprint()) {
                     range.min += 1;
                 }
-                range.max += 1;
             }
             // A replayed 202 only shows that the work was queued.
             Outcome::Replay => was_replayed |= response.status != Some(202),
@@ -372,8 +371,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_change_in_a_further_id_proves_neither_a_duplicate_nor_a_replay() {
-        for (first, second, is_replay) in [
+    fn a_change_in_a_further_id_can_raise_a_doubt_but_proves_no_duplicate() {
+        for (first, second, is_surely_same) in [
+            // The id that changes could be that of the returned object.
             (r#"{"authorId":7,"commentId":1}"#, r#"{"authorId":7,"commentId":2}"#, false),
             (r#"{"projectId":7,"task":{"id":3}}"#, r#"{"projectId":7}"#, false),
             (r#"{"cartId":7,"request":{"id":"a1"}}"#, r#"{"cartId":7,"request":{"id":"a2"}}"#, false),
@@ -383,12 +383,14 @@ mod tests {
                 r#"{"cartId":7,"ResponseMetadata":{"HostId":2}}"#,
                 false,
             ),
+            // A `requestId` never identifies the object.
             (r#"{"cartId":7,"requestId":1}"#, r#"{"cartId":7,"requestId":2}"#, true),
+            // A plain `id` identifies the object, so other ids do not matter.
             (r#"{"id":7,"workerId":1}"#, r#"{"id":7,"workerId":2}"#, true),
         ] {
             let responses = [first, second].map(|body| Response::http(201, [], Some(body.as_bytes())));
             assert_eq!(estimate(&responses), EffectRange { min: 1, max: 2 }, "{first}");
-            assert_eq!(responses[0].is_surely_same_object(&responses[1]), is_replay, "{first}");
+            assert_eq!(responses[0].is_surely_same_object(&responses[1]), is_surely_same, "{first}");
         }
     }
 }

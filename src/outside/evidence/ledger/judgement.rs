@@ -147,8 +147,8 @@ impl Judge<'_> {
     }
 
     fn add_doubts_about_whole_run(&self, assessment: &mut Assessment) {
-        assessment.doubts.extend(self.doubt_if_one_task_is_two());
-        assessment.doubts.extend(self.doubt_if_two_tasks_are_one());
+        assessment.doubts.extend(self.reason_one_task_may_be_two());
+        assessment.doubts.extend(self.reason_two_tasks_may_be_one());
         if self.may_have_credited_wrong_task() {
             assessment.doubts.insert(Doubt::Attribution);
         }

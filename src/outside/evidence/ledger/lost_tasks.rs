@@ -18,6 +18,9 @@ use super::judge::Judge;
 use super::links::Link;
 use crate::evidence::{Doubt, Outcome};
 
+/// The message of this doubt asks the user for a field, such as `order_id`, that identifies each operation.
+const CANNOT_TELL_OPERATIONS_APART: Doubt = Doubt::IdenticalTasks;
+
 /// Whether a total of effects that equals the intended number can be trusted.
 pub(super) enum TotalCheck {
     Trusted,
@@ -44,21 +47,19 @@ impl Judge<'_> {
             if !seemingly_lost.is_empty() {
                 // If each of these tasks may still be a retry, the loss is not proven.
                 return if self.all_have_weak_sign_of_retry(&seemingly_lost) {
-                    // This doubt asks the user for a field that tells the operations apart.
-                    TotalCheck::Doubtful(Doubt::IdenticalTasks)
+                    TotalCheck::Doubtful(CANNOT_TELL_OPERATIONS_APART)
                 } else {
                     TotalCheck::HidesLostTask
                 };
             }
         }
 
-        // No task seems lost so far. But a request that was taken for a retry may have been another user's order.
-        if self.has_order_retried_only_by_other_caller() {
-            return TotalCheck::Doubtful(Doubt::IdenticalTasks);
+        if self.duplicate_may_hide_other_users_loss() {
+            return TotalCheck::Doubtful(CANNOT_TELL_OPERATIONS_APART);
         }
 
-        // A loss can hide in two more ways. The lamp's request may have been mistaken for a retry of the book. Or a
-        // late duplicate of the book may have been counted as the lamp's effect.
+        // No task seems lost, but that may rest on a guess about which request was a retry, or which caused an effect.
+        // The total is in doubt if a wrong guess could hide a loss.
         match self.doubt_about_hidden_loss(may_have_duplicate) {
             Some(doubt) => TotalCheck::Doubtful(doubt),
             None => TotalCheck::Trusted,
@@ -93,25 +94,31 @@ impl Judge<'_> {
             .any(|other| other != task && ledger.identity(other).route_and_essential_payload() == request)
     }
 
-    /// The lab tells *callers* apart by their credentials. Suppose that Ann's order for a book fails without an effect,
-    /// and Bob then orders a book twice. Either Bob's duplicate makes up for Ann's loss, or "Bob" is Ann after a new
-    /// login, and she intends two books.
-    fn has_order_retried_only_by_other_caller(&self) -> bool {
-        // Unless two equal orders took effect, there is no duplicate like Bob's to make up for Ann's loss.
+    /// Whether one user's order may be lost, while another user's equal order took effect twice.
+    ///
+    /// For example, Ann and Bob each want one book, so two effects are expected. Ann's order is lost, and Bob's is
+    /// duplicated. The lab cannot prove that, because it knows a user (a *caller*) only by an access token. "Bob" could
+    /// be Ann with a new token, who retries her order and then buys a second book.
+    fn duplicate_may_hide_other_users_loss(&self) -> bool {
+        // Look for Bob's two books.
         if !self.equal_requests_took_effect() {
             return false;
         }
 
+        // Look for Ann's lost order. A `Link` says what a later task must have in common with that order.
         let each_effect_has_own_key = self.each_effect_has_own_key();
         let mut failed_orders = self.possibly_lost_writes().filter(|task| self.ledger.failed_for_client(*task));
         failed_orders.any(|order| {
-            let took_effect_later_with = |link| self.links.possible_retry_took_effect(order, link);
-            let anyone_resent_it = took_effect_later_with(Link::SameRouteAndPayload);
-            let same_caller_resent_it = took_effect_later_with(Link::SameCallerRouteAndPayload);
-            // Ann's idempotency key identifies her retry even after a new login. But an equal key proves nothing if
-            // the client uses one key for several orders.
-            let key_proves_retry = each_effect_has_own_key && took_effect_later_with(Link::SameKeyRouteAndPayload);
-            anyone_resent_it && !same_caller_resent_it && !key_proves_retry
+            // The order is not lost if Ann retried it with the same token.
+            if self.links.possible_retry_took_effect(order, Link::SameCallerRouteAndPayload) {
+                return false;
+            }
+            // If every order has its own idempotency key, the key identifies Ann's retry even with a new token.
+            if each_effect_has_own_key && self.links.possible_retry_took_effect(order, Link::SameKeyRouteAndPayload) {
+                return false;
+            }
+            // Any other order for the same book may be Bob's.
+            self.links.possible_retry_took_effect(order, Link::SameRouteAndPayload)
         })
     }
 }

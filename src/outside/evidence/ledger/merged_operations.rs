@@ -6,55 +6,48 @@
 
 use std::collections::HashSet;
 
+use super::Ledger;
 use super::judge::Judge;
 use super::links::Link;
 use crate::evidence::tasks::{Bond, Call};
 use crate::evidence::{Doubt, Fingerprint};
 
 impl Judge<'_> {
-    pub(super) fn doubt_if_one_task_is_two(&self) -> Option<Doubt> {
-        let tasks = &self.ledger.tasks;
-        let calls_of_tasks_with_one_effect =
-            tasks.calls.iter().filter(|call| self.ledger.accounts[call.task].effects == 1);
+    pub(super) fn reason_one_task_may_be_two(&self) -> Option<Doubt> {
+        let Ledger { tasks, accounts, .. } = self.ledger;
+        // A task's account holds its number of effects. One effect looks right, but is too few for two operations.
+        let mut calls = tasks.calls.iter().filter(|call| accounts[call.task].effects == 1);
 
         // The clearest case comes first. A client stops retrying once it has a success. So if it charges 20, receives a
         // success, and then charges 35, the second call is probably a new operation.
-        if calls_of_tasks_with_one_effect.clone().any(|call| tasks.has_changed_payload_despite_success(call)) {
+        if calls.clone().any(|call| tasks.has_changed_payload_despite_success(call)) {
             return Some(Doubt::ChangedPayload);
         }
 
         let shared_keys = self.keys_of_several_tasks();
-        for call in calls_of_tasks_with_one_effect {
-            if self.may_be_new_operation(call, &shared_keys) {
-                return Some(if call.follows_success {
-                    // The user reads that the request "may be a repeat or a new task".
-                    Doubt::PossibleRepeat
-                } else {
-                    // The user reads that the request "may be a retry or a new task".
-                    Doubt::PossibleRetry
-                });
-            }
-        }
-        None
+        let suspect = calls.find(|call| self.may_be_new_operation(call, &shared_keys))?;
+        // A repeat follows a success, whereas a retry follows a failure.
+        Some(if suspect.follows_success { Doubt::PossibleRepeat } else { Doubt::PossibleRetry })
     }
 
     /// Decides by the call's *bond*, which is what the call has in common with the first call of its task.
     fn may_be_new_operation(&self, call: &Call, shared_keys: &HashSet<Fingerprint>) -> bool {
         match call.bond {
-            // Nothing suggests a second operation. For example, both the key and the payload are the same.
+            // The same book is ordered again under the same key.
             Bond::Firm => false,
-            // A key proves nothing if the client uses it for several tasks.
+            // The book is ordered again under the same key, but with another `note`. That is normally a retry.
+            // But suppose that the client also orders a lamp under this key. The lamp is a separate task, because its
+            // item differs. This client gives old keys to new orders, so the second book may be a new order too.
             Bond::OnlyKey => self.caller_and_key(call.task).is_some_and(|key| shared_keys.contains(&key)),
-            // The calls have the same payload, like the two book orders, or else the same *name*. A name is the value
-            // of a field by which the user has told the lab to group calls, such as `order_id`.
+            // The book is ordered again under a new key. Or the calls share only their *name*: the value of a field by
+            // which the user has told the lab to group calls, such as `cart_id`.
             Bond::OnlyPayload | Bond::OnlyName => {
                 // A client that already has a success has no reason to retry.
                 if call.follows_success {
                     return true;
                 }
-                // The task has a single effect. If the service handled the first call, the service itself must have
-                // taken this call for a retry. But if the first call was lost, two separate orders would leave a single
-                // effect as well.
+                // If the first call was lost, a retry and a second order both leave one effect. If the service did
+                // handle the first call, a second order would have left two.
                 !self.service_handled_first_call(call.task)
             }
             // The request has changed, and no key or name ties it to the first call. For example, the lab's mock

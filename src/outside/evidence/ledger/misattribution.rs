@@ -4,13 +4,8 @@
 //! order for a lamp, and the service's count of effects rises by one. The lab credits that effect to the lamp, which
 //! has none yet. But the service may as well have ordered a second book, and lost the lamp.
 //!
-//! The book's order is the *repeated task*, and the lamp's is the *credited task*. The guess is in doubt if:
-//!
-//! 1. The book's repeat succeeded, and no key protected it from writing again.
-//! 2. The lamp's order got no success that would confirm its effect.
-//! 3. The credited task went to an endpoint that may never write, such as `POST /login`.
-//! 4. The credited task looks like a read. Then even a repeat that got a replay is suspected.
-//! 5. The book's repeat succeeded, but looked so different that the lab listed it as a third task.
+//! The book's order is the *repeated task*, and the lamp's is the *credited task*. The lab trusts its guess, unless it
+//! finds a sign that the repeat wrote, or a sign that the credited task did not. Any one sign is enough.
 
 use std::collections::HashSet;
 
@@ -45,12 +40,20 @@ impl Judge<'_> {
     /// deduplicated it.
     fn has_unprotected_repeat(&self) -> bool {
         self.suspect_repeats().any(|repeat| {
-            // A repeat is protected if it reuses the key of its task's first request. The earlier effect must also have
-            // been made under that key, or else the service has no response to replay.
-            let is_protected = self.ledger.tasks.calls[repeat.call].reuses_first_calls_key
-                && self.ledger.has_effect_under_same_key(repeat.call);
-            repeat.overlaps_other_task && repeat.response.outcome == Outcome::Success && !is_protected
+            repeat.overlaps_other_task
+                && repeat.response.outcome == Outcome::Success
+                && !self.is_protected_by_key(repeat)
         })
+    }
+
+    /// Whether the book's first request, its effect and this repeat all had the same idempotency key.
+    fn is_protected_by_key(&self, repeat: &Delivery) -> bool {
+        if !self.ledger.tasks.calls[repeat.call].reuses_first_calls_key {
+            return false;
+        }
+        // Suppose that the first request, with key k1, was lost, and a retry with k2 ordered the book. The service has
+        // never seen k1, so a repeat with k1 would order another book.
+        self.ledger.has_effect_under_same_key(repeat.call)
     }
 
     /// Whether the credited task has no success to confirm its effect, and a repeat of another task could have caused
@@ -83,8 +86,8 @@ impl Judge<'_> {
         self.ledger.task_indices().filter(|task| self.ledger.accounts[*task].has_guessed_effect)
     }
 
-    /// Whether the credited task may be a read, and a repeat got a replay in the same batch. A replay normally has no
-    /// effect, but a defective service may write again as it replays.
+    /// Whether the credited task may be a read, such as `POST /search`, and the book's repeat got a replay in the same
+    /// batch. A replay normally has no effect, but a defective service may write again as it replays.
     ///
     /// A *batch* is a group of overlapping deliveries, whose effects the lab could only count together.
     fn has_effect_credited_to_read_during_replay(&self) -> bool {
@@ -101,37 +104,40 @@ impl Judge<'_> {
         })
     }
 
-    /// Whether a request succeeded without any sign of being a write. A key is such a sign, because a read has no need
-    /// to be deduplicated.
+    /// Whether a request succeeded without any sign of being a write.
     fn may_be_read_only(&self, delivery: &Delivery) -> bool {
         let ledger = self.ledger;
-        ledger.identity(delivery.task).deduplication_key().is_none()
+        // Only a write needs a value by which to deduplicate it, whether an idempotency key or an order ID.
+        let has_key_or_order_id = ledger.identity(delivery.task).deduplication_key().is_some();
+        !has_key_or_order_id
             && delivery.response.outcome == Outcome::Success
             && !creates_object(delivery)
             && !ledger.attribution.endpoints_with_certain_effect.contains(&ledger.endpoint(delivery.task))
     }
 
-    /// Whether a repeat that the lab listed as a task of its own may have written.
-    ///
-    /// A repeat becomes a separate task if it looks different, as with a refreshed token. If that task was credited
-    /// with no effect, `suspect_repeats` misses it.
+    /// Whether the book's repeat may have written, but is listed as a third task beside the book and the lamp. That
+    /// happens if the repeat looks different, as with a refreshed access token.
     fn has_repeat_listed_as_own_task(&self) -> bool {
-        let mut uncredited_tasks = self.ledger.task_indices().filter(|task| !self.ledger.has_effect(*task));
-        uncredited_tasks.any(|task| {
+        let mut tasks_without_effect = self.ledger.task_indices().filter(|task| !self.ledger.has_effect(*task));
+        tasks_without_effect.any(|task| {
             let may_have_written = self
                 .deliveries(task)
                 .any(|delivery| delivery.overlaps_other_task && self.looks_like_new_write(delivery));
-            // `Retried` means that this task is really an attempt at another task's operation.
-            may_have_written && matches!(self.explain_absence(task), Absence::Retried)
+            may_have_written && self.is_attempt_at_other_task(task)
         })
     }
 
+    fn is_attempt_at_other_task(&self, task_without_effect: usize) -> bool {
+        // An `Absence` is the reason why a task has no effect.
+        matches!(self.explain_absence(task_without_effect), Absence::Retried)
+    }
+
     fn looks_like_new_write(&self, repeat: &Delivery) -> bool {
-        let has_key = self.ledger.identity(repeat.task).key.is_some();
+        let has_idempotency_key = self.ledger.identity(repeat.task).key.is_some();
         let response_has_object_id = repeat.response.id_and_body().is_some();
         // A key is assumed to protect a repeat, unless the response shows a new object. A response without an id, such
         // as `{"ok": true}`, cannot show that.
-        if has_key && !response_has_object_id {
+        if has_idempotency_key && !response_has_object_id {
             return false;
         }
         repeat.is_success_without_sign_of_replay()

@@ -8,8 +8,7 @@
 //! | Order 1 | Order 2 | Two, unless the retry kept its key |
 //! | 504 | Order 1, marked as a replay | One, which the first request caused |
 //!
-//! If the responses leave the number open, [`Doubt::Uncounted`] asks the user for a count. Replays are examined even
-//! with a count, because they can reveal an effect from before the count began.
+//! If the responses leave the number open, [`Doubt::Uncounted`] asks the user for a count.
 
 use super::effects::Cause;
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject};
@@ -24,48 +23,56 @@ impl Ledger {
             return;
         }
 
-        if self.has_effect(task) {
-            // An MCP tool that only ever answers "sent" has no objects to compare, so each of its successes counts.
-            let looks_like_new_write = returned_object == ReturnedObject::New || response.each_success_is_effect;
-            // Few services mark their replays, and some build the response anew. So under a key that has taken effect,
-            // even a different response proves no second effect.
-            if looks_like_new_write && !self.has_effect_under_same_key(call) {
-                self.credit_effect(delivery, Cause::ThisDelivery);
-            }
-        } else {
+        if !self.has_effect(task) {
             self.infer_first_effect(delivery);
+            return;
+        }
+
+        // Few services mark their replays, and some build the response anew. So under a key that has taken effect,
+        // even a different response proves no second effect.
+        if self.has_effect_under_same_key(call) {
+            return;
+        }
+        // Order 2 after order 1 is a new write. Some MCP tools only answer "sent", which leaves nothing to compare.
+        // For those, the lab assumes that each success is an effect.
+        if returned_object == ReturnedObject::New || response.each_success_is_effect {
+            self.credit_effect(delivery, Cause::ThisDelivery);
         }
     }
 
-    /// The first success of a task B is an effect, unless the service only replayed its response to another task A.
-    ///
-    /// This decides two things separately: whether to record a doubt, and whether to credit the effect.
+    /// A task's first success is normally an effect. But the service may confuse a lamp's order with an earlier
+    /// book's order, and only replay the book's response.
     fn infer_first_effect(&mut self, delivery: DeliveryId) {
-        let Delivery { task, response, returned_object, .. } = self.deliveries[delivery];
-        let shares_key = self.tasks.any_other_task_has_same_key(task);
-
-        // B has A's key, and a response such as `{"ok": true}` does not show whether it is a replay.
-        if shares_key && response.id_and_body().is_none() {
+        if self.may_be_replay_of_other_task(delivery) {
             self.doubts.insert(Doubt::Uncounted);
         }
 
-        // B got A's order, so only a count could show whether B wrote. A tool that always gives the same answer is
-        // exempt.
-        let got_other_tasks_object = returned_object == ReturnedObject::OfOtherTask;
-        if got_other_tasks_object && !response.each_success_is_effect {
-            self.doubts.insert(Doubt::Uncounted);
-        }
-
-        // With both A's order and A's key, B got a replay. In every other case, assume that B wrote.
-        if got_other_tasks_object && shares_key {
+        // Even in doubt, the ledger records its best guess. It assumes that the lamp was ordered, unless the lamp has
+        // both the book's response and the book's key.
+        let Delivery { task, returned_object, .. } = self.deliveries[delivery];
+        if returned_object == ReturnedObject::OfOtherTask && self.tasks.any_other_task_has_same_key(task) {
             return;
         }
         self.credit_effect(delivery, Cause::ThisDelivery);
     }
 
+    fn may_be_replay_of_other_task(&self, delivery: DeliveryId) -> bool {
+        let Delivery { task, response, returned_object, .. } = self.deliveries[delivery];
+        // The lamp has the book's key, and a response such as `{"ok": true}` does not say which order it is for.
+        let response_has_id = response.id_and_body().is_some();
+        if self.tasks.any_other_task_has_same_key(task) && !response_has_id {
+            return true;
+        }
+        // The book got order 1, and the lamp got order 1 as well. An equal response is no sign of a replay, though, if
+        // each success of the tool is assumed to be an effect.
+        returned_object == ReturnedObject::OfOtherTask && !response.each_success_is_effect
+    }
+
     /// A replay shows that an earlier request took effect. This credits that effect, if the ledger does not have it
     /// yet. For example, a request gets 504, which leaves its effect unknown, and its retry gets order 1, marked as a
     /// replay.
+    ///
+    /// Called even if the lab has a count, because the effect may be from before the count began.
     pub(super) fn infer_effect_from_replay(&mut self, delivery: DeliveryId) {
         let Delivery { task, response, returned_object, .. } = self.deliveries[delivery];
         let is_replay_of_own_task = response.outcome == Outcome::Replay
@@ -82,27 +89,36 @@ impl Ledger {
         }
     }
 
-    fn replay_reveals_unknown_effect(&self, delivery: DeliveryId) -> bool {
-        let Delivery { call, task, response, .. } = self.deliveries[delivery];
-        let account = &self.accounts[task];
+    fn replay_reveals_unknown_effect(&self, replay: DeliveryId) -> bool {
+        let task = self.deliveries[replay].task;
         // A count shows all of this run's effects, so only an effect of an earlier run can be unknown.
         if self.has_count() {
-            return account.effects == 0 && self.took_effect_in_earlier_run(task);
+            return !self.has_effect(task) && self.took_effect_in_earlier_run(task);
         }
+        if self.has_effect(task) { self.reveals_second_effect(replay) } else { self.reveals_first_effect(replay) }
+    }
 
-        if account.effects == 0 {
-            // A replayed 202 shows that the work was queued, and not that it was done.
-            let is_only_queued = response.status == Some(202);
-            // A replay can overtake the original's response, which will then show the effect itself.
-            let task_has_other_delivery = account.deliveries.len() > 1;
-            let original_may_be_in_flight = task_has_other_delivery && self.in_flight > 0;
-            return !is_only_queued && !original_may_be_in_flight;
+    fn reveals_first_effect(&self, replay: DeliveryId) -> bool {
+        let Delivery { task, response, .. } = self.deliveries[replay];
+        // A replayed 202 shows that the work was queued, and not that it was done.
+        if response.status == Some(202) {
+            return false;
         }
+        // A replay can overtake the original's response. The effect will then be credited when that response arrives.
+        let task_has_other_delivery = self.accounts[task].deliveries.len() > 1;
+        let any_response_is_pending = !self.is_idle();
+        let original_may_still_respond = task_has_other_delivery && any_response_is_pending;
+        !original_may_still_respond
+    }
 
-        // The task has an effect already. A replay of another object under another key reveals a second effect.
-        // For example, key k1 returns order 1. Key k2 first gets 504, and then a replay of order 2.
-        // `first_success` includes replays, so it may be this very delivery.
-        let Some(earlier_success) = account.first_success.filter(|first| *first != delivery) else { return false };
+    /// Whether the replay shows another object under another key. For example, key k1 returns order 1. Key k2 first
+    /// gets 504, and then a replay of order 2.
+    fn reveals_second_effect(&self, replay: DeliveryId) -> bool {
+        let Delivery { call, task, response, .. } = self.deliveries[replay];
+        // If this replay is itself the task's first success, there is no earlier object to compare with.
+        let Some(earlier_success) = self.accounts[task].first_success.filter(|first| *first != replay) else {
+            return false;
+        };
         let has_key_without_effect =
             self.tasks.calls[call].deduplication_key.is_some() && !self.has_effect_under_same_key(call);
         let names_other_object = response.same_object(&self.deliveries[earlier_success].response) == Some(false);

@@ -4,8 +4,8 @@
 //! response, and orders "one book". That is two tasks, with one effect each. But if the second request was a retry, it
 //! is a duplicate.
 //!
-//! The first task has *failed*: its client received no success. The second `follows_failure`: it began while a failed
-//! task was waiting for a retry.
+//! So the lab looks for a retry of each *failed* task, which is a task whose client received no clear success. It also
+//! looks for a *repeat*, which needs no failure: a job that is started twice sends its order twice.
 
 mod failover;
 
@@ -16,7 +16,7 @@ use super::links::Link;
 use crate::evidence::{Doubt, Outcome};
 
 impl Judge<'_> {
-    pub(super) fn doubt_if_two_tasks_are_one(&self) -> Option<Doubt> {
+    pub(super) fn reason_two_tasks_may_be_one(&self) -> Option<Doubt> {
         if self.tasks_with_effect().count() < 2 {
             return None;
         }
@@ -30,16 +30,17 @@ impl Judge<'_> {
 
     /// Whether an earlier or a later task may be an attempt at the same operation as this failed task.
     fn may_have_other_attempt(&self, failed_task: usize) -> bool {
+        // A client that probably took its response for a success had no reason to retry. A later task is then suspected
+        // only if it has the same payload or the same key. A `Link` says what the two tasks must share.
         if self.only_looked_like_error(failed_task) {
-            // The client probably saw a success, so only a closely related request is suspected of being a retry.
-            // Each `Link` says what a later task must share with this task to count as its retry.
             return self.links.possible_retry_took_effect(failed_task, Link::SameRouteAndPayload)
                 || self.links.possible_retry_took_effect(failed_task, Link::SameCallerAndKey);
         }
+        // After a real failure, the retry may have new words and a new key, so no particular link is required.
         self.may_itself_be_retry(failed_task) || self.links.any_possible_retry_took_effect(failed_task)
     }
 
-    /// Whether this failed task may itself be the retry of an earlier failed task.
+    /// Whether this failed task may itself be a retry, because it began while an earlier task was waiting for one.
     fn may_itself_be_retry(&self, failed_task: usize) -> bool {
         let task = &self.ledger.tasks.all[failed_task];
         // The user can tell the lab to group requests by a field such as `order_id`. The value of that field is the
@@ -47,7 +48,7 @@ impl Judge<'_> {
         task.follows_failure && task.identity.name.is_none()
     }
 
-    /// Whether a task's only response was a success after all, although its body read like an error. For example,
+    /// Whether a task's only response was probably a success, although its body read like an error. For example,
     /// a 201 returns a new support ticket that mentions a timeout, and the service's count of effects rises by one.
     fn only_looked_like_error(&self, task: usize) -> bool {
         let ledger = self.ledger;
@@ -68,12 +69,13 @@ impl Judge<'_> {
 
         // The client seems to have accepted the response if no fault interfered, and the client reported no failure.
         let client_accepted_it = !ledger.tasks.all[task].was_faulted && !ledger.has_client_failed;
+        // The count confirms the success if it rose by one, and no other task was running that could have raised it.
         let count_confirms_it = delivery.effects == 1 && !delivery.overlaps_other_task;
         client_accepted_it && count_confirms_it
     }
 
-    /// A duplicate needs no failure. If a billing job is started twice, it sends `{"amount": 20, "run_id": UUID}` again
-    /// with a new UUID, key and time. So look for two requests whose hashes are equal without those parts.
+    /// If a billing job is started twice, it sends `{"amount": 20, "run_id": UUID}` again with a new UUID, key and
+    /// time. So look for two requests whose hashes are equal without those parts.
     fn may_have_run_job_twice(&self) -> bool {
         let mut seen = HashSet::new();
         let mut requests = self.tasks_with_effect().map(|task| self.ledger.identity(task));

@@ -1,39 +1,41 @@
 //! A client intends to order a book and a lamp, and `retryscope lab --expect 2` has counted two effects. Could both be
 //! the book?
 //!
-//! The lab cannot tell that two wordings mean the same, so it lists each wording as a task of its own. Suppose that
-//! "a book" takes effect but *fails*: its client receives no success. Any later task with an effect may then be its
-//! reworded retry, so even the lamp is suspected. The suspicion is cleared if the real retry can be seen, and had no
-//! effect:
-//!
-//! | Task | Request | The client saw | Effect |
-//! |---|---|---|---|
-//! | 0 | "a book" | A timeout | Yes |
-//! | 1 | "one book" | A success | No: the service deduplicated it |
-//! | 2 | "a lamp" | A success | Yes |
+//! The lab groups requests into a task only if they look alike, so the two books may be in one task or in two.
 
 use crate::evidence::ledger::judge::Judge;
 
 impl Judge<'_> {
     pub(super) fn may_have_duplicate(&self) -> bool {
-        // The same words may have taken effect twice. Equal requests are normally one task. But under `--expect 2`, a
-        // request that is sent again with a new key after a success starts a second task.
-        if self.has_task_that_wrote_twice() || self.equal_requests_took_effect() {
+        // "A book" took effect, and so did its unchanged retry.
+        if self.has_task_that_wrote_twice() {
+            return true;
+        }
+        // "A book" succeeded, and then took effect again with a new key. The lab lists that as two tasks.
+        if self.equal_requests_took_effect() {
             return true;
         }
 
-        // Two tasks with an effect are suspected if the first failed, as "a book" did. They are also suspected if they
-        // differ only in their route, or in a field such as `run_id`.
-        let two_tasks_may_be_one = self.doubt_if_two_tasks_are_one().is_some();
-        two_tasks_may_be_one && !self.retries_clear_suspicion()
+        // Even two different requests may be one order. A job may have run again with a new `run_id`, or a model may
+        // have retried "a book" as "one book".
+        let two_tasks_may_be_one = self.reason_two_tasks_may_be_one().is_some();
+        two_tasks_may_be_one && !self.reworded_retries_were_deduplicated()
     }
 
-    fn retries_clear_suspicion(&self) -> bool {
-        // If no failed task took effect, the suspicion comes from the route or the `run_id`. No retry can clear that.
-        if self.failed_tasks_with_effect().next().is_none() {
-            return false;
-        }
-        self.failed_tasks_with_effect().all(|task| self.has_deduplicated_retry(task))
+    /// Whether the run has failed tasks with an effect, and the service deduplicated the retry of each. A task has
+    /// *failed* if its client received no success, whatever happened at the service.
+    ///
+    /// | Task | The client saw | Effect |
+    /// |---|---|---|
+    /// | "a book" | A timeout | Yes |
+    /// | "one book" | A success | No |
+    /// | "a lamp" | A success | Yes |
+    ///
+    /// The lab does not understand the words, so after the timeout it suspects even "a lamp" of being the book's retry.
+    /// The middle row clears that suspicion: the book has already been retried, without a second effect.
+    fn reworded_retries_were_deduplicated(&self) -> bool {
+        let has_failed_task_with_effect = self.failed_tasks_with_effect().next().is_some();
+        has_failed_task_with_effect && self.failed_tasks_with_effect().all(|task| self.has_deduplicated_retry(task))
     }
 
     /// Whether the task right after a failed task, which is taken for its retry, succeeded without an effect.

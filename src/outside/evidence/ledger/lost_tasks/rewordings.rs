@@ -1,22 +1,14 @@
-//! A client intends to order a book and a lamp, and `retryscope lab --expect 2` has counted two effects. But it has
-//! seen three different payloads, and lists each as a task. Is the task without an effect lost, or only reworded?
+//! Tells a reworded attempt, which needs no effect of its own, from a lost order.
 //!
-//! A task has *failed* if its client received no success. Suppose that the lab sees these tasks:
+//! A client intends to order a book and a lamp, and `retryscope lab --expect 2` has counted two effects. The lab does
+//! not understand the words of a request, so it lists each wording as a task:
 //!
-//! 1. An order for "a book" takes effect, but fails with a timeout.
-//! 2. A request in other words gets an error, and has no effect.
-//! 3. A third request takes effect.
+//! 1. "A book" takes effect, but its response is lost. A task whose client receives no success is called *failed*.
+//! 2. The retry "one book" has no effect, because the service deduplicates it.
+//! 3. "A lamp" takes effect.
 //!
-//! If task 2 is the book's retry and task 3 is the lamp, all is well. If it is the other way round, the lamp is lost.
-//! The lab does not understand the words, so it goes by how closely task 3 resembles task 1:
-//!
-//! | Task 3 has | Task 2 is taken for |
-//! |---|---|
-//! | The same words as task 1 | The lost lamp |
-//! | The same words, apart from a `note` or a UUID | The lost lamp, unless it reuses an earlier idempotency key |
-//! | Other words | A retry, because it comes right after a failure. This is a guess. |
-//!
-//! A [`Link`] names what two tasks must have in common to be taken for attempts at one operation.
+//! Task 2 has no effect, and yet nothing is lost. The lab guesses that from signs such as the task's idempotency key,
+//! or its position right after a failure.
 
 use std::collections::HashSet;
 
@@ -24,18 +16,17 @@ use crate::evidence::ledger::judge::Judge;
 use crate::evidence::ledger::links::Link;
 
 impl Judge<'_> {
-    /// Takes tasks without an effect, and returns those that still seem lost. Called only if the run's total of effects
-    /// equals the intended number.
+    /// Takes tasks without an effect, and returns those that still seem lost.
     pub(super) fn without_rewordings(&self, mut tasks: Vec<usize>) -> Vec<usize> {
-        // If the same words took effect twice, the duplicate is plain to see. The total is right all the same, so
-        // something else must be lost.
+        // Suppose instead that both effects came from "a book". That leaves no effect for the lamp, so no task is
+        // excused as a rewording.
         if self.same_words_took_effect_twice() {
             return tasks;
         }
 
-        // If a failed task and a nearly equal later task both took effect, the later task is probably the real retry. A
-        // task without an effect then counts as a further retry only if it has an earlier task's idempotency key.
-        let must_reuse_key = self.slightly_changed_retry_took_effect();
+        // If both effects came from nearly the same words, the lamp is probably lost. A task then needs more evidence
+        // to pass for a rewording: it must also have the idempotency key of an earlier task.
+        let must_reuse_key = self.nearly_same_words_took_effect_twice();
         let has_constant_key = self.has_constant_key();
         let may_be_rewording = |task| {
             if must_reuse_key && !self.ledger.tasks.earlier_task_has_same_key(task) {
@@ -53,9 +44,11 @@ impl Judge<'_> {
         self.equal_requests_took_effect() || self.network_copy_wrote_again() || self.took_effect_on_two_routes()
     }
 
-    /// Whether a failed task took effect, and so did a later one that differs only in a `note` or a UUID, say.
-    fn slightly_changed_retry_took_effect(&self) -> bool {
+    /// Whether a failed task took effect, and so did a later task that differs only in a `note` or a UUID.
+    fn nearly_same_words_took_effect_twice(&self) -> bool {
         self.failed_tasks_with_effect().any(|task| {
+            // A `Link` says what the two tasks must share. The first link compares payloads without their free text,
+            // and so allows for a changed `note`.
             self.links.possible_retry_took_effect(task, Link::SameCallerRouteAndPayload)
                 || self.links.possible_retry_took_effect(task, Link::SameExceptUuids)
         })
@@ -80,8 +73,8 @@ impl Judge<'_> {
     /// Whether the task comes right after a failed task, or got the kind of response that a retry gets.
     fn position_or_response_suggests_retry(&self, task_index: usize) -> bool {
         let task = &self.ledger.tasks.all[task_index];
-        // A name is a value that identifies an operation, such as an order number. Requests are grouped by their names,
-        // so a named task is taken for an operation of its own.
+        // A name is a value that identifies an operation, such as an order number. A retry would have kept its name,
+        // and joined the earlier task instead of starting this one.
         if task.identity.name.is_some() {
             return false;
         }
@@ -93,7 +86,7 @@ impl Judge<'_> {
         has_previous_task_failed || self.got_response_of_other_task(task_index) || looks_deduplicated
     }
 
-    /// Whether several tasks of one caller took effect under the same key.
+    /// Whether a client seems to use one key for everything: several of its tasks took effect under the same key.
     fn has_constant_key(&self) -> bool {
         let identities = self.tasks_with_effect().map(|task| self.ledger.identity(task));
         let mut seen = HashSet::new();

@@ -13,14 +13,13 @@ use crate::evidence::reader::phrases::{self, List};
 
 /// The ambiguous failure at which a message hints.
 ///
-/// `explicit` is any failure that the message names outright: a failure to connect, or a 4xx status. The caller has
-/// already dealt with explicit failures that are ambiguous, such as "HTTP 503".
+/// `explicit` is any unambiguous failure that the same message names outright, such as "HTTP 404".
 pub(super) fn ambiguous_failure(message: &Message<'_>, explicit: Option<Rule>) -> Option<Rule> {
     match explicit {
         None => first_hint(message),
-        // The tool passes on (relays) that its last attempt could not connect. An earlier attempt may have timed out.
+        // "Gave up waiting, then connection refused": the last attempt was not sent, but an earlier one timed out.
         Some(Rule::RelayedNotSent) => hints_at_timeout(message).then_some(Rule::Timeout),
-        // A 4xx status shows that the failed request was answered, which outweighs any hint.
+        // "HTTP 404": a 4xx status shows that the failed request was answered, which outweighs any hint.
         Some(_) => None,
     }
 }
@@ -49,18 +48,18 @@ fn hints_at_timeout(message: &Message<'_>) -> bool {
 
 /// Whether "timeout" is only the name of a parameter or a program, as in "Invalid parameter: timeout".
 fn is_timeout_only_a_name(message: &Message<'_>) -> bool {
+    // A quoted word may be mere data, as "fields" is in `timeout on table "fields"`.
+    let unquoted = &message.unquoted_phrases;
+
     // A program that did not start cannot have timed out, as in "timeout: command not found".
-    if message.unquoted_phrases.has(List::NotStarted) {
+    if unquoted.has(List::NotStarted) {
         return true;
     }
     // There are three signs that "timeout" names a parameter. At least two must hold, because a single sign is weak: a
     // tool that has a `timeout` argument can still time out.
-    //
-    // `Input` has words such as "parameter" and "field". A quoted word may be mere data, as in `timeout on table
-    // "fields"`, so only unquoted words count.
-    let mentions_input = message.unquoted_phrases.has(List::Input);
+    let mentions_parameter_or_field = unquoted.has(List::Input);
     let has_timeout_argument = message.arguments.contain_words_of("timeout");
-    let signs = [message.is_refusal, mentions_input, has_timeout_argument];
+    let signs = [message.is_refusal, mentions_parameter_or_field, has_timeout_argument];
     signs.into_iter().filter(|sign| *sign).count() >= 2
 }
 
@@ -82,7 +81,7 @@ fn hinted_status(message: &Message<'_>) -> Option<u16> {
         let first_status = phrase.clone().find_map(|at| Some((at, phrases::error_status(&matches.words[at].text)?)));
         if let Some((at, status)) = first_status
             && standalone.contains(&status)
-            && !is_amount_or_id(message, status, at, &phrase)
+            && is_status(message, status, at, &phrase)
         {
             return Some(status);
         }
@@ -90,33 +89,26 @@ fn hinted_status(message: &Message<'_>) -> Option<u16> {
     None
 }
 
-/// Whether a number that looks like a 5xx status is really an amount or an id.
+/// Whether a number such as 502 is a status, rather than an amount or an id.
 /// `at` is the number's index among the words of the message, and `phrase` is the range of words that matched.
-fn is_amount_or_id(message: &Message<'_>, number: u16, at: usize, phrase: &Range<usize>) -> bool {
+fn is_status(message: &Message<'_>, number: u16, at: usize, phrase: &Range<usize>) -> bool {
     let matches = message.phrases();
 
-    // In "Error 502", the matched phrase has a word directly before the number, which labels it as a status.
-    // In "issue 502", the matched phrase is only "502", so there is no label.
-    // In "Error: 502", the colon starts a new clause, so the word before the number is no label either.
-    let starts_clause = matches.starts_clause(at);
-    let has_status_label = at != phrase.start && !starts_clause;
-    if has_status_label {
-        return false;
-    }
-
-    // A refusal often names an amount or a limit: "Invalid amount: 500". The numbers 502 to 504 are an exception,
-    // because they are rarely anything but a status.
-    let is_refusal_or_rate_limit = message.is_refusal || matches.has(List::RateLimit);
-    let is_gateway_status = (502..=504).contains(&number);
-    if is_refusal_or_rate_limit && !is_gateway_status {
+    // "Error 502": the phrase has a label before the number, with no punctuation in between.
+    let directly_follows_label = at != phrase.start && !matches.starts_clause(at);
+    if directly_follows_label {
         return true;
     }
 
-    // Other errors put their status at the start of a clause: "Upstream problem: 500".
-    if starts_clause && !is_refusal_or_rate_limit {
-        return false;
+    // If the call had the argument `"issue": 502`, a 502 in the error may only repeat that argument.
+    let repeats_argument = || message.arguments.contain_words_of(&matches.words[at].text);
+    if message.is_refusal || matches.has(List::RateLimit) {
+        // These messages often name an amount or a limit: "Invalid amount: 500". So accept only 502 to 504, which are
+        // rarely anything but a status.
+        (502..=504).contains(&number) && !repeats_argument()
+    } else {
+        // "Upstream problem: 502" has the number in the usual place for a status, at the start of a clause.
+        // "Problem with issue 502" does not, so the arguments decide.
+        matches.starts_clause(at) || !repeats_argument()
     }
-
-    // In "Cannot close issue 502", the number is an id if the call's own arguments contain 502.
-    message.arguments.contain_words_of(&matches.words[at].text)
 }

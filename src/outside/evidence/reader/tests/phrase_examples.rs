@@ -37,8 +37,8 @@ fn occurs_in(phrase: &phrases::Phrase, text: &str) -> bool {
     (0..words.len()).any(|start| phrase.find_at(&words, start).is_some())
 }
 
-/// The phrase `^ok$` matches only if "ok" is a whole clause. A colon ends a clause, so replacing the quotes lets that
-/// phrase match in `{"ok":false}`. The reader has no need for this, because it parses the JSON.
+/// Turns `{"ok":false}` into `{:ok::false}`, so that the phrase `^ok$` can be found without parsing the JSON.
+/// In a phrase, `^` and `$` match at punctuation such as a colon, but not at a quotation mark.
 fn separate_json_strings(text: &str) -> String {
     text.replace('"', ":")
 }
@@ -57,7 +57,7 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         List::GatewayTimeout => both_are(Rule::ServerError(504)),
         List::Killed => both_are(Rule::Killed),
         List::UnknownOutcome => both_are(Rule::UnknownOutcome),
-        // "HTTP 404".
+        // "HTTP 404". A rule is called `Relayed` if the tool passes on an error from the service behind it.
         List::Status => matches!(unflagged, Rule::RelayedRefusalStatus(_) | Rule::ServerError(_)),
         List::ErrorOpening => unflagged.kind() == Kind::OrdinaryError,
 
@@ -77,20 +77,21 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         List::GenericError => flagged == Rule::ErrorWithoutCause,
         // "Error POSTing to endpoint: no luck" quotes the body of an HTTP error, but leaves out its status.
         List::HttpBodyPrefix => flagged == Rule::ErrorWithoutCause,
-        // "Invalid amount". An `ApparentRefusal` sounds like a refusal, but leaves open whether the tool had an effect.
+        // "Invalid amount".
         List::Refusal => flagged == Rule::ApparentRefusal,
         // Only a log can show that the harness did not run a call.
         List::NotRun => read_logged(example, Flagged) == Rule::NotRun && flagged.kind() == Kind::OrdinaryError,
 
-        // --- Phrases that show which step of `pay` could not connect ---
-        // "Connection refused" names no step. The tool is taken to report (relay) that the payment was not sent.
+        // --- Was the payment sent before a connection failed? Each list's phrase is in [brackets]. ---
+        // "[Connection refused]": the payment was not sent.
         List::ConnectTimeout | List::NotConnected => flagged == Rule::RelayedNotSent,
-        // "Could not send the receipt: connection refused" and "connection refused after charging" name a later step.
-        // The payment may have been made by then, so the result must leave the effect open.
-        List::FailedTo | List::Sequence => flagged == Rule::ApparentRefusal,
-        // "Could not reach the bank: connection refused" has the same form. But a general verb such as "reach" or
-        // "connect" names no separate step, so this reads like a plain "connection refused".
+        // "Could not [reach] the bank: connection refused": the payment was not sent.
         List::MainRequestVerb => flagged == Rule::RelayedNotSent,
+        // "[Could not] send the receipt: connection refused": a later step failed. The refusal is only apparent,
+        // because the payment may have been made.
+        List::FailedTo => flagged == Rule::ApparentRefusal,
+        // "Connection refused [after charging] the card": the payment may have been made here too.
+        List::Sequence => flagged == Rule::ApparentRefusal,
 
         // --- Phrases that cancel another match ---
         // "No error found" and "timeout set to 30" are not failures.
