@@ -110,7 +110,7 @@ impl RunSpec {
         simulator.run_under(&self.participants(), &scenario.fault.plan, scenario.seed, &mut trace)?;
         if !self.is_bare_scenario() {
             // Such a run also logs what happens inside the harness, such as saving a key in its record.
-            trace.set_harness_steps(std::mem::take(&mut simulator.durable.harness_steps));
+            trace.set_harness_steps(std::mem::take(&mut simulator.rules_state.harness_steps));
         }
         Ok(trace)
     }
@@ -138,8 +138,8 @@ pub struct Simulator {
     /// The clients' shared cache of successes, for strategies such as `remember-successes`.
     cached_successes: Vec<(TaskId, ArgsId)>,
     jittered_pauses: Vec<JitteredPause>,
-    /// The records and other state that outlive an agent's restart. A run without rules does not use them.
-    durable: rules::DurableState,
+    /// The records of pinned keys, and other state that only a run with rules uses.
+    rules_state: rules::RulesState,
     /// Used only by [`live`], while a real client's PUT repeats the content of an earlier PUT. The service then
     /// responds with this earlier effect, and adds none.
     repeated_effect: Option<ChargeId>,
@@ -293,8 +293,8 @@ impl<'a, R: Recorder> Run<'a, R> {
             self.parked_timer = self.earliest_parked_timer();
         }
         if self.rules.is_some() {
-            self.state.durable.reset(1 + self.participants.others().len());
-            self.schedule_added_crashes();
+            self.state.rules_state.reset(1 + self.participants.others().len());
+            self.schedule_separate_crashes();
         }
 
         let mut messages_past_horizon = 0;

@@ -48,6 +48,11 @@ pub enum Trigger {
 }
 
 impl Trigger {
+    /// Whether two triggers are equal, apart from the agent that they name.
+    pub(super) const fn is_same_kind(self, other: Self) -> bool {
+        self.order_in_check() == other.order_in_check()
+    }
+
     /// Its place in the order in which the parts of the check run.
     pub(super) const fn order_in_check(self) -> u8 {
         match self {

@@ -17,8 +17,10 @@
 //! Three shortcuts keep the tree small. [`Odds::error`] is the total weight of the leaves that they affect.
 //!
 //! 1. A branch that is less likely than the threshold `cut` is *pruned*: it counts as a leaf.
-//! 2. If a pause follows another random delay, the pause is not split into ranges. The simulator draws one length.
-//! 3. If a late message follows another random delay, that earlier delay stays at its mean, and is split no further.
+//! 2. A pause is split into ranges only if it is the run's first random delay. For any later pause, the simulator
+//!    draws one length.
+//! 3. Only one random delay is split at a time. If request 2 is late as well, the delay of request 1 is *frozen* at the
+//!    mean of its range.
 
 mod delay;
 
@@ -136,6 +138,7 @@ enum Enumeration {
 }
 
 fn enumerate_runs(spec: &RunSpec, chances: &Chances, cut: f64, stop: &AtomicBool) -> Enumeration {
+    // A run waits for late messages only up to its *horizon*, which must cover the longest delay.
     let spec = spec.with_horizon_for(chances.lateness.longest());
     let participants = spec.participants();
     let mut tree = Tree {
@@ -188,6 +191,14 @@ impl Branch {
         self.probability_of_fixed_choices * self.delay.map_or(1.0, |delay| delay.probability(&chances.lateness))
     }
 
+    /// Shortcut 3: stops splitting the branch's random delay, if it has one. The delay's range becomes a fixed choice.
+    fn freeze_delay(self, plan: &mut FaultPlan, chances: &Chances) -> Self {
+        let Some(delay) = self.delay else { return self };
+        // A sibling branch may have left another length in the shared plan.
+        delay.write_mean_into(plan);
+        Self { delay: None, probability_of_fixed_choices: self.probability(chances), is_exact: false, ..self }
+    }
+
     const fn has_decided(self, target: Target) -> bool {
         match target {
             Target::Call(number) => number <= self.decided_calls,
@@ -207,13 +218,14 @@ enum Choice {
 /// Visits the tree depth first. Each level of the tree is one round of this recursion:
 ///
 /// ```text
-/// visit                        for each range of the branch's random delay:
+/// visit                        for each range of the branch's random delay, writes its mean into the plan
 /// └─ simulate_and_descend      runs the plan, and finds the next random choice
 ///    ├─ visit_each_option      calls `visit` with a pause as the random delay, or with each fault of a message
 ///    └─ add_leaf               if the branch is pruned, or no choice is left
 /// ```
 ///
 /// To avoid copies, all levels edit one plan. The level that chooses a pause or a fault removes it again afterwards.
+/// Besides the faults, the plan holds the length of at most one pause (shortcut 2).
 struct Tree<'a> {
     participants: &'a Participants<'a>,
     chances: &'a Chances,
@@ -264,10 +276,9 @@ impl Tree<'_> {
             // Shortcut 1: choices remain, but the branch is too unlikely to follow, so prune it.
             Some(_) => self.add_leaf(Branch { is_exact: false, ..branch }, probability),
             None => {
-                // If the plan gives no length for a pause, the simulator has drawn one. The other lengths were not
-                // tried, so the leaf is approximate (shortcut 2).
-                let are_all_pauses_planned = self.simulator.jittered_pauses().len() <= plan.pauses.len();
-                self.add_leaf(Branch { is_exact: branch.is_exact && are_all_pauses_planned, ..branch }, probability);
+                // Shortcut 2: if the run has two pauses and the plan has one, the simulator has drawn the second.
+                let has_drawn_pause = self.simulator.jittered_pauses().len() > plan.pauses.len();
+                self.add_leaf(Branch { is_exact: branch.is_exact && !has_drawn_pause, ..branch }, probability);
             }
         }
     }
@@ -278,7 +289,7 @@ impl Tree<'_> {
                 let source = DelaySource::FirstPause { pause, starts_at: self.events[pause.event_index as usize].at };
                 let delay = RandomDelay::new(source, pause.shortest, pause.longest);
                 self.visit(plan, Branch { delay: Some(delay), ..branch });
-                // Undo the choice. A plan holds at most one pause, so this removes only the length that `visit` wrote.
+                // Remove the pause that `visit` has written into the plan.
                 plan.pauses.clear();
             }
             Choice::FaultOf(target) => self.visit_each_fault(plan, branch, target),
@@ -316,13 +327,13 @@ impl Tree<'_> {
         let earlier_call_faults = plan.calls.len();
         let earlier_lookup_faults = plan.lookups.len();
 
-        let chance_of_any_fault: f64 = chances.likely(target.is_lookup()).map(|(_, probability)| probability).sum();
+        let chance_of_any_fault: f64 = possible_faults(target, chances).map(|(_, probability)| probability).sum();
         let no_fault = (1.0 - chance_of_any_fault).max(0.0);
         if no_fault > 0.0 {
             self.visit(plan, branch.scaled(no_fault));
         }
 
-        for (kind, probability) in chances.likely(target.is_lookup()) {
+        for (kind, probability) in possible_faults(target, chances) {
             self.visit_with_fault(plan, branch.scaled(probability), target, kind);
             // Remove that fault again.
             plan.calls.truncate(earlier_call_faults);
@@ -349,21 +360,12 @@ impl Tree<'_> {
                     self.visit(plan, branch.scaled(probability));
                 }
             }
+            // The delay can have any length between these limits, such as 40 s and 2 h.
             Lateness::Tail { from, to } => {
-                // Shortcut 3: a branch can split only one random delay, and from here on that is this message's delay.
-                // An earlier delay stays at the mean of its range, which makes the branch approximate. The probability
-                // of that range is now final, so it becomes part of `probability_of_fixed_choices`.
-                if let Some(earlier_delay) = branch.delay {
-                    // A sibling branch may have left another length in the shared plan.
-                    earlier_delay.write_mean_into(plan);
-                }
-                let late_branch = Branch {
-                    delay: Some(RandomDelay::new(DelaySource::LateMessage(target, kind), *from, *to)),
-                    probability_of_fixed_choices: branch.probability(chances),
-                    is_exact: branch.is_exact && branch.delay.is_none(),
-                    ..branch
-                };
-                self.visit(plan, late_branch);
+                let branch = branch.freeze_delay(plan, chances);
+                let delay = RandomDelay::new(DelaySource::LateMessage(target, kind), *from, *to);
+                // `visit` sets the fault, once for each range of the delay.
+                self.visit(plan, Branch { delay: Some(delay), ..branch });
             }
         }
     }
@@ -372,26 +374,25 @@ impl Tree<'_> {
     fn split_by_event_order(&mut self, plan: &FaultPlan, delay: RandomDelay) -> Vec<TimeRange> {
         let participants = self.participants;
         let mut trial_plan = plan.clone();
-        let lengths = (delay.range.first, delay.range.last);
-        // The sweep calls this for each length that it wants to try, and compares the resulting `events`. It works with
-        // points in time, so a length is given as a time since zero.
-        let simulate_length = |length: Time, events: &mut Vec<Event>| {
+        let mut simulate_length = |length: SimDuration, events: &mut Vec<Event>| {
             // After a cancellation, leave `events` empty, so that the sweep finds nothing more to split.
             if self.stop.load(Ordering::Relaxed) {
                 return;
             }
-            let length = length.since(Time::ZERO);
             delay.source.set_length(&mut trial_plan, length);
             // If the run exceeds the event limit, the events up to that limit are compared.
             self.simulator.run_under(participants, &trial_plan, participants.scenario.seed, events).ok();
             if let DelaySource::FirstPause { starts_at, .. } = delay.source {
-                // The sweep lengthens the pause by 1 ms, sees which events move, and computes when one of them would
-                // overtake another. So some event has to move with the pause. None does if the client is also waiting
-                // for a longer `Retry-After`, so add a dummy event at the end of the pause.
+                // The end of a pause is not always an event. Mark it, so that the sweep sees it pass other events.
                 add_end_of_pause(events, starts_at + length);
             }
         };
-        let (ranges, is_complete) = self.sweep.stretches(participants, plan, lengths, simulate_length);
+
+        // The sweep chooses the lengths to try. It states each length as a time since zero.
+        let limits = (delay.range.first, delay.range.last);
+        let (ranges, is_complete) = self.sweep.stretches(participants, plan, limits, |time, events| {
+            simulate_length(time.since(Time::ZERO), events);
+        });
         if !is_complete {
             self.problem = Some(TooManyEvents);
         }
@@ -399,9 +400,15 @@ impl Tree<'_> {
     }
 }
 
-/// Faults hit only the first `chances.calls` calls and lookups, and only if some fault of theirs has a chance.
 fn can_have_fault(target: Target, chances: &Chances) -> bool {
-    target.number() <= chances.calls && chances.likely(target.is_lookup()).next().is_some()
+    // With a limit of 4, faults can hit calls 1 to 4 and lookups 1 to 4.
+    let is_within_limit = target.number() <= chances.calls;
+    is_within_limit && possible_faults(target, chances).next().is_some()
+}
+
+/// The faults whose probability for this call or lookup is above zero, each with its probability.
+fn possible_faults(target: Target, chances: &Chances) -> impl Iterator<Item = (FaultKind, f64)> {
+    chances.likely(target.is_lookup())
 }
 
 /// A sum that keeps its rounding error, so that tiny weights are not lost (Neumaier 1974).

@@ -3,18 +3,16 @@
 //! The check first searches every *plan* (list of faults) within [`Bounds`], such as 3 faults in 4 calls. It then adds
 //! the [`ExtraRuns`], which no such plan reaches:
 //!
-//! | The extra run | What it can expose | Its label, a [`Trigger`] |
-//! |---|---|---|
-//! | The agent crashes after its charge, and restarts. | A key that is not stored | `Crash` |
-//! | Every attempt fails. | A false report at the end | `Exhaustion` |
-//! | An everyday fault occurs, such as a 500. | A guessed report, such as "failed" | `OrdinaryEvent` |
-//! | Something that the policy assumes is false. | An unsafe assumption | `Witness` |
+//! | The extra run | What it can expose |
+//! |---|---|
+//! | The agent crashes after its charge, and restarts. | A key that is not stored |
+//! | *Exhaustion*: every attempt fails. | A false report at the end |
+//! | An *ordinary event* occurs, such as a 500. | A guessed report, such as "failed" |
+//! | A *witness*: something that the policy assumes is false. | An unsafe assumption |
 //!
-//! A run of the last kind is called a *witness*. For example, a hashed key assumes that every retry has the same
-//! arguments, so a witness rewords the retry. The main witnesses have a more specific label, such as `Rewording`.
+//! For example, a hashed key assumes that every retry has the same arguments, so a witness rewords the retry.
 //!
-//! A run from the search itself has the label `Faults`.
-//!
+//! Each run has a [`Trigger`], which says what kind of run it is.
 //! [`Exploration::failure`](super::Exploration::failure) gives the result of the whole check.
 
 pub(crate) mod assumed;
@@ -27,11 +25,12 @@ use super::bounds::{Bounds, FaultKind, Forbid};
 use super::counterexample::Counterexample;
 use super::culprit::Culprit;
 pub use super::extra::Trigger;
+use super::extra::exhaustion::{self, describe_abridged};
 use super::extra::ordinary::{self, OrdinaryCoverage};
-use super::extra::{crash, exhaustion, priority};
+use super::extra::{crash, priority};
 use super::fix::is_wrong;
 use crate::model::spec::{HasSpec, RunSpec};
-use crate::model::{Scenario, Time};
+use crate::model::{FaultPlan, Scenario, Time};
 use crate::sim::TooManyEvents;
 use crate::trace::{OutcomeKind, Trace, Verdict};
 
@@ -66,20 +65,25 @@ impl Failure {
     /// What goes wrong in the run, as a clause.
     pub fn describe(&self) -> String {
         match self.trigger {
-            Trigger::Faults
-            | Trigger::ServiceCrash
-            | Trigger::LateRequests
-            | Trigger::OrdinaryEvent
-            | Trigger::Witness => self.describe_causes(),
-            Trigger::Rewording | Trigger::SecondOperation => format!("the key is hashed; {}", self.describe_causes()),
+            // `Faults` is a plan from the search. `ServiceCrash` is a witness.
+            Trigger::Faults | Trigger::OrdinaryEvent | Trigger::ServiceCrash => {
+                self.describe_causes(FaultPlan::describe)
+            }
             Trigger::Crash(agent) => crash::describe(self.spec.settings(), agent),
+            // Every attempt has a fault, so a long list is abridged: "…; the same up to call 9".
+            Trigger::Exhaustion => describe_abridged(&self.counterexample.plan),
+
+            // All remaining triggers are witnesses. `Witness` stands for those without a name of their own.
+            // A witness is abridged too if it can have a fault on every attempt.
+            Trigger::LateRequests | Trigger::Witness => self.describe_causes(describe_abridged),
+            Trigger::Rewording => format!("the key is hashed; {}", self.describe_causes(describe_abridged)),
+            Trigger::SecondOperation => format!("the key is hashed; {}", self.describe_causes(FaultPlan::describe)),
             Trigger::LateRestart(agent) => crash::describe_late_restart(self.spec.settings(), agent),
-            Trigger::Exhaustion => exhaustion::describe_abridged(&self.counterexample.plan),
         }
     }
 
     /// Lists every cause: a setting such as a short timeout, the scenario's crash, its circumstances, and the faults.
-    fn describe_causes(&self) -> String {
+    fn describe_causes(&self, describe_plan: fn(&FaultPlan) -> String) -> String {
         let Counterexample { plan, at: settled_at, .. } = &self.counterexample;
         let mut causes = Vec::from_iter(self.describe_harmful_setting());
 
@@ -90,16 +94,12 @@ impl Failure {
             let downtime = crash.resume_after.human();
             causes.push(format!("the agent crashes after {} and restarts {downtime} later", crash.at.human()));
         }
-        let circumstance_clauses = self.spec.setup().circumstances;
-        causes.extend(circumstance_clauses);
+        causes.extend(self.spec.describe_circumstances());
 
         // `plan.pauses` sets the lengths of jittered backoffs. They can be a cause too, but `plan.is_empty()` ignores
         // them.
         if !plan.is_empty() || !plan.pauses.is_empty() {
-            // These runs can have a fault on every attempt. A long list is then cut short: "the same up to call 9".
-            let can_repeat_fault =
-                matches!(self.trigger, Trigger::Rewording | Trigger::LateRequests | Trigger::Witness);
-            causes.push(if can_repeat_fault { exhaustion::describe_abridged(plan) } else { plan.describe() });
+            causes.push(describe_plan(plan));
         }
 
         if causes.is_empty() {
@@ -113,7 +113,8 @@ impl Failure {
     /// if the description of a fault or a circumstance already names it.
     fn describe_harmful_setting(&self) -> Option<String> {
         let culprit = Culprit::of(&self.spec.simulate().ok()?, self.counterexample.kind)?;
-        // A queue that redelivers a request when its lease expires is part of the fault plan.
+        // In one kind of fault, a message queue delivers a request again after a time limit, its *lease*. The
+        // description of that fault already names the lease.
         let is_described_as_fault = matches!(culprit, Culprit::Lease(_));
         if is_described_as_fault || culprit.comes_from_circumstance(&self.spec) {
             return None;
@@ -148,11 +149,11 @@ impl Bounds {
 pub struct ExtraRuns {
     /// Grouped by trigger. Each group starts with its simplest run.
     runs: Vec<ExtraRun>,
-    /// All assumptions of the policy, even if the bounds leave out their witnesses.
+    /// All assumptions of the policy, including those for which no witness was run.
     assumptions: Vec<Assumption>,
     /// Whether a run was left out for having too many events.
     is_partial: bool,
-    /// Which everyday faults and circumstances were tried, and in how many runs.
+    /// Which ordinary events were tried, and in how many runs.
     pub(super) ordinary_coverage: OrdinaryCoverage,
 }
 
@@ -252,7 +253,7 @@ impl ExtraRuns {
 
     /// Each trigger that was tried, with its worst outcome. The crashes of all agents count as one.
     pub(crate) fn outcomes(&self) -> Vec<(Trigger, OutcomeKind)> {
-        let groups = self.runs.chunk_by(|one, next| one.trigger.order_in_check() == next.trigger.order_in_check());
+        let groups = self.runs.chunk_by(|one, next| one.trigger.is_same_kind(next.trigger));
         groups.filter_map(|runs| Some((runs[0].trigger, worst_of(runs.iter())?))).collect()
     }
 
@@ -295,7 +296,7 @@ fn failure_of(trigger: Trigger, run: &JudgedRun, forbid: &[Forbid]) -> Option<Fa
     let mut wrong = trace.agents().zip(outcomes.iter().copied()).filter(|(_, kind)| is_wrong(*kind));
     wrong.find_map(|(agent, kind)| {
         let verdict = trace.tally().verdict_of(trace.task_id_of(agent));
-        let forbidden = forbid.iter().copied().find(|rule| rule.is(verdict, kind))?;
+        let forbidden = forbid.iter().copied().find(|forbidden_outcome| forbidden_outcome.is(verdict, kind))?;
         // With exactly one effect, "completed" can be false only because that effect has the wrong arguments.
         let effect_has_wrong_arguments = kind == OutcomeKind::FalseSuccess && verdict == Verdict::ExactlyOnce;
         let failure = Failure::new(trigger, Counterexample::of_run(trace, forbidden, kind), trace.spec());

@@ -11,8 +11,7 @@
 //! For example, the server passes a client's request to [`Live::request`], and keeps the connection open. It calls
 //! [`Live::advance`] at each [`Live::next_wake`], until [`Live::take_outgoing`] returns the call's response or loss.
 //!
-//! A request enters through `input`. `tasks` finds its task, and `faults` its fault. `clock` advances time, `arrivals`
-//! handles the messages that arrive, and `journal` records the events. `upstream` covers runs with a real service.
+//! This file holds the state of the run. To follow a request through the submodules, start at `input`.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -92,7 +91,7 @@ pub struct Found {
     pub first: Vec<ChargeId>,
 }
 
-/// Something that the server must deliver or act on.
+/// Something that the server must deliver or act on. The names of the variants are released, and cannot change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outgoing {
     /// A response reaches the client.
@@ -135,7 +134,7 @@ pub enum Outgoing {
         /// The original request or a copy.
         request: MessageId,
     },
-    /// The call is complete and will not be forwarded again.
+    /// The call is complete. The server can drop whatever it has kept in order to forward the call upstream.
     Over {
         /// The call number.
         call: u32,
@@ -175,37 +174,36 @@ pub struct Live {
     faults: Faults,
     /// The simulator's state between steps: the queue, the service's store, and the calls and lookups so far.
     state: Simulator,
-    /// Gives keys and arguments the numbers by which the simulator knows them. Its `classes` say which arguments the
-    /// service treats as equal.
+    now: Time,
+    message_count: u32,
+    /// Gives keys and arguments the numbers by which the simulator compares them.
     interner: Interner,
     /// Receives every event. It keeps the trace, counts the charges, and notes any message that was just lost.
     journal: Journal,
+
+    // The clients and their calls.
     /// How many requests each agent has sent.
     attempts: [u32; Scenario::AGENTS_MAX],
     open_calls: BTreeMap<u32, OpenCall>,
     open_lookups: BTreeMap<MessageId, OpenLookup>,
+    faulted_calls: BTreeSet<u32>,
+    /// Which calls belong to which task.
+    grouping: tasks::Grouping,
     outgoing: VecDeque<Outgoing>,
+
+    // The mock service.
+    /// The payment intents, as in Stripe's API, that are charged or cancelled.
+    closed_intents: BTreeMap<String, intents::ClosedIntent>,
+    /// The latest PUT to each resource. Writing the same content again adds no effect.
+    resources: overwrites::Resources,
+
+    // A real service.
     /// `None` if the mock service handles the calls of this run.
     upstream: Option<upstream::Upstream>,
     /// The latest upstream charge of each task under each key.
     upstream_charges: BTreeMap<(TaskId, Option<Key>), ChargeId>,
     /// The state of the deprecated methods, which guess which request caused which effect upstream.
     heuristics: deprecated::Heuristics,
-    /// The server can group calls itself, by giving the same number of its choice to all calls of one task. This list
-    /// holds those numbers, with call 1 at index 0. A call without a number is grouped in the default way.
-    assigned_tasks: Vec<Option<usize>>,
-    /// How many tasks the server expects, if it has said so with [`Live::limit_tasks`]. Once that many tasks have a
-    /// charge, any further charge is a duplicate.
-    expected_task_count: Option<usize>,
-    faulted_calls: BTreeSet<u32>,
-    /// The payment intents, as in Stripe's API, that are charged or cancelled.
-    closed_intents: BTreeMap<String, intents::ClosedIntent>,
-    /// The latest PUT to each resource. Writing the same content again adds no effect.
-    resources: overwrites::Resources,
-    /// Finds a charged task by any of its *names*, such as its key or its customer.
-    charged_tasks: BTreeMap<TaskName, TaskId>,
-    now: Time,
-    message_count: u32,
 }
 
 impl Live {
@@ -217,7 +215,7 @@ impl Live {
         let faults = Faults::new(&scenario, fault_schedule);
         let mut live = Self {
             faults,
-            state: Simulator { store: Store::indexed(), ..Simulator::default() },
+            state: Simulator { store: Store::indexed_by_key(), ..Simulator::default() },
             interner: Interner::new(scenario.task.effect().clone()),
             journal: Journal::new(trace, events_kept),
             attempts: [0; Scenario::AGENTS_MAX],
@@ -227,12 +225,10 @@ impl Live {
             upstream: None,
             upstream_charges: BTreeMap::new(),
             heuristics: deprecated::Heuristics::default(),
-            assigned_tasks: Vec::new(),
-            expected_task_count: None,
+            grouping: tasks::Grouping::default(),
             faulted_calls: BTreeSet::new(),
             closed_intents: BTreeMap::new(),
             resources: overwrites::Resources::default(),
-            charged_tasks: BTreeMap::new(),
             now: Time::ZERO,
             message_count: 0,
             scenario,
@@ -249,14 +245,15 @@ impl Live {
         }
     }
 
-    /// Stores the charges from before the run, so that lookups can find them. Each is logged as a `Stood` event.
+    /// Stores the charges from before the run, so that lookups can find them.
     fn load_existing_charges(&mut self) {
         for n in 0..self.scenario.contract.ledger.len() {
             let PriorCharge(args) = &self.scenario.contract.ledger[n];
-            // Charges that a lookup cannot tell apart share this number.
+            // Charges that a lookup cannot tell apart share this number, such as two charges of $49.00 to `acme`.
             let look_alike_class = Some(self.interner.intern_look_alike(args));
             let charge = self.state.store.commit(LedgerRow { look_alike_class, at: None, key: None });
-            self.log_event(AgentId(0), EventKind::Stood { charge });
+            let existed_before_run = EventKind::Stood { charge };
+            self.log_event(AgentId(0), existed_before_run);
         }
     }
 
@@ -377,7 +374,7 @@ impl Live {
         let seed = self.scenario.seed;
         let state = &mut self.state;
         let journal = &mut self.journal;
-        let mut run = Run::new(&participants, &self.interner.classes, faults, seed, state, journal);
+        let mut run = Run::new(&participants, &self.interner.args_classes, faults, seed, state, journal);
         run.now = self.now;
         run.message_count = self.message_count;
         let result = action(&mut run);
@@ -385,9 +382,7 @@ impl Live {
 
         // If this step charged `acme`, later calls for `acme` must find the same task.
         if self.charges().len() > charges_before {
-            for name in self.task_names(call) {
-                self.charged_tasks.entry(name).or_insert(task);
-            }
+            self.remember_charged_task(call, task);
         }
 
         self.announce_if_call_lost(call);

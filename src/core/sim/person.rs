@@ -27,7 +27,7 @@ impl<R: Recorder> Run<'_, R> {
 
         // The harness also reports unknown if it refuses a retry with another amount. The simulated person is not asked
         // then, because neither "completed" nor "failed" says which amount is right.
-        let last_step = self.state.durable.harness_steps.last();
+        let last_step = self.state.rules_state.harness_steps.last();
         if last_step.is_some_and(|step| matches!(step.what, StepKind::BlocksChangedCall(_))) {
             return;
         }
@@ -76,12 +76,15 @@ impl<R: Recorder> Run<'_, R> {
 
     /// Makes an agent that has reported start its operation from the beginning.
     fn run_again(&mut self) {
-        // An agent normally becomes inactive with its report. It now has work again.
+        // An agent is inactive after its report, unless it still has a crash ahead. It must be counted only once.
         if self.agent.is_inactive() {
             self.active_agents += 1;
         }
-        self.end_call_of_once(StepKind::RunsAgain);
+
+        // An *invocation* is one execution of the tool, with all its retries. The agent starts a new invocation.
+        self.end_invocation_and_log(StepKind::RunsAgain);
         self.agent.forget_attempts();
+        // The report cancelled any planned crash that could not affect a finished agent. The agent now has work again.
         self.reschedule_crashes();
         self.agent.wait(Phase::Starting, self.now);
     }

@@ -1,5 +1,5 @@
-//! Simulates the parts of a run that a `Scenario` cannot state: a pinned or hashed key, a reworded call, and a repeated
-//! turn. [`RunRules`] holds the settings for these parts.
+//! Simulates the parts of a run that a `Scenario` cannot state: the keys `Pinned` and `Hashed`, a reworded call, and a
+//! repeated turn. [`RunRules`] holds the settings for these parts.
 //!
 //! A *turn* is all that an agent does for one prompt, and it repeats if a later part fails. For example, an agent
 //! charges a customer, fails to send the receipt, and starts over with no memory of the charge.
@@ -16,13 +16,13 @@ use crate::model::{AgentId, Time};
 use crate::trace::steps::{HarnessStep, StepKind};
 use crate::trace::{ChargeId, EventKind, Key, KeyId, Recorder};
 
-/// State that survives an agent's restart. The only exception is `invocations`.
+/// The state that only a run with [`RunRules`] needs.
 #[derive(Debug, Default)]
-pub(super) struct DurableState {
-    /// Indexed by task.
+pub(super) struct RulesState {
+    /// Indexed by task. An operation's state survives an agent's restart.
     pub(super) operations: Vec<Operation>,
-    /// Each agent's current *invocation*: its call of `once`, the code that pins keys. One invocation spans all the
-    /// agent's retries, and a restart ends it.
+    /// Each agent's current *invocation*: one execution of the tool, with all its retries. A restart ends it. Only an
+    /// agent that pins its key has an invocation.
     invocations: Vec<Option<Invocation>>,
     has_repeated_turn: bool,
     pub(super) harness_steps: Vec<HarnessStep>,
@@ -38,7 +38,7 @@ pub(super) struct Operation {
     pub(super) version_seen_by_person: Option<Version>,
 }
 
-impl DurableState {
+impl RulesState {
     #[cold]
     pub(super) fn reset(&mut self, agents: usize) {
         // Each agent has one task, so there are at most as many operations as agents.
@@ -68,8 +68,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         }
 
         match agent_rules.key {
-            // A `Scenario` can state these keys, so they are made as in any other run. That includes `HashedWithId`,
-            // which is just the `PerIntent` key, computed again from the arguments of each attempt.
+            // These keys need no rule, and are made as in any other run.
             KeySource::None
             | KeySource::PerAttempt
             | KeySource::PerIntent
@@ -77,8 +76,8 @@ impl<'a, R: Recorder> Run<'a, R> {
             | KeySource::AfterFirst
             | KeySource::HashedWithId => self.send_attempt(self.key_of_strategy()),
             KeySource::Hashed => {
-                // This key is a hash of only the tool and the arguments. The simulator never needs the hash's text, so
-                // it uses the `fingerprint`: a number that all calls with the same tool and arguments share.
+                // `HashedWithId` hashes the operation ID, the tool and the arguments, but `Hashed` leaves out the ID.
+                // The `fingerprint` stands in for that hash: all calls with the same tool and arguments share it.
                 let hash = KeyId(self.args_classes.of(self.agent.args).fingerprint);
                 self.send_attempt(Some(Key::Given(hash)));
             }
@@ -90,7 +89,7 @@ impl<'a, R: Recorder> Run<'a, R> {
     #[cold]
     pub(super) fn time_of_repeated_turn(&self) -> Option<Time> {
         // Only the first agent repeats its turn, and only once.
-        if self.agent_id != AgentId(0) || self.state.durable.has_repeated_turn {
+        if self.agent_id != AgentId(0) || self.state.rules_state.has_repeated_turn {
             return None;
         }
         let earliest = self.rules?.turn_repeats_at?;
@@ -100,8 +99,8 @@ impl<'a, R: Recorder> Run<'a, R> {
     /// Runs the operation again. `EventKind` has no variant for this, so it is logged as a crash that takes no time.
     #[cold]
     pub(super) fn repeat_turn(&mut self) {
-        self.state.durable.has_repeated_turn = true;
-        self.end_call_of_once(StepKind::RepeatsTurn);
+        self.state.rules_state.has_repeated_turn = true;
+        self.end_invocation_and_log(StepKind::RepeatsTurn);
         // The agent's report may have cancelled a planned crash. The agent has work again, so restore that crash.
         self.agent.crashes_at = self.next_crash();
         self.agent.wait(Phase::Down, self.now);
@@ -115,26 +114,26 @@ impl<'a, R: Recorder> Run<'a, R> {
 
     /// Ends the agent's invocation, if it has one, and logs why. The operation's record stays.
     #[cold]
-    pub(super) fn end_call_of_once(&mut self, why: StepKind) {
+    pub(super) fn end_invocation_and_log(&mut self, why: StepKind) {
         *self.invocation_mut() = None;
         self.log_step(why);
     }
 
     pub(super) fn operation(&mut self) -> &mut Operation {
-        &mut self.state.durable.operations[self.agent_spec.task.index()]
+        &mut self.state.rules_state.operations[self.agent_spec.task.index()]
     }
 
     pub(super) fn invocation(&self) -> Option<Invocation> {
-        self.state.durable.invocations[self.agent_id.index()]
+        self.state.rules_state.invocations[self.agent_id.index()]
     }
 
     pub(super) fn invocation_mut(&mut self) -> &mut Option<Invocation> {
-        &mut self.state.durable.invocations[self.agent_id.index()]
+        &mut self.state.rules_state.invocations[self.agent_id.index()]
     }
 
     /// Logs a step of the harness, which the trace keeps beside its events.
     pub(super) fn log_step(&mut self, what: StepKind) {
-        self.state.durable.harness_steps.push(HarnessStep {
+        self.state.rules_state.harness_steps.push(HarnessStep {
             at: self.now,
             agent: self.agent_id,
             events_before: self.event_count,

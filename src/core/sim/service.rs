@@ -126,7 +126,7 @@ impl<R: Recorder> Run<'_, R> {
             self.state.store.commit(LedgerRow { look_alike_class: Some(look_alike_class), at: Some(self.now), key });
 
         // If the run tracks its operations, note the effect for a simulated person who may check the ledger later.
-        if let Some(operation) = self.state.durable.operations.get_mut(task.index()) {
+        if let Some(operation) = self.state.rules_state.operations.get_mut(task.index()) {
             operation.first_effect.get_or_insert(charge);
         }
         // `nth` and `earlier` apply only to runs of real systems.

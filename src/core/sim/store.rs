@@ -115,7 +115,7 @@ impl Store {
     }
 
     /// A store that stays fast with many keys.
-    pub(super) fn indexed() -> Self {
+    pub(super) fn indexed_by_key() -> Self {
         Self { by_key: Some(BTreeMap::new()), ..Self::default() }
     }
 

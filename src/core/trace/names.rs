@@ -1,7 +1,12 @@
 //! The names of messages, strategies and runs. All screens take them from here, so that they agree.
 //!
-//! A message is named in two ways. Its [`noun`] gives only its kind, as in "response 2". [`of_message`] gives its
-//! content, such as "conflict". Each name has several lengths, and a screen picks the longest that fits.
+//! A message is named in three ways:
+//!
+//! - Its [`noun`] gives only its kind: `response`.
+//! - Its *label* is the noun with a number, and a suffix if it is a repeat: `response 2`, `request 1 (copy)`.
+//! - [`of_message`] gives its content: `conflict`.
+//!
+//! Each name has several lengths, and a screen picks the longest that fits.
 
 use crate::model::{Effect, Strategy};
 use crate::trace::{Message, MessageId, Notice, Payload, Refusal, Report, Response, Trace};
@@ -51,11 +56,11 @@ const LOOKUP_ERROR: Names = names("lookup error", "error");
 const PROGRESS: Names = Names { long: "progress", short: "progress", explained: &["progress: keeps waiting"] };
 const CANCELLATION: Names = names("cancellation", "cancel");
 
-/// The kind of a message. A label starts with the `long` name, as in `request 1 (copy)`. The `short` name is shown
-/// without a number or a suffix, so for a redelivered request it is `copy`, as in `copy lost`.
+/// The kind of a message.
 pub const fn noun(payload: Payload) -> Names {
     match payload {
         Payload::Request { copy_of: None, .. } => names("request", "request"),
+        // In little space, `request 1 (copy) is lost` becomes `copy lost`.
         Payload::Request { copy_of: Some(_), .. } => names("request", "copy"),
         Payload::Response { answer: Response::Broken { .. }, .. } => names("connection error", "error"),
         Payload::Response { .. } => names("response", "response"),
@@ -87,7 +92,7 @@ pub const fn of_response(response: Response) -> Names {
         Response::Success { .. } => SUCCESS,
         Response::Refused(refusal) => of_refusal(refusal),
         Response::Error { .. } => SERVER_ERROR,
-        // Here, the connection itself was refused.
+        // The client could not connect, so the service never saw the request.
         Response::Broken { refused: true } => NO_CONNECTION,
         Response::Broken { refused: false } => RESET,
     }
@@ -97,8 +102,8 @@ pub const fn of_response(response: Response) -> Names {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum RefusalKind {
     /// The service rejected the key or the arguments, which no retry can change.
-    Refused,
-    /// A 409. It has its own name, because a client that gives up when it is "refused" still retries after a 409.
+    InvalidRequest,
+    /// A 409. A client that gives up after an invalid request still retries after a conflict.
     Conflict,
     Unavailable,
     RateLimited,
@@ -110,7 +115,7 @@ impl RefusalKind {
         match refusal {
             // `KeyReused` is a known key with other arguments. `KeyNotTaken` is a service that accepts no keys.
             Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { status: 400 | 422 } => {
-                Self::Refused
+                Self::InvalidRequest
             }
             // The key's first request is still running, or is done but will not be replayed.
             Refusal::InProgress | Refusal::AlreadyUsed | Refusal::Status { status: 409 } => Self::Conflict,
@@ -123,7 +128,7 @@ impl RefusalKind {
 
 pub const fn of_refusal(refusal: Refusal) -> Names {
     let of_kind = match RefusalKind::of(refusal) {
-        RefusalKind::Refused => REFUSED,
+        RefusalKind::InvalidRequest => REFUSED,
         RefusalKind::Conflict => CONFLICT,
         RefusalKind::Unavailable => UNAVAILABLE,
         RefusalKind::RateLimited => RATE_LIMITED,

@@ -201,15 +201,15 @@ impl Trace {
 
     /// Checks the crash in the agent's strategy, and a second one if `agent-restarts` adds it at another time.
     fn unused_crashes(&self, agent: AgentId) -> impl Iterator<Item = String> {
-        let added_crashes = self
+        let separate_crashes = self
             .spec
             .circumstances()
             .iter()
-            .filter_map(move |circumstance| circumstance.added_crash_of(agent.index(), self.scenario()));
+            .filter_map(move |circumstance| circumstance.separate_crash_of(agent.index(), self.scenario()));
         self.strategy_of(agent)
             .crash
             .iter()
-            .chain(added_crashes)
+            .chain(separate_crashes)
             .filter_map(move |crash| self.unused_crash(agent, crash))
     }
 

@@ -66,7 +66,7 @@ impl Circumstance {
                 // Even with `all_agents`, a restart skips the agents to which the file gives a separate strategy. So
                 // only the first agent's strategy can have this conflict.
                 let first_agent = 0;
-                self.added_crash_of(first_agent, settings).is_some()
+                self.separate_crash_of(first_agent, settings).is_some()
             }
             Self::LongerTimeout(_)
             | Self::NoRetry

@@ -40,8 +40,8 @@ pub(crate) struct RunRules<'a> {
 pub(crate) struct AgentRules<'a> {
     pub(crate) key: &'a KeySource,
     /// A strategy has room for only one `crash`. If the circumstance `agent-restarts` adds a crash at another time, the
-    /// added crash is stored here.
-    pub(crate) added_crash: Option<&'a Crash>,
+    /// separate crash is stored here.
+    pub(crate) separate_crash: Option<&'a Crash>,
     args: AttemptArgs,
 }
 
@@ -118,14 +118,14 @@ impl<'a> AgentRules<'a> {
         table: &mut IdTable<'_>,
     ) -> Self {
         let key = parts.key_of(index);
-        let added_crash =
-            parts.circumstances.iter().find_map(|circumstance| circumstance.added_crash_of(index, settings));
+        let separate_crash =
+            parts.circumstances.iter().find_map(|circumstance| circumstance.separate_crash_of(index, settings));
 
         // To simulate a reworded retry, we must know which key it carries. A pinned key stays, and a hashed key
         // changes. A custom strategy that says only `"key": "per-intent"` could mean either, so it is never reworded.
         let is_key_known_after_rewording = key.defines_reworded_retry(agent.strategy);
         let rewording = if is_key_known_after_rewording { parts.rewording() } else { None };
-        Self { key, added_crash, args: AttemptArgs::new(agent, rewording, table) }
+        Self { key, separate_crash, args: AttemptArgs::new(agent, rewording, table) }
     }
 
     /// The arguments that the model writes for the agent's `nth` attempt, from 1. `is_repeat` says whether any agent

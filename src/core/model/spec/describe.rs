@@ -55,6 +55,11 @@ impl RunSpec {
         }
     }
 
+    /// A clause for each circumstance that is simulated, such as "we wait 2 min".
+    pub(crate) fn describe_circumstances(&self) -> Vec<String> {
+        self.setup().circumstances
+    }
+
     /// An agent's strategy in its circumstances, in sentences.
     pub fn describe_strategy(&self, agent: AgentId) -> String {
         self.describe_habits(agent, Strategy::habits)

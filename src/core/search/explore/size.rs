@@ -174,7 +174,7 @@ pub(in crate::search) fn calls_at_most(participants: &Participants<'_>) -> u32 {
     // Under `turn-repeats`, an agent finishes its operation and then runs it again.
     let repeats_operation = rules.is_some_and(|rules| rules.turn_repeats_at.is_some());
     let calls = participants.agents().zip((0..).map(AgentId)).map(|(agent, id)| {
-        let crashes_again = rules.is_some_and(|rules| rules.for_agent(id).added_crash.is_some());
+        let crashes_again = rules.is_some_and(|rules| rules.for_agent(id).separate_crash.is_some());
         let strategy = agent.strategy;
         let resends = strategy.transport.as_ref().map_or(0, |transport| transport.retries.get());
         // After each crash, repeated operation or person's decision, the agent may use all its attempts again.

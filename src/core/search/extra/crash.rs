@@ -75,13 +75,13 @@ fn crash_cases(spec: &RunSpec) -> Vec<(AgentId, CrashScope)> {
     //     SharedStrategy   still shared          at the worst moment, and at 60 s
     //
     // Only the second row tests both crashes together, so add that case.
-    let has_added_crash = |agent: &AgentId| {
+    let has_separate_crash = |agent: &AgentId| {
         let mut circumstances = spec.circumstances().iter();
-        circumstances.any(|circumstance| circumstance.added_crash_of(agent.index(), spec.settings()).is_some())
+        circumstances.any(|circumstance| circumstance.separate_crash_of(agent.index(), spec.settings()).is_some())
     };
-    let agents_with_added_crash: Vec<AgentId> = spec.agents().filter(has_added_crash).collect();
-    if agents_with_added_crash.len() > 1 {
-        cases.extend(agents_with_added_crash.into_iter().map(|agent| (agent, CrashScope::SharedStrategy)));
+    let agents_with_separate_crash: Vec<AgentId> = spec.agents().filter(has_separate_crash).collect();
+    if agents_with_separate_crash.len() > 1 {
+        cases.extend(agents_with_separate_crash.into_iter().map(|agent| (agent, CrashScope::SharedStrategy)));
     }
     cases
 }

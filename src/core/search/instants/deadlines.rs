@@ -3,6 +3,7 @@
 //! For example, a charge commits at 2 s, and the service's reads lag by 10 s. No event happens at 12 s, but a lookup
 //! finds the charge only from then on. So both 2 s and 12 s are listed.
 
+use crate::model::contract::Contract;
 use crate::model::fault::{FaultPlan, LookupOutcome, RequestDelivery};
 use crate::model::{AgentId, Participants, Scenario, SimDuration, Time};
 use crate::sim::record::{SENDING_MARGIN, wait_before_resend};
@@ -26,7 +27,6 @@ pub(super) fn collect_times(
 ) {
     let scenario = participants.scenario;
     let contract = &scenario.contract;
-    let key_and_lock_lifetimes = [contract.retention.limit(), contract.lock.limit()];
     // Jitter gives a backoff a range of lengths. This list uses the shortest.
     let shortest_jitter = |shortest: SimDuration, _longest| shortest;
     // The length of a backoff depends on the attempts so far, or for an SDK on its resends in the current attempt.
@@ -73,10 +73,11 @@ pub(super) fn collect_times(
                 Payload::Lookup { .. } => add_time(at + strategy.timeout),
                 _ => {}
             },
-            // The service begins to process a request.
-            EventKind::Began { .. } => key_and_lock_lifetimes.iter().flatten().for_each(|span| add_time(at + *span)),
+            // The service stores a request's key when it begins to process the request.
+            EventKind::Began { .. } => stored_key_deadlines(contract, at).for_each(&mut add_time),
             EventKind::Committed { .. } | EventKind::Failed { .. } | EventKind::ServiceCrashed { .. } => {
-                key_and_lock_lifetimes.iter().flatten().for_each(|span| add_time(at + *span));
+                // If processing takes no time, there is no `Began` event, and the key is stored now.
+                stored_key_deadlines(contract, at).for_each(&mut add_time);
                 // A lookup sees a change only after the read lag.
                 add_time(at + contract.reads.lag);
                 for fault in &plan.lookups {
@@ -85,8 +86,8 @@ pub(super) fn collect_times(
                     }
                 }
             }
-            // The client waits until its backoff has ended and any lookup is due (`verify_after`). If the backoff
-            // ends at 31 s and the lookup is due at 60 s, `scheduled_end` is 60 s. So 31 s has to be added here.
+            // A pause can outlast its backoff: the backoff ends at 31 s, but the client waits until its lookup is due
+            // at 60 s. The event states only 60 s, so compute the end of the backoff.
             EventKind::Paused { .. } => {
                 add_time(at + strategy.backoff.pause(attempts.saturating_sub(1), shortest_jitter));
             }
@@ -117,22 +118,33 @@ fn add_scheduled_times(participants: &Participants<'_>, plan: &FaultPlan, times_
         times_ms.push(settings.starts_at.as_ms());
         times_ms.extend(pinned_key_deadlines(participants, agent, settings.starts_at).map(Time::as_ms));
         times_ms.extend(settings.strategy.crash.as_ref().map(|crash| crash.at.as_ms()));
-        let added_crash = participants.rules().and_then(|rules| rules.for_agent(agent).added_crash);
-        times_ms.extend(added_crash.map(|crash| crash.at.as_ms()));
+        let separate_crash = participants.rules().and_then(|rules| rules.for_agent(agent).separate_crash);
+        times_ms.extend(separate_crash.map(|crash| crash.at.as_ms()));
     }
     times_ms.extend(plan.outages.iter().flat_map(|outage| [outage.from.as_ms(), outage.until.as_ms()]));
 }
 
-/// The deadlines in a pinned key's record, for a call or an attempt that starts at `at`. Other keys have none.
-fn pinned_key_deadlines(participants: &Participants<'_>, agent: AgentId, at: Time) -> impl Iterator<Item = Time> {
+/// The service's deadlines for a key that it has stored. After the *retention*, the service forgets the key. After the
+/// *lock*, an unfinished request no longer reserves the key. Either period can be unlimited.
+fn stored_key_deadlines(contract: &Contract, stored_at: Time) -> impl Iterator<Item = Time> {
+    [contract.retention.limit(), contract.lock.limit()].into_iter().flatten().map(move |period| stored_at + period)
+}
+
+/// The harness's deadlines for a pinned key, counted from `start`. Other keys have none.
+///
+/// For example, attempt 1 sends a key with a lifetime of 60 s at 0 s. Attempt 2 starts at 40 s, and the agent restarts
+/// just afterwards. The harness waits for the result of attempt 2 until 50 s, and may then need until 51 s to resend.
+/// It can afford that wait, because the key expires only at 60 s.
+///
+/// The expiry counted from attempt 1, and the wait from attempt 2. This function does not work out which deadline
+/// belongs to which start. It returns all three, because a needless time is harmless.
+fn pinned_key_deadlines(participants: &Participants<'_>, agent: AgentId, start: Time) -> impl Iterator<Item = Time> {
     let timeout = participants.spec(agent).strategy.timeout;
     let pin = participants.rules().and_then(|rules| rules.for_agent(agent).key.pin());
     pin.into_iter().flat_map(move |pin| {
-        let key_expiry = at + pin.key_lifetime;
-        // If an earlier attempt is still in flight, the harness waits a while for its result before it resends.
-        let end_of_wait = at + wait_before_resend(timeout);
-        // The resend itself takes a moment. If the key would expire by `key_needed_until`, the harness does not wait.
-        let key_needed_until = end_of_wait + SENDING_MARGIN;
-        [end_of_wait, key_needed_until, key_expiry]
+        let key_expiry = start + pin.key_lifetime;
+        let end_of_wait = start + wait_before_resend(timeout);
+        let end_of_resend = end_of_wait + SENDING_MARGIN;
+        [end_of_wait, end_of_resend, key_expiry]
     })
 }

@@ -1,7 +1,7 @@
-//! The whole safety check as one [`SweepResult`], which is the form that `retryscope advise` stores.
+//! Runs the safety check for `retryscope advise`, the command that recommends a fix for a retry policy.
 //!
-//! The check runs every *plan* (list of faults) within the bounds, and then `ExtraRuns`, such as an agent crash. A
-//! run's [`Trigger`] says which part of the check it is from. For example, in `Exhaustion`, every attempt fails.
+//! The check searches every *plan* (list of faults) within the bounds, such as 3 faults. It then adds [`ExtraRuns`],
+//! such as an agent crash. Both parts go into one [`SweepResult`]: totals over the plans, and one failure to show.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -56,21 +56,21 @@ pub(crate) fn rebuild_failure(spec: &RunSpec, bounds: &Bounds, result: &SweepRes
 
     // Judge the run as the search did: by the number of effects, whatever their arguments.
     let run = JudgedRun::ignoring_arguments(with_fault_plan(spec, plan.clone()).simulate().ok()?);
+    failure_of(trigger_for_wording(plan), &run, &forbid).or_else(|| ExtraRuns::of(spec, bounds).failure(&forbid))
+}
 
-    // The result does not store the run's true trigger. A trigger also decides how the failure is worded, so choose it
-    // for its wording. `Faults` lists every fault, and `Exhaustion` shortens the list to "…; the same up to call 5".
+/// A failure's [`Trigger`] decides how its plan is described. A [`SweepResult`] stores no trigger, so this picks one.
+fn trigger_for_wording(plan: &FaultPlan) -> Trigger {
     let is_long_plan = exhaustion::is_abridged(plan);
-    let trigger = if is_long_plan { Trigger::Exhaustion } else { Trigger::Faults };
-    failure_of(trigger, &run, &forbid).or_else(|| ExtraRuns::of(spec, bounds).failure(&forbid))
+    if is_long_plan {
+        Trigger::Exhaustion // Ends in "…; the same up to call 5".
+    } else {
+        Trigger::Faults // Lists every fault.
+    }
 }
 
 impl ExtraRuns {
-    /// Adds these runs to the result of the search of all plans, by two rules:
-    ///
-    /// - Any extra run can become the failure to show.
-    /// - Only `Exhaustion` runs are added to the totals, such as the number of failing plans.
-    ///
-    /// So a policy that fails only after an agent crash has a failure to show, but no failing plans.
+    /// Adds these runs to the result of the search.
     pub(super) fn merge_outcomes_into(
         &self,
         result: &mut SweepResult,
@@ -99,11 +99,13 @@ impl ExtraRuns {
                 result.set_shown_failure(plan, kind);
             }
 
-            if *trigger == Trigger::Exhaustion && is_beyond_search(plan, bounds) {
-                // The totals include the most calls in any run, and how many runs have certain outcomes.
+            // The totals count plans. A run in which all 5 attempts fail is just one more plan, with 5 faults. The
+            // other kinds of extra run can involve more than a plan, such as a crash, and are not counted.
+            let fails_every_attempt = *trigger == Trigger::Exhaustion;
+            if fails_every_attempt && !is_counted_by_search(plan, bounds) {
                 let calls = exhaustion::MessageCount::of(&run.trace).calls;
-                let has_outcome = |outcome| run.outcomes.contains(&outcome);
-                result.count_plan(calls, has_outcome);
+                // Each agent has an outcome. `count_plan` asks whether any agent escalated or falsely said "failed".
+                result.count_plan(calls, |outcome| run.outcomes.contains(&outcome));
                 if run_failure.is_some() {
                     result.count_forbidden_plan();
                 }
@@ -112,10 +114,7 @@ impl ExtraRuns {
     }
 }
 
-/// Whether the search has left out this plan. Any other plan is already in the totals.
-fn is_beyond_search(plan: &FaultPlan, bounds: &Bounds) -> bool {
-    let has_too_many_faults = plan.len() > bounds.faults as usize;
-    // The search of `advise` injects faults only into calls.
-    let has_lookup_fault = !plan.lookups.is_empty();
-    has_too_many_faults || has_lookup_fault
+fn is_counted_by_search(plan: &FaultPlan, bounds: &Bounds) -> bool {
+    // The search injects a limited number of faults, and none into lookups.
+    plan.len() <= bounds.faults as usize && plan.lookups.is_empty()
 }

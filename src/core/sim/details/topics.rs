@@ -88,7 +88,7 @@ pub fn by_topic(trace: &Trace, reveals_ending: bool) -> Vec<(Topic, String)> {
     all.extend(warnings.into_iter().map(|warning| (Topic::Warning, warning)));
 
     all.extend(agents(trace));
-    let circumstances = trace.spec().setup().circumstances;
+    let circumstances = trace.spec().describe_circumstances();
     if !circumstances.is_empty() {
         all.push((Topic::WhatIf, capital(&circumstances.join("; ")) + "."));
     }

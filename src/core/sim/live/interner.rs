@@ -55,7 +55,7 @@ pub struct Newest {
 #[derive(Debug)]
 pub(super) struct Interner {
     /// For each `ArgsId`, an [`ArgsClass`]: the pair of its fingerprint and its look-alike class.
-    pub(super) classes: ArgsClasses,
+    pub(super) args_classes: ArgsClasses,
     /// The kind of write that the service performs, such as a charge. It decides which fields a lookup compares.
     effect: Effect,
     /// The first id of each distinct set of arguments, by its canonical JSON.
@@ -72,7 +72,7 @@ pub(super) struct Interner {
 impl Interner {
     pub(super) fn new(effect: Effect) -> Self {
         Self {
-            classes: ArgsClasses::default(),
+            args_classes: ArgsClasses::default(),
             effect,
             args: BTreeMap::new(),
             look_alikes: BTreeMap::new(),
@@ -114,12 +114,12 @@ impl Interner {
     }
 
     /// Adds arguments that the trace has already numbered to `self.args`, and records their [`ArgsClass`].
-    /// Call it in the order of the ids, because `classes` is indexed by them.
+    /// Call it in the order of the ids, because `args_classes` is indexed by them.
     pub(super) fn register_args(&mut self, args: &Args, id: ArgsId) {
         // If equal arguments are already registered, their id stays and serves as the fingerprint.
         let ArgsId(fingerprint) = *self.args.entry(key::canonical(&args.to_value())).or_insert(id);
         let look_alike = self.intern_look_alike(args);
-        self.classes.learn(ArgsClass { look_alike, fingerprint });
+        self.args_classes.learn(ArgsClass { look_alike, fingerprint });
     }
 
     /// Returns the look-alike class of these arguments, and notes which customer that class belongs to.
@@ -128,7 +128,7 @@ impl Interner {
         let customer = intern(&mut self.customers, customer);
         let fields = self.canonical_lookup_fields(args);
         let look_alike = intern(&mut self.look_alikes, fields);
-        self.classes.learn_customer(look_alike, customer);
+        self.args_classes.learn_customer(look_alike, customer);
         look_alike
     }
 

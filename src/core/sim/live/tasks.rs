@@ -6,7 +6,7 @@
 //! For example, the mock service names calls by their customer. Charges of `acme`, `globex` and `acme` belong to the
 //! tasks 0, 1 and 0, so the third is a duplicate.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Live, NO_CALL};
 use crate::model::task::payee;
@@ -24,29 +24,39 @@ pub(super) enum TaskName {
     Customer(Option<String>),
 }
 
+#[derive(Debug, Default)]
+pub(super) struct Grouping {
+    /// The task that [`Live::assign_next_call`] gave to each call, if any. Call 1 is at index 0.
+    pub(super) assigned_tasks: Vec<Option<usize>>,
+    /// The limit from [`Live::limit_tasks`].
+    expected_task_count: Option<usize>,
+    /// Finds a charged task by any of its names.
+    pub(super) charged_tasks: BTreeMap<TaskName, TaskId>,
+}
+
 impl Live {
     /// Assigns the next call to a task. Without this, the mock service treats each customer as one task.
     pub fn assign_next_call(&mut self, task: usize) {
         // The list has one entry for each call, so first fill in the earlier calls that were not assigned.
-        self.assigned_tasks.resize(self.calls(), None);
-        self.assigned_tasks.push(Some(task));
+        self.grouping.assigned_tasks.resize(self.calls(), None);
+        self.grouping.assigned_tasks.push(Some(task));
     }
 
     /// Sets the maximum number of tasks. With 1, a charge of a second customer counts as a duplicate of the first.
     pub const fn limit_tasks(&mut self, tasks: Option<usize>) {
-        self.expected_task_count = tasks;
+        self.grouping.expected_task_count = tasks;
     }
 
     /// The task that gets the charge, if this call causes one now.
     pub(super) fn task_to_charge(&self, call: u32) -> TaskId {
-        self.task_if_charged(call).unwrap_or_else(|| self.task_of_unrelated_charge())
+        self.charged_task_of(call).unwrap_or_else(|| self.task_of_unrelated_charge())
     }
 
     /// The task for a charge that repeats no earlier one. That is a new task, if [`Live::limit_tasks`] allows another.
     pub(super) fn task_of_unrelated_charge(&self) -> TaskId {
         // If every expected task has a charge already, one more charge counts as a duplicate of the latest.
         let task_count = self.journal.charges_per_task.len();
-        let has_all_tasks = self.expected_task_count.is_some_and(|max| task_count >= max);
+        let has_all_tasks = self.grouping.expected_task_count.is_some_and(|max| task_count >= max);
         if has_all_tasks && let Some(latest) = self.charges().last() {
             return latest.task;
         }
@@ -63,7 +73,7 @@ impl Live {
         // With the mock service, each call has exactly one name. So counting names is counting tasks.
         let calls = (1..).take(self.calls());
         let requested: BTreeSet<TaskName> = calls.flat_map(|call| self.task_names(call)).collect();
-        let uncharged = requested.iter().filter(|name| !self.charged_tasks.contains_key(name));
+        let uncharged = requested.iter().filter(|name| !self.grouping.charged_tasks.contains_key(name));
         self.mark_missing(uncharged.count());
     }
 
@@ -78,9 +88,16 @@ impl Live {
         }
     }
 
+    /// Lets later calls find `task` by any name of `call`, which has just charged it.
+    pub(super) fn remember_charged_task(&mut self, call: u32, task: TaskId) {
+        for name in self.task_names(call) {
+            self.grouping.charged_tasks.entry(name).or_insert(task);
+        }
+    }
+
     /// The task of a call, if that task has a charge.
-    pub(super) fn task_if_charged(&self, call: u32) -> Option<TaskId> {
-        self.task_names(call).find_map(|name| self.charged_tasks.get(&name).copied())
+    pub(super) fn charged_task_of(&self, call: u32) -> Option<TaskId> {
+        self.task_names(call).find_map(|name| self.grouping.charged_tasks.get(&name).copied())
     }
 
     pub(super) fn task_names(&self, call: u32) -> impl Iterator<Item = TaskName> + use<> {
@@ -91,7 +108,7 @@ impl Live {
 
         let SentCall { key, args, .. } = self.sent_call(call);
         // Calls are numbered from 1.
-        let assigned_task = self.assigned_tasks.get(call as usize - 1).copied().flatten();
+        let assigned_task = self.grouping.assigned_tasks.get(call as usize - 1).copied().flatten();
         let names = if let Some(task) = assigned_task {
             [Some(TaskName::Assigned(task)), None]
         } else if self.upstream.is_some() {

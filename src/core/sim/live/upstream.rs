@@ -137,7 +137,7 @@ impl Live {
 
         // A success with an effect, or its replay, names the task's latest charge under this key.
         let key = self.sent_call(call).key;
-        let charge = match (outcome, self.task_if_charged(call)) {
+        let charge = match (outcome, self.charged_task_of(call)) {
             (UpstreamOutcome::Done | UpstreamOutcome::Replayed, Some(task)) => {
                 self.upstream_charges.get(&(task, key)).copied()
             }

@@ -182,5 +182,5 @@ pub fn in_short(trace: &Trace, event: &Event) -> String {
 
 /// Whether the screen calls a refusal something other than "refused", such as "conflict".
 fn has_specific_name(refusal: Refusal) -> bool {
-    RefusalKind::of(refusal) != RefusalKind::Refused
+    RefusalKind::of(refusal) != RefusalKind::InvalidRequest
 }

@@ -1,9 +1,8 @@
 //! Deprecated: looks for signs of a duplicate that the count of a real service's effects does not show.
 //!
-//! There are two signs: the responses name more objects than were counted, or a retry has a changed payload.
-//!
 //! Here, [`Live`] follows a proxy that forwards a real client's requests to the service. A *call* is one such request,
-//! with any copies of it. Calls are numbered from 1 in sending order.
+//! with any copies of it. Calls that look like attempts at one operation form a task. A task is *charged* once an
+//! effect has been counted for any of its calls.
 //!
 //! The three public methods are released, so they keep their old names.
 
@@ -21,8 +20,7 @@ const POSSIBLE_CHANGED_RETRY: &str = "A failed request took effect, and so did a
 pub(super) struct EndedCall {
     call: u32,
     has_succeeded: bool,
-    /// The number of the run's newest call at the time when this call ended.
-    newest_call_at_end: usize,
+    calls_sent_before_end: usize,
 }
 
 impl Live {
@@ -47,13 +45,13 @@ impl Live {
         is_repeated
     }
 
-    /// Whether responses name more objects than were counted.
+    /// Whether the responses suggest more effects than were counted.
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn tells_of_more(&self) -> bool {
         // For example, one route has returned two order ids to a task that has only one counted effect.
         let mut ids_by_task_and_route: BTreeMap<_, BTreeSet<u64>> = BTreeMap::new();
         for (call, object_id) in &self.heuristics.object_ids {
-            if let Some(task) = self.task_if_charged(*call) {
+            if let Some(task) = self.charged_task_of(*call) {
                 ids_by_task_and_route.entry((task, self.route(*call))).or_default().insert(*object_id);
             }
         }
@@ -77,44 +75,51 @@ impl Live {
     pub fn mind_new_words(&mut self) {
         let successes = self.heuristics.ended_calls.iter().filter(|ended| ended.has_succeeded);
         let succeeded_tasks: BTreeSet<TaskId> =
-            successes.filter_map(|ended| self.task_if_charged(ended.call)).collect();
-
-        // For each route, the number of the call that began its newest task.
-        let mut first_call_of_newest_task = BTreeMap::new();
-        let mut seen_tasks = BTreeSet::new();
-        for call in (1..).take(self.calls()) {
-            let Some(task) = self.task_if_charged(call) else { continue };
-            if seen_tasks.insert(task) {
-                first_call_of_newest_task.insert(self.route(call), call as usize);
-            }
-        }
+            successes.filter_map(|ended| self.charged_task_of(ended.call)).collect();
+        let newest_task_starts = self.start_of_newest_task_by_route();
 
         let may_be_retried = self.heuristics.ended_calls.iter().any(|ended| {
-            let Some(task) = self.task_if_charged(ended.call) else { return false };
+            // Without a first effect, a retry is no duplicate.
+            let Some(task) = self.charged_task_of(ended.call) else { return false };
+            // A client that has seen a success has no reason to retry.
             if succeeded_tasks.contains(&task) {
                 return false;
             }
-            // The task took effect, but the client never saw a success. If a new task began on the same route after
-            // this call had ended, the new task may really be a retry.
-            let possible_retry = first_call_of_newest_task.get(&self.route(ended.call));
-            possible_retry.is_some_and(|call| *call > ended.newest_call_at_end)
+            // Calls are numbered from 1 in sending order. If 3 calls had been sent when this call failed, a task that
+            // starts with call 4 came after the failure, and may be the retry.
+            let newest_task_start = newest_task_starts.get(&self.route(ended.call));
+            newest_task_start.is_some_and(|first_call| *first_call > ended.calls_sent_before_end)
         });
         if may_be_retried {
             self.mark_unknown_because(POSSIBLE_CHANGED_RETRY);
         }
     }
 
+    /// For each route, the number of the call that started its newest charged task.
+    fn start_of_newest_task_by_route(&self) -> BTreeMap<String, usize> {
+        let mut starts = BTreeMap::new();
+        let mut seen_tasks = BTreeSet::new();
+        for call in (1..).take(self.calls()) {
+            let Some(task) = self.charged_task_of(call) else { continue };
+            if seen_tasks.insert(task) {
+                starts.insert(self.route(call), call as usize);
+            }
+        }
+        starts
+    }
+
     /// Collects the input of `mind_new_words`, which guesses whether two tasks are really one.
     pub(in crate::sim::live) fn remember_for_deprecated_api(&mut self, call: u32, answer: Response) {
         // The library's user can say which task each call belongs to. A guess is needed only if the user has not.
-        if self.assigned_tasks.is_empty() {
+        if self.grouping.assigned_tasks.is_empty() {
             let has_succeeded = matches!(answer, Response::Success { .. });
-            self.heuristics.ended_calls.push(EndedCall { call, has_succeeded, newest_call_at_end: self.calls() });
+            self.heuristics.ended_calls.push(EndedCall { call, has_succeeded, calls_sent_before_end: self.calls() });
         }
     }
 
     /// A call's tool or route, without ids. `/orders/17/pay` and `/orders/18/pay` give the same text.
     fn route(&self, call: u32) -> String {
+        // An HTTP request has its route in the argument "tool".
         let tool = self.call_args(call as usize).map().get("tool").map(unquoted_text);
         let has_no_digit = |part: &&str| !part.contains(|letter: char| letter.is_ascii_digit());
         tool.unwrap_or_default().split('/').filter(has_no_digit).collect()

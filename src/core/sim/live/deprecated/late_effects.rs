@@ -93,7 +93,7 @@ impl Live {
             has_weak_guess |= self.is_weak_guess(candidate);
             self.commit_new_effect(candidate.request, candidate.call);
             // The line above has charged the candidate's task, so this finds that task.
-            if let Some(task) = self.task_if_charged(candidate.call) {
+            if let Some(task) = self.charged_task_of(candidate.call) {
                 credited_tasks.insert(task);
             }
         }
@@ -137,11 +137,11 @@ impl Live {
     /// example at the top of this file, the request of task A is such a rival.
     fn has_waiting_rival(&self, credited: TaskId) -> bool {
         let mut awaiting_tasks =
-            self.heuristics.awaiting_count.iter().filter_map(|candidate| self.task_if_charged(candidate.call));
+            self.heuristics.awaiting_count.iter().filter_map(|candidate| self.charged_task_of(candidate.call));
         awaiting_tasks.any(|task| task != credited)
     }
 
     fn is_task_charged(&self, call: u32) -> bool {
-        self.task_if_charged(call).is_some()
+        self.charged_task_of(call).is_some()
     }
 }

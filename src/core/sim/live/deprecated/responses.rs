@@ -15,7 +15,8 @@ const KEY_REPEATED: &str = "A key succeeded twice without a replay marker, so it
 const UNCLEAR: &str = "A repeated response or a redirect does not show whether the request took effect.";
 
 impl Live {
-    /// Records an upstream response. Returns whether the client gets this response instead of an injected one.
+    /// Records an upstream response. Returns whether it is sent on to the client. A simulated fault can replace it,
+    /// for example with a 500.
     ///
     /// `counted_effects` is how far the count has grown with this request. It is `None` if the caller never counts, or
     /// could not count this time.
@@ -56,10 +57,12 @@ impl Live {
     /// The number of effects that a response proves by itself. If it proves nothing, this marks the verdict unknown.
     fn infer_effects(&mut self, call: u32, outcome: UpstreamOutcome) -> Option<u32> {
         let doubt = match outcome {
+            // Without a count, only an ordinary success is taken as proof. All other responses share one warning,
+            // even a success that the service has marked as a replay.
             UpstreamOutcome::Failed | UpstreamOutcome::Refused(_) | UpstreamOutcome::Replayed => {
                 FAILURE_MAY_HAVE_EFFECT
             }
-            // The remaining outcomes are successes without a replay marker.
+            // A second success under one key may be a second effect, or a replay that the service has not marked.
             _ if self.has_charged_key(call) => KEY_REPEATED,
             UpstreamOutcome::Unclear => UNCLEAR,
             UpstreamOutcome::Done | UpstreamOutcome::New => return Some(1),
@@ -70,22 +73,26 @@ impl Live {
 
     /// Why a request may have an effect that is not counted yet. Its known `effects` are already in the ledger.
     fn reason_for_late_effect(&self, call: u32, effects: Option<u32>, outcome: UpstreamOutcome) -> Option<Reason> {
-        // These responses promise no new effect. The request is suspected only if its effects are unknown.
-        if matches!(outcome, UpstreamOutcome::Failed | UpstreamOutcome::Refused(_) | UpstreamOutcome::Replayed) {
-            return if effects.is_none() { Some(Reason::UnknownEffects) } else { None };
-        }
+        // A failure, a refusal or a marked replay claims no new effect.
+        let claims_new_effect = outcome.is_success();
 
-        // The request has succeeded, so a charge should explain its response.
-        let has_matching_charge = self.matching_charge(call, outcome).is_some();
-        match effects {
-            // The request's own charge explains the success.
-            Some(1..) if has_matching_charge => None,
-            // Only an earlier request's charge explains the success.
-            None | Some(0) if has_matching_charge => Some(Reason::PossibleReplay),
-            // No charge explains the success, because the count has not grown.
-            Some(_) => Some(Reason::UncountedSuccess),
-            None => Some(Reason::UnknownEffects),
+        if claims_new_effect && self.matching_charge(call, outcome).is_some() {
+            return match effects {
+                // The request's own order has already appeared.
+                Some(1..) => None,
+                // The order is an earlier request's. The service may have replayed that request, or run it again.
+                None | Some(0) => Some(Reason::PossibleReplay),
+            };
         }
+        // The orders could not be listed, so any response may hide an effect.
+        if effects.is_none() {
+            return Some(Reason::UnknownEffects);
+        }
+        // The response claims an order, but the ledger has no order that matches.
+        if claims_new_effect {
+            return Some(Reason::UncountedSuccess);
+        }
+        None
     }
 
     /// The charge that the response names in the trace.
@@ -129,6 +136,6 @@ impl Live {
     }
 
     fn has_charged_key(&self, call: u32) -> bool {
-        self.sent_call(call).key.is_some_and(|key| self.charged_tasks.contains_key(&TaskName::Key(key)))
+        self.sent_call(call).key.is_some_and(|key| self.grouping.charged_tasks.contains_key(&TaskName::Key(key)))
     }
 }
