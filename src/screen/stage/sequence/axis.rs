@@ -57,7 +57,7 @@ fn needs_fractions(diagram: &Diagram, scene: &Scene<'_>) -> bool {
 
     // The diagram of a long run holds only the part around the clock. Sample the run's first events instead, so that
     // the width stays the same while the stage scrolls.
-    let is_part_of_long_run = diagram.starts_midway() || diagram.ends_midway;
+    let is_part_of_long_run = diagram.starts_midway || diagram.ends_midway;
     if is_part_of_long_run {
         return (0..EVENTS_SAMPLED).filter_map(|index| scene.trace.event(index)).any(|event| has_fraction(event.at));
     }

@@ -7,15 +7,8 @@
 //! │▌▌ch_2 acme $49.00 DUPLICATE 00:33 │      │▌▌ch_2 $49 DUPLICATE 00:33│
 //! ```
 //!
-//! An effect's *summary* is its ID and as many of its [`values`] as fit. Here those are the *name* `acme` and the
-//! *amount* `$49.00`.
-//!
-//! A retry can change the values. A summary always shows the values that its own effect was committed with. But the
-//! operation's *first call* decides which arguments there is room for, so that its effects list the same arguments.
-//!
-//! A duplicate also has the *flag* `DUPLICATE`, which leaves less room for its summary.
-//!
-//! A *chip* is the coloured `key 25D8`. Optional words are dropped from a narrow line, lowest [`Rank`] first.
+//! Each entry starts with a *summary*: the effect's ID, and the [`values`] of as many arguments as fit. The two that
+//! matter most are the *name*, here `acme`, and the *amount*, here `$49.00`.
 
 mod values;
 
@@ -23,7 +16,7 @@ use ratatui::style::Modifier;
 use retryscope_core::model::text::width;
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{EventKind, Key};
-use values::{Value, Values};
+use values::Values;
 
 use super::Stage;
 use super::diagram::LedgerEntry;
@@ -32,6 +25,7 @@ use super::ledger::EntryText;
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::{capped_u16, first_fitting};
 
+/// The word that marks a duplicate.
 const FLAG: &str = "DUPLICATE";
 const SHORT_FLAG: &str = "DUP";
 /// How many earlier effects are searched for one with the same key.
@@ -63,6 +57,31 @@ impl Stage<'_> {
         }
     }
 
+    /// The ID and the values that fit beside it in `summary_columns`, such as `ch_1 acme $49.00`.
+    ///
+    /// An effect and its duplicate should list the same arguments, even if the retry has changed a value's length. So
+    /// this file measures the operation's first call to decide what fits. For example, if the first call's description
+    /// is too long, the duplicate omits its description too, however short.
+    fn effect_summary(&self, charge: &Charge, summary_columns: u16) -> String {
+        let id = self.scene.trace.effect_id(charge.id);
+        let value_columns = columns_beside(&id, summary_columns).unwrap_or(0);
+        let mut values = self.committed_values(charge);
+        values.omit_same_arguments_as(self.first_call_values(charge), value_columns);
+        format!("{id} {}", values.text(value_columns)).trim_end().to_owned()
+    }
+
+    fn committed_values(&self, charge: &Charge) -> Values {
+        let trace = self.scene.trace;
+        Values::new(self.scene.appearance, trace.task_of(charge.agent).effect(), trace.args_of(charge))
+    }
+
+    fn first_call_values(&self, charge: &Charge) -> Values {
+        let trace = self.scene.trace;
+        let (_tool, args) = trace.tool_call_of(charge.agent);
+        Values::new(self.scene.appearance, trace.task_of(charge.agent).effect(), args)
+    }
+
+    /// `ch_1 acme $49 (old)`. A narrow line drops the optional parts of a label, lowest [`Rank`] first.
     fn pre_existing_entry(&self, charge: &Charge, beside_time: u16) -> EntryText {
         let summary = self.effect_summary(charge, beside_time.saturating_sub(capped_u16(" (old)".len())));
         let label = self.empty_label().with(StyleRole::Text, [summary]);
@@ -89,11 +108,12 @@ impl Stage<'_> {
             return None;
         }
 
-        let key_text = self.with_key_chip(self.empty_label(), Rank::Required, key).longest_line();
-        let summary_columns = beside_time.checked_sub(capped_u16(", ".len() + key_text.width()))?;
+        // A key's *chip* is the coloured text `key 25D8`.
+        let chip = self.with_key_chip(self.empty_label(), Rank::Required, key).longest_line();
+        let summary_columns = beside_time.checked_sub(capped_u16(", ".len() + chip.width()))?;
         let value_columns = columns_beside(&self.scene.trace.effect_id(charge.id), summary_columns)?;
         // A second line is better than a shortened name.
-        if !self.first_call_values(charge).whole_name_and_amount_fit(value_columns) {
+        if !self.first_call_values(charge).fit_with_whole_name(value_columns) {
             return None;
         }
 
@@ -133,33 +153,29 @@ impl Stage<'_> {
     /// A duplicate's summary, followed by `flag`. `None` if the two do not fit in `columns`.
     fn flagged_summary(&self, charge: &Charge, columns: u16, flag: &str) -> Option<String> {
         let summary_columns = columns_beside(flag, columns)?;
-        let summary = match self.committed_values(charge).amount() {
-            Some(amount) => self.summary_keeping_amount(charge, amount, summary_columns)?,
-            None => self.summary_keeping_name(charge, summary_columns)?,
-        };
-        Some(format!("{summary} {flag}"))
-    }
-
-    /// The first that fits of `ch_2 acme $49.00`, `ch_2 $49.00` and `ch_2 $49`.
-    fn summary_keeping_amount(&self, charge: &Charge, amount: &Value, summary_columns: u16) -> Option<String> {
-        let summary = self.effect_summary(charge, summary_columns);
-        let has_full_amount = summary.ends_with(amount.longest_form());
-        if has_full_amount && width(&summary) <= summary_columns.into() {
-            return Some(summary);
-        }
-
         let id = self.scene.trace.effect_id(charge.id);
-        let without_name = amount.forms.iter().map(|amount| format!("{id} {amount}"));
-        first_fitting(without_name, summary_columns.into())
-    }
+        let values = self.committed_values(charge);
 
-    /// The summary of an effect that has no amount, such as an e-mail. `None` if its name does not fit.
-    fn summary_keeping_name(&self, charge: &Charge, summary_columns: u16) -> Option<String> {
-        let value_columns = columns_beside(&self.scene.trace.effect_id(charge.id), summary_columns)?;
-        if !self.first_call_values(charge).name_and_amount_fit(value_columns) {
-            return None;
+        // An effect such as an e-mail has no amount. Its summary must at least have room for the name.
+        let Some(amount) = values.amount() else {
+            let value_columns = columns_beside(&id, summary_columns)?;
+            if !self.first_call_values(charge).fit_with_abbreviated_name(value_columns) {
+                return None;
+            }
+            return Some(format!("{} {flag}", self.effect_summary(charge, summary_columns)));
+        };
+
+        // Use the usual summary if it has room for the whole amount, with the cents: `ch_2 acme $49.00`.
+        let summary = self.effect_summary(charge, summary_columns);
+        let has_whole_amount = summary.ends_with(amount.longest_form());
+        if has_whole_amount && width(&summary) <= summary_columns.into() {
+            return Some(format!("{summary} {flag}"));
         }
-        Some(self.effect_summary(charge, summary_columns))
+
+        // Otherwise give all the room to the amount: `ch_2 $49.00`, or else `ch_2 $49`.
+        let without_name = amount.forms.iter().map(|amount| format!("{id} {amount}"));
+        let summary = first_fitting(without_name, summary_columns.into())?;
+        Some(format!("{summary} {flag}"))
     }
 
     /// `ch_2 $49 DUP`, or else `× ch_2 $49`.
@@ -229,26 +245,6 @@ impl Stage<'_> {
         let solid = self.key_style(key);
         let style = if is_latest_event || is_recognised { solid } else { solid.remove_modifier(Modifier::REVERSED) };
         label.with_styled(Rank::High, style, self.chip_forms(key))
-    }
-
-    /// The ID and the values that fit beside it in `summary_columns`, such as `ch_1 acme $49.00`.
-    fn effect_summary(&self, charge: &Charge, summary_columns: u16) -> String {
-        let id = self.scene.trace.effect_id(charge.id);
-        let value_columns = columns_beside(&id, summary_columns).unwrap_or(0);
-        let mut values = self.committed_values(charge);
-        values.keep_those_that_fit_for(self.first_call_values(charge), value_columns);
-        format!("{id} {}", values.text(value_columns)).trim_end().to_owned()
-    }
-
-    fn first_call_values(&self, charge: &Charge) -> Values {
-        let trace = self.scene.trace;
-        let (_tool, args) = trace.tool_call_of(charge.agent);
-        Values::new(self.scene.appearance, trace.task_of(charge.agent).effect(), args)
-    }
-
-    fn committed_values(&self, charge: &Charge) -> Values {
-        let trace = self.scene.trace;
-        Values::new(self.scene.appearance, trace.task_of(charge.agent).effect(), trace.args_of(charge))
     }
 }
 

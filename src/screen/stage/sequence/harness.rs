@@ -8,7 +8,8 @@
 //! │ harness BLOCKS the repeat      │
 //! ```
 //!
-//! Each list of `forms` has alternative texts, of which the longest that fits is drawn.
+//! Each list of `forms` has alternative texts, of which the longest that fits is drawn. If room is short, the optional
+//! parts of a row are dropped, lowest [`Rank`] first.
 
 use retryscope_core::internal::steps::{HarnessStep, RecordState, StepKind};
 use retryscope_core::model::AgentId;
@@ -59,7 +60,6 @@ impl Stage<'_> {
     /// A step after which the harness sends nothing, at least for now.
     pub(super) fn step_label(&self, label: Label, step: &HarnessStep) -> Label {
         let label = self.with_harness_prefix(label);
-        // `Blocks` stops a repeat, and `Refuses` stops a call whose arguments have changed.
         // A blocked call decides the outcome of its run, so it gets a solid background, as `DUPLICATE` does.
         let is_block = matches!(step.what, StepKind::BlocksRepeat | StepKind::BlocksChangedCall(_));
         let appearance = self.scene.appearance;
@@ -80,8 +80,7 @@ impl Stage<'_> {
     }
 
     pub(super) fn with_harness_prefix(&self, label: Label) -> Label {
-        // With several agents, the row already starts with the agent's name. If room is short, the word `harness` is
-        // then dropped before any other part, which is what `Rank::Low` means.
+        // With several agents, the row already starts with the agent's name, so the word `harness` matters less.
         let rank = if self.scene.trace.agents().len() > 1 { Rank::Low } else { Rank::High };
         label.with_optional(rank, StyleRole::Title, ["harness"])
     }
@@ -91,7 +90,8 @@ impl Stage<'_> {
 pub(super) const fn step_words(step: StepKind) -> &'static [&'static str] {
     match step {
         StepKind::Waits(_) => &["finds it in flight, and waits", "finds it, waits", "waits"],
-        // `Stores` gets a row only if this attempt did not succeed, but another agent has completed the record.
+        // The harness can find a completed record at two moments. `ReturnsStoredResult` is before it sends anything.
+        // `Stores` is after an attempt: the harness goes to save a timeout, say, but another agent has succeeded.
         StepKind::ReturnsStoredResult(RecordState::Completed) | StepKind::Stores(_, RecordState::Completed) => {
             &["finds it done, sends nothing", "finds it done", "is done"]
         }

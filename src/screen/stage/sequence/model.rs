@@ -9,20 +9,11 @@
 //! │ description: "Bill for March"  │
 //! ```
 //!
-//! A call's *words* are the arguments that the model can change, here the description. They come from the run, unless
-//! a lesson page has a *script*: one text for each attempt. A scripted text is one argument, such as `memo: "May"`, or
-//! a whole call. Besides the usual layout above, there are three others:
+//! A call's *wording* is the part that the model can change, here the description. A change has one of three sources:
 //!
-//! ```text
-//! │ model writes the call          │   A script with a whole call, which can take two rows
-//! │ pay(acme,                      │
-//! │  memo: "May")                  │
-//!
-//! │ model writes a call with       │   A page that *compares keys*, to show whether a retry gets the same key.
-//! │ "March invoice"                │   Only the argument's value is shown.
-//!
-//! │ model writes "March invoice"   │   One row, if the stage also draws the record of a pinned key
-//! ```
+//! - A lesson page's *script* gives a text for each attempt, such as `memo: "May"` or the whole call `pay(acme)`.
+//! - The spec's *rewording* gives the text that the model writes from attempt 2 on.
+//! - A strategy's *drift* gives new values from a chosen attempt on. It can change any argument, even the amount.
 //!
 //! Each row is a [`Label`] with several *forms*, of which the longest that fits is drawn. For example,
 //! `retries in other words` shrinks to `rewords`. If room is still short, the parts with a low [`Rank`] are dropped.
@@ -50,12 +41,11 @@ const TIMEOUT_ERRORS: [&str; 2] = ["reads \"Error: request timed out\"", "reads 
 const REWORDING_VERBS: [&str; 2] = ["rewords it as", "writes"];
 const MODEL: &str = "model";
 const IGNORED: &str = "ignored";
-/// The narrowest Agent column that shows `≠` before changed words.
+/// The narrowest Agent column that shows `≠` before a changed wording.
 const DIFFERS_SIGN_WIDTH_MIN: u16 = 33;
-/// The colours of the original words and of the reworded ones. Each matches the colour of the key that is made from
-/// those words.
+/// The colours of the original wording and of a changed one. Each matches the key that is made from that wording.
 const ORIGINAL_ROLE: StyleRole = StyleRole::IDEMPOTENCY_KEY;
-const REWORDED_ROLE: StyleRole = StyleRole::Title;
+const CHANGED_ROLE: StyleRole = StyleRole::Title;
 
 /// Whether an agent's model can depart from the original arguments of its operation.
 pub(super) fn changes_arguments(trace: &Trace, agent: AgentId) -> bool {
@@ -63,7 +53,7 @@ pub(super) fn changes_arguments(trace: &Trace, agent: AgentId) -> bool {
 }
 
 impl Stage<'_> {
-    /// The row above the model's words, such as `model retries in other words`.
+    /// The row above a call's wording, such as `model retries in other words`.
     pub(super) fn call_heading_label(&self, label: Label, agent: AgentId, call: ModelCall) -> Label {
         let forms = if call.attempt == 1 { self.first_call_verbs(agent, call) } else { self.retry_verbs(agent, call) };
         label.with(StyleRole::Title, [MODEL]).with_optional(Rank::High, StyleRole::Text, forms.iter().copied())
@@ -73,7 +63,7 @@ impl Stage<'_> {
         let shows_whole_call = self.scripted_text(agent, call).is_some_and(|text| tool_if_whole_call(text).is_some());
         if shows_whole_call {
             &["writes the call", "writes"]
-        } else if self.is_reworded(agent, call) {
+        } else if self.differs_from_original(agent, call) {
             // A second agent on the same operation can start with other words.
             &["writes it in other words", "rewords"]
         } else {
@@ -82,51 +72,54 @@ impl Stage<'_> {
     }
 
     fn retry_verbs(&self, agent: AgentId, call: ModelCall) -> &'static [&'static str] {
-        if !self.is_reworded(agent, call) {
+        if !self.differs_from_original(agent, call) {
             &["retries"]
-        } else if self.changes_only_free_text(agent, call) {
+        } else if self.is_wording_free_text(agent, call) {
             &["retries in other words", "rewords"]
         } else {
             &["retries with a change", "changes"]
         }
     }
 
-    /// The row of the model's words, such as `description: "March invoice"`.
+    /// The row of a call's wording, such as `description: "March invoice"`.
     ///
     /// A shortened value must still show how the original call and the retry differ. Shortening therefore needs the
     /// `compared_value`: for "March invoice" that is "Bill for March", and the other way round.
     pub(super) fn wording_label(&self, agent: AgentId, call: ModelCall) -> Label {
-        let is_reworded = self.is_reworded(agent, call);
-        let role = words_role(is_reworded);
+        let is_changed = self.differs_from_original(agent, call);
+        let role = wording_role(is_changed);
         if let Some(text) = self.scripted_text(agent, call) {
             let forms = match tool_if_whole_call(text) {
                 Some(tool) => self.whole_call_forms(tool, text, call.attempt),
                 None => ArgumentText::parse(text).forms(self.scene.appearance, self.compared_value(agent, text)),
             };
-            return self.differs_sign_if(is_reworded).with(role, forms);
-        }
-        if self.compares_keys() {
-            return self.append_value(self.empty_label(), role, self.bare_value_forms(agent, call));
+            return self.differs_sign_if(is_changed).with(role, forms);
         }
 
-        let mut label = self.differs_sign_if(is_reworded);
+        // Some lesson pages compare the keys of a call and its retry. They show only the value: `"March invoice"`.
+        if self.compares_keys() {
+            return self.append_wording(self.empty_label(), role, &self.wording_forms(agent, call));
+        }
+
+        // List the arguments that the model can change. The first is always drawn, and the others if they fit.
+        let mut label = self.differs_sign_if(is_changed);
         let arguments = arguments::changeable(self.scene.trace, agent, call.args).take(FIELDS_MAX);
         for (index, ChangeableArgument { name, value, compared_value, .. }) in arguments.enumerate() {
             let forms = match &value {
                 Some(value) => {
                     ArgumentText { name: Some(&name), value }.forms(self.scene.appearance, compared_value.as_deref())
                 }
+                // The model adds this argument only in a later call.
                 None => vec![format!("no {name} yet"), format!("no {name}")],
             };
-            let rank = if index == 0 { Rank::Required } else { Rank::High };
-            label = label.with_optional(rank, role, forms);
+            label = if index == 0 { label.with(role, forms) } else { label.with_optional(Rank::High, role, forms) };
         }
         label
     }
 
-    /// A label that starts with `≠` if the call is reworded and the column is wide enough. Otherwise it is empty.
-    fn differs_sign_if(&self, is_reworded: bool) -> Label {
-        if is_reworded && self.columns.agent_text().width >= DIFFERS_SIGN_WIDTH_MIN {
+    /// A label that starts with `≠` if the wording has changed and the column is wide enough. Otherwise it is empty.
+    fn differs_sign_if(&self, is_changed: bool) -> Label {
+        if is_changed && self.columns.agent_text().width >= DIFFERS_SIGN_WIDTH_MIN {
             self.empty_label().with(StyleRole::Title, [self.scene.appearance.glyph(Glyph::Differs)])
         } else {
             self.empty_label()
@@ -136,7 +129,7 @@ impl Stage<'_> {
     /// The forms of a whole scripted call, such as `pay(acme)` and `pay(…)`.
     fn whole_call_forms(&self, tool: &str, text: &Text, attempt: u32) -> Vec<String> {
         let ellipsis = self.scene.appearance.glyph(Glyph::Ellipsis);
-        // The stage reserves a second row only for the call that opens the run. `rest_of_call_label` fills that row.
+        // The call that opens the run can take two rows. `pay(acme, memo: "May")` then has only `pay(acme,` here.
         if attempt == 1
             && let Some((first_row, _)) = split_call(text)
         {
@@ -153,22 +146,22 @@ impl Stage<'_> {
         Some(self.empty_label().with(ORIGINAL_ROLE, forms.iter().map(|form| format!(" {form})"))))
     }
 
-    /// A call's heading and words in a single row: `model writes "March invoice"`. This is used if the stage also draws
+    /// A call's heading and wording in one row: `model writes "March invoice"`. This is used if the stage also draws
     /// the saved record of a pinned key.
     ///
-    /// If room is short, `writes` is dropped first, and then the words are shortened.
+    /// If room is short, `writes` is dropped first, and then the wording is shortened.
     pub(super) fn one_row_call_label(&self, agent: AgentId, call: ModelCall) -> Label {
         let label = self.label_with_agent_name(agent).with(StyleRole::Title, [MODEL]);
-        let words = self.longest_fitting_value(agent, call, label.required_columns() + " ".len());
+        let form = self.longest_fitting_wording(agent, call, label.required_columns() + " ".len());
 
-        let is_reworded = self.is_reworded(agent, call);
-        let verbs: &[&str] = if is_reworded { &REWORDING_VERBS } else { &["writes"] };
+        let is_changed = self.differs_from_original(agent, call);
+        let verbs: &[&str] = if is_changed { &REWORDING_VERBS } else { &["writes"] };
         let label = label.with_optional(Rank::Medium, StyleRole::Text, verbs.iter().copied());
-        self.append_value(label, words_role(is_reworded), words.into_iter().collect())
+        self.append_wording(label, wording_role(is_changed), form.as_slice())
     }
 
     /// The row `model writes "Bill for March" ignored`, if the harness resends the call that it stored instead. The
-    /// words are struck out too, but not every terminal draws that.
+    /// wording is struck out too, but not every terminal draws that.
     pub(super) fn ignored_call_label(&self, agent: AgentId, call: ModelCall) -> Label {
         let label = self.label_with_agent_name(agent).with(StyleRole::Title, [MODEL]);
         // A phone has no room for the word `ignored`. Without that word, the new text would look as if it were sent. So
@@ -178,25 +171,25 @@ impl Stage<'_> {
         }
 
         let appearance = self.scene.appearance;
-        let words = self.longest_fitting_value(agent, call, label.required_columns() + IGNORED.len() + 2 * " ".len());
+        let form = self.longest_fitting_wording(agent, call, label.required_columns() + IGNORED.len() + 2 * " ".len());
         label
             .with_optional(Rank::Medium, StyleRole::Text, REWORDING_VERBS)
-            .with_styled(Rank::Required, appearance.style(StyleRole::Title).add_modifier(Modifier::CROSSED_OUT), words)
+            .with_styled(Rank::Required, appearance.style(StyleRole::Title).add_modifier(Modifier::CROSSED_OUT), form)
             .with(StyleRole::Lost, [IGNORED])
             // If even that is too wide, `ignored` becomes `×`.
             .or_as_last_resort(appearance.glyph(Glyph::Failed))
     }
 
-    /// The longest form of the value that fits in the Agent column beside `used_columns`, or else the shortest.
-    fn longest_fitting_value(&self, agent: AgentId, call: ModelCall, used_columns: usize) -> Option<String> {
+    /// The longest form of the wording that fits in the Agent column beside `used_columns`, or else the shortest.
+    fn longest_fitting_wording(&self, agent: AgentId, call: ModelCall, used_columns: usize) -> Option<String> {
         let room = usize::from(self.columns.agent_text().width).saturating_sub(used_columns);
-        let forms = self.bare_value_forms(agent, call);
+        let forms = self.wording_forms(agent, call);
         first_fitting(&forms, room).or(forms.last()).cloned()
     }
 
-    /// The forms of a call's words without the argument's name, such as `"March invoice"`. A bare `2` would mean
+    /// The forms of a call's wording without the argument's name, such as `"March invoice"`. A bare `2` would mean
     /// nothing, so a value that is neither text nor money keeps the name.
-    pub(super) fn bare_value_forms(&self, agent: AgentId, call: ModelCall) -> Vec<String> {
+    pub(super) fn wording_forms(&self, agent: AgentId, call: ModelCall) -> Vec<String> {
         let appearance = self.scene.appearance;
         if let Some(text) = self.scripted_text(agent, call) {
             return forms_showing_difference(
@@ -219,10 +212,10 @@ impl Stage<'_> {
         }
     }
 
-    /// On a page that compares keys, the value has a solid background, like the key that is made from it.
-    fn append_value(&self, label: Label, role: StyleRole, forms: Vec<String>) -> Label {
+    /// On a page that compares keys, the wording has a solid background, like the key that is made from it.
+    fn append_wording(&self, label: Label, role: StyleRole, forms: &[String]) -> Label {
         if self.compares_keys() {
-            label.with_styled(Rank::Required, self.scene.appearance.filled(role), padded_forms(&forms))
+            label.with_styled(Rank::Required, self.scene.appearance.filled(role), padded_forms(forms))
         } else {
             label.with(role, forms)
         }
@@ -249,16 +242,14 @@ impl Stage<'_> {
 
         // Attempts count from 1, so `attempt` is also the index of the next attempt's text.
         let is_next_scripted = self.script(agent).len() > attempt as usize;
-        // A run's rewording changes the words only once, between the first attempt and the second.
-        let is_next_reworded = attempt == 1 && trace.spec().rewording().is_some();
-        // A strategy's `drift` gives the arguments other values from a certain attempt on.
+        let rewording_starts_next = attempt == 1 && trace.spec().rewording().is_some();
         let drift = strategy.drift.as_ref().filter(|drift| !drift.args.is_empty());
         let drift_starts_next = drift.is_some_and(|drift| drift.from_attempt.get() == attempt + 1);
-        is_next_scripted || is_next_reworded || drift_starts_next
+        is_next_scripted || rewording_starts_next || drift_starts_next
     }
 
     /// Whether a call differs from the first one for its operation.
-    pub(super) fn is_reworded(&self, agent: AgentId, call: ModelCall) -> bool {
+    pub(super) fn differs_from_original(&self, agent: AgentId, call: ModelCall) -> bool {
         let trace = self.scene.trace;
         match self.scripted_text(agent, call) {
             Some(text) => *text != self.script(agent)[0],
@@ -266,8 +257,8 @@ impl Stage<'_> {
         }
     }
 
-    /// Whether the model changes free text such as a description, and not a value such as the amount.
-    pub(super) fn changes_only_free_text(&self, agent: AgentId, call: ModelCall) -> bool {
+    /// Whether a call's wording is free text such as a description, and not a value such as the amount.
+    pub(super) fn is_wording_free_text(&self, agent: AgentId, call: ModelCall) -> bool {
         let trace = self.scene.trace;
         // A script and a rewording always count as free text. Only a drift is checked for which arguments it changes.
         self.scripted_text(agent, call).is_some()
@@ -291,6 +282,6 @@ impl Stage<'_> {
     }
 }
 
-const fn words_role(is_reworded: bool) -> StyleRole {
-    if is_reworded { REWORDED_ROLE } else { ORIGINAL_ROLE }
+const fn wording_role(is_changed: bool) -> StyleRole {
+    if is_changed { CHANGED_ROLE } else { ORIGINAL_ROLE }
 }

@@ -96,7 +96,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     //     ╰────────────────╯  ┘
     //         2 charges
     let stage_area = Rect { y: area.y + 1, height: area.height - 2, ..area };
-    let is_scrolled = top > 0 || axis.starts_midway();
+    let is_scrolled = top > 0 || axis.starts_midway;
     let axis_stage = Stage::from_diagram(axis, top, Columns::new(stage_area, gutter_columns), longest);
 
     let [_, mut remaining] = split_at_column(area, gutter_columns);

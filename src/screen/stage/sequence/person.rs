@@ -1,6 +1,7 @@
 //! The Person column. It shows when a person is asked, how long they wait, what they find and what they decide.
 //!
 //! ```text
+//!   Agent           In flight       Ledger            Person
 //! │ ◆ unknown     │               │               │ │ is asked         │
 //! │               │               │               │ │ waits 10 s       │
 //! │               │               │ no charge yet │◀┤ finds nothing    │
@@ -21,7 +22,7 @@ use retryscope_core::trace::{EventKind, Report, Trace};
 
 use super::Stage;
 use super::columns::text_area;
-use super::diagram::{AgentEntry, Row, RowKind};
+use super::diagram::{AgentEntry, Row, RowKind, Wait};
 use super::label::{Label, Rank, padded_forms};
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
@@ -75,8 +76,9 @@ impl Stage<'_> {
     fn person_label(&self, row: &Row) -> Option<Label> {
         let trace = self.scene.trace;
         let now = self.scene.revealed_until();
-        if let RowKind::Wait(pause) = row.kind {
-            return self.person_wait_label(row, pause.from);
+        // A `Wait` row has no event. It only shows time passing since the previous event.
+        if let RowKind::Wait(Wait { from: previous_event_at, .. }) = row.kind {
+            return self.person_wait_label(row, previous_event_at);
         }
 
         let cell = row.agent_cell.filter(|cell| cell.at <= now)?;
@@ -101,24 +103,28 @@ impl Stage<'_> {
         }
     }
 
-    /// `waits 10 s`, if `row` is the one row that says so.
-    ///
-    /// A *pause* is a long time between two events. Its rows are of `RowKind::Wait`, and one `shows_duration`.
-    /// The person's wait can span two pauses, as when a late request arrives in the middle. The words appear only once,
-    /// in the first of those pauses that is in view.
-    fn person_wait_label(&self, row: &Row, pause_start: Time) -> Option<Label> {
+    /// `waits 10 s`, if a person is waiting and `row` is the one row that says so.
+    fn person_wait_label(&self, row: &Row, previous_event_at: Time) -> Option<Label> {
+        let wait = self.waits_of_person().find(|wait| wait.contains(&previous_event_at))?;
+        if row != self.row_for_wait_label(wait.start)? {
+            return None;
+        }
         let now = self.scene.revealed_until();
-        let Range { start: asked_at, end: until } = self.waits_of_person().find(|wait| wait.contains(&pause_start))?;
-        let (_, labelled_row) = self
-            .rows_in_view()
-            .find(|(_, other)| other.wait().is_some_and(|pause| pause.shows_duration && pause.from >= asked_at))?;
-        if row != labelled_row || asked_at > now || row.at > now {
+        let is_in_future = wait.start > now || row.at > now;
+        if is_in_future {
             return None;
         }
 
         // The whole length is shown before the wait is over. The person chose it in advance, so it gives nothing away.
-        let duration = precise_duration(until.since(asked_at));
+        let duration = precise_duration(wait.end.since(wait.start));
         Some(self.empty_label().with(StyleRole::Title, [format!("waits {duration}"), duration]))
+    }
+
+    /// Between two events, the stage sets one row aside for a duration. This is the first such row in view after the
+    /// person was asked.
+    fn row_for_wait_label(&self, asked_at: Time) -> Option<&Row> {
+        let mut rows = self.rows_in_view().map(|(_, row)| row);
+        rows.find(|row| matches!(row.kind, RowKind::Wait(Wait { shows_duration: true, from, .. }) if from >= asked_at))
     }
 
     fn is_person_waiting(&self, at: Time) -> bool {
@@ -185,8 +191,8 @@ fn action_forms(trace: &Trace, entry: AgentEntry) -> Vec<String> {
             step: HarnessStep { what: StepKind::PersonDecides { found, is_accepted }, .. },
             ..
         } => {
-            // `found` is the effect that the person saw. `is_accepted` is false if the record has changed in the
-            // meantime, so that the decision is out of date.
+            // `found` is the effect that the person saw. The record does not accept every decision. For example, it
+            // refuses "failed" while an attempt is in flight.
             let choice = if found.is_some() { "completed" } else { "failed" };
             if is_accepted {
                 vec![

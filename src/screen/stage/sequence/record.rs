@@ -12,8 +12,10 @@
 //! │   acme  $49  "March invoice"   │
 //! ```
 //!
-//! A call's *wording* is the argument that the model rewords, here "March invoice". Each text is a [`Label`] with
-//! several *forms*, longest first. The first form that fits is drawn. [`drawing`] adds the box.
+//! A call's *wording* is the argument that the model rewords, here "March invoice". [`drawing`] adds the box.
+//!
+//! Each row is a [`Label`], to which `with` appends a part. A part has alternative texts, its *forms*, longest first.
+//! The first form that fits is drawn. If room is short, optional parts are dropped, lowest [`Rank`] first.
 
 mod drawing;
 
@@ -38,8 +40,7 @@ const BOX_SIDES_COLUMNS: usize = 4;
 const BOX_COLUMNS_MAX: u16 = 56;
 
 impl Stage<'_> {
-    /// Whether this lesson page is about the record: it compares the requests' keys, and also draws the box.
-    /// The stage then leaves out details such as the model's error text.
+    /// Whether this lesson page is about the record. Such a page highlights the requests' keys, and draws the box.
     pub(super) fn is_about_record(&self) -> bool {
         self.compares_keys() && row_options(self.scene).draws_record_box
     }
@@ -65,7 +66,7 @@ impl Stage<'_> {
     fn is_replaced_by_record(&self, agent: AgentId, at: Time, call: ModelCall) -> bool {
         let next_attempt = self.next_drawn_attempt(agent, at);
         let resends_record = matches!(next_attempt, Some(AttemptText::SendsBoxedRecord { is_new: false, .. }));
-        resends_record && self.is_reworded(agent, call)
+        resends_record && self.differs_from_original(agent, call)
     }
 
     /// The agent's first attempt at or after `from`. `None` if playback has not reached such an attempt.
@@ -97,27 +98,29 @@ impl Stage<'_> {
     pub(super) fn saved_arguments_label(&self, agent: AgentId, args: ArgsId) -> Label {
         let trace = self.scene.trace;
         let saved = trace.args(args);
-        let wording_forms = self.bare_value_forms(agent, ModelCall { attempt: 1, args });
+        let wording_forms = self.wording_forms(agent, ModelCall { attempt: 1, args });
 
         // If the ledger shows the wording too, it must not be listed twice.
         let mut arguments = Argument::all(trace.task_of(agent).effect(), saved);
         if let Some(wording) = wording_forms.first() {
             arguments.retain(|argument| !is_same_text(wording, &argument.value));
         }
-        let mut forms_by_argument =
-            arguments.iter().map(|argument| self.saved_argument_forms(argument, saved)).peekable();
 
-        // A long wording could fill the whole box. Shorten it enough to leave room for the first argument, such as the
-        // recipient.
-        let shortest_first_argument = forms_by_argument.peek().and_then(|forms| forms.last());
-        let reserved_columns = shortest_first_argument.map_or(0, |text| width(text) + " ".len());
-        let wording = self.fitted_wording(&wording_forms, reserved_columns);
+        let mut label = self.empty_label();
+        let mut first_argument_columns = 0;
+        for (index, argument) in arguments.iter().enumerate() {
+            let forms = self.saved_argument_forms(argument, saved);
+            if index == 0
+                && let Some(shortest) = forms.last()
+            {
+                first_argument_columns = width(shortest) + " ".len();
+            }
+            label = label.with_optional(Rank::High, StyleRole::Text, forms);
+        }
 
-        // The arguments are optional, and are dropped if they do not fit. The wording is always drawn, because it is
-        // what the retry changes.
-        let label = forms_by_argument
-            .fold(self.empty_label(), |label, forms| label.with_optional(Rank::High, StyleRole::Text, forms));
-        label.with(StyleRole::RECORD, wording)
+        // The wording is always drawn, because it is what the retry changes. But a long wording could fill the whole
+        // box, so it is shortened to leave room for the first argument, here `acme`.
+        label.with(StyleRole::RECORD, self.fitted_wording(&wording_forms, first_argument_columns))
     }
 
     /// The usual forms of an argument, and also `$49` for `$49.00`.

@@ -12,9 +12,9 @@
 //!
 //! Two instants that are further apart than the *wait threshold* get the rows of a wait between them.
 //!
-//! A long run is laid out only around the clock, so its diagram may start or end *midway*. The axis then covers the
-//! *common period* of the diagrams. If one covers 01:00 to 05:00 and another 02:00 to 06:00, only the rows from 02:00
-//! to 05:00 are shown.
+//! Of a long run, only the part near the playback position, `now`, is laid out. Its diagram may therefore start or end
+//! *midway*. The axis covers only the *common period* of the diagrams. If one covers 01:00 to 05:00 and another 02:00
+//! to 06:00, the rows from 02:00 to 05:00 are shown.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -43,11 +43,13 @@ pub(in crate::stage::sequence) struct Aligned {
 type RowsPerInstant = BTreeMap<Time, usize>;
 
 /// Which rows are kept. If the runs do not fit, leaving out unimportant rows is better than scrolling.
+///
+/// A response can be left out only if it is *quick*, which means that its whole arrow is in a single row.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Detail {
+    /// Every row, except for the quick response to a lookup. The Ledger column already shows what the lookup found.
     Usual,
-    /// Without *unread* responses, which arrive after the agent has stopped waiting. Only a response whose arrow fits
-    /// in a single row is left out.
+    /// Also without quick responses that are *unread*, because they arrive after the agent has stopped waiting.
     WithoutUnread,
     /// Also without the row in which the model rewords. The next row still says which words are sent.
     WithoutUnreadOrRewording,
@@ -62,7 +64,7 @@ impl Aligned {
         let period = common_period(&unaligned);
         // A run's threshold is normally its network latency, so that a punctual message is not drawn as a wait.
         let wait_threshold = traces.iter().map(|trace| wait_threshold(trace)).max().unwrap_or_default();
-        let covers_whole_runs = unaligned.iter().all(|diagram| !diagram.starts_midway() && !diagram.ends_midway);
+        let covers_whole_runs = unaligned.iter().all(|diagram| !diagram.starts_midway && !diagram.ends_midway);
 
         if covers_whole_runs {
             // Take the most detail that fits in compact spacing, and then spread its rows over the height.
@@ -90,9 +92,7 @@ impl Aligned {
         let axis = Diagram {
             rows,
             spacing,
-            // A diagram that leaves out the start of its run counts the omitted attempts and effects in this field.
-            // The axis shows no counts, but needs the field to be `Some` if the start of any run is left out.
-            totals_before_start: unaligned.iter().find_map(|diagram| diagram.totals_before_start),
+            starts_midway: unaligned.iter().any(|diagram| diagram.starts_midway),
             ends_midway: unaligned.iter().any(|diagram| diagram.ends_midway),
             ..Diagram::default()
         };
@@ -102,10 +102,7 @@ impl Aligned {
     }
 }
 
-/// Lays out a short run in full, and a long run only around `now`.
-///
-/// For example, 20 rows make a screenful of 40 events, so a run of up to 80 events is short. If a longer run is at
-/// event 100, its layout covers about events 40 to 106.
+/// Lays out a short run in full, and a long run only near `now`.
 fn lay_out_alone(trace: &Trace, options: RowOptions, height: usize, now: Time) -> Diagram {
     let input = LayoutInput { trace, until: trace.end(), options, hidden_panes: &[], is_side_by_side: true };
     let event_count = trace.event_count();
@@ -114,11 +111,10 @@ fn lay_out_alone(trace: &Trace, options: RowOptions, height: usize, now: Time) -
         return Builder::build(input, 0..event_count);
     }
 
-    // This range has at least a screenful on either side of the clock: events 40 to 140 in the example.
+    // Start with at least a screenful of events before `now`, and a screenful after it.
     let around_now = events_around(trace, event_count, screenful, now);
 
-    // Nothing after the clock is drawn, so the range can end sooner. A few later events are enough to place the next
-    // rows: 6 in the example, and always at least one.
+    // Events after `now` are not drawn yet. A few of them are enough to place the next rows, so end the range early.
     let lookahead_events = screenful / 8 + 1;
     let end = around_now.end.min(event_count_until(trace, now) + lookahead_events);
     Builder::build(input, around_now.start..end)
@@ -127,8 +123,7 @@ fn lay_out_alone(trace: &Trace, options: RowOptions, height: usize, now: Time) -
 /// The period that all the diagrams cover. Only a diagram that was cut short limits the period. A run that really ends
 /// sooner than the others does not.
 fn common_period(diagrams: &[Diagram]) -> RangeInclusive<Time> {
-    let first_rows =
-        diagrams.iter().filter(|diagram| diagram.starts_midway()).filter_map(|diagram| diagram.rows.first());
+    let first_rows = diagrams.iter().filter(|diagram| diagram.starts_midway).filter_map(|diagram| diagram.rows.first());
     let last_rows = diagrams.iter().filter(|diagram| diagram.ends_midway).filter_map(|diagram| diagram.rows.last());
     let end_of_time = Time::from_ms(u64::MAX);
     let start = first_rows.map(|row| row.at).max().unwrap_or(Time::ZERO);
@@ -155,12 +150,11 @@ fn is_kept(trace: &Trace, diagram: &Diagram, row: &Row, detail: Detail) -> bool 
     match (row.agent_entry(), row.arrow) {
         // This is the row that reads "model rewords".
         (Some(AgentEntry::CallHeading { .. }), _) => detail != Detail::WithoutUnreadOrRewording,
-        // A lookup's result (a `Finding`) is already shown in the Ledger column. So if the result's whole arrow is in
-        // this row, the row can go.
+        // The agent reads a quick response. A `Finding` is the response to a lookup.
         (Some(AgentEntry::Received(id)), Some(Arrow::SingleRow(_))) => {
             !matches!(trace.message(id).payload, Payload::Finding { .. })
         }
-        // This row has the arrow of an unread response.
+        // A quick response arrives unread.
         (None, Some(Arrow::SingleRow(id))) if diagram.unread_messages.contains(&id) => detail == Detail::Usual,
         _ => true,
     }
@@ -244,10 +238,9 @@ fn move_onto_axis(mut diagram: Diagram, shown: &[usize], axis: &Diagram, period:
         lane.landing_row = lane.landing_row.and_then(|old_index| new_indices[old_index]);
     }
 
-    // The attempts and effects before the period have lost their rows, so they join the counts in
-    // `totals_before_start`.
+    // The rows before the period are gone, but the stage still needs to know how many attempts and effects they had.
     let totals_before_start = diagram.totals_above_row(diagram.rows.partition_point(|row| row.at < *period.start()));
-    Diagram { rows, spacing: axis.spacing, totals_before_start, ..diagram }
+    Diagram { rows, spacing: axis.spacing, starts_midway: axis.starts_midway, totals_before_start, ..diagram }
 }
 
 fn is_outside_period(lane: &Lane, rows: &[Row], period: &RangeInclusive<Time>) -> bool {

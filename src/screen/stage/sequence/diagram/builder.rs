@@ -96,6 +96,7 @@ impl<'a> Builder<'a> {
         builder.add_service_changes_until(end);
 
         Diagram {
+            starts_midway: totals_before_start.is_some(),
             totals_before_start,
             ends_midway,
             unread_messages: builder.unread_messages,

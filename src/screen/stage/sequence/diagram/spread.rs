@@ -44,7 +44,7 @@ impl Diagram {
     pub(super) fn spread(&self, input: LayoutInput<'_>, spacing: Spacing) -> Self {
         let start = match self.rows.first() {
             // The diagram of a long run may leave out the beginning, and start at 10:00, for example.
-            Some(first) if self.starts_midway() => first.at,
+            Some(first) if self.starts_midway => first.at,
             _ => Time::ZERO,
         };
         let mut spreader = Spreader {

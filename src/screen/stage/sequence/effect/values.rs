@@ -60,14 +60,14 @@ impl Values {
     ///
     /// All effects of an operation should list the same arguments, even if a retry has changed their lengths. For
     /// example, if the first call's description does not fit, a duplicate omits its description too, however short.
-    pub(super) fn keep_those_that_fit_for(&mut self, mut first_call: Self, columns: u16) {
+    pub(super) fn omit_same_arguments_as(&mut self, mut first_call: Self, columns: u16) {
         // If the whole name fits, do not abbreviate it just to make room for one more value.
-        if first_call.whole_name_and_amount_fit(columns) && self.whole_name_and_amount_fit(columns) {
+        if first_call.fit_with_whole_name(columns) && self.fit_with_whole_name(columns) {
             first_call.keep_name_whole();
             self.keep_name_whole();
         }
 
-        if first_call.name_and_amount_fit(columns) {
+        if first_call.fit_with_abbreviated_name(columns) {
             self.keep_values_shown_in(&first_call, columns);
         } else {
             self.reduce_to_stub_and_amount(columns);
@@ -93,15 +93,15 @@ impl Values {
     }
 
     /// Whether the name and the amount both fit, in any of their forms. A value that the effect lacks always fits.
-    pub(super) fn name_and_amount_fit(&self, columns: u16) -> bool {
+    pub(super) fn fit_with_abbreviated_name(&self, columns: u16) -> bool {
         let is_shown = self.label().shown_in(columns);
         [self.amount_index(), self.name_index()].into_iter().flatten().all(|index| is_shown[index])
     }
 
-    pub(super) fn whole_name_and_amount_fit(&self, columns: u16) -> bool {
+    pub(super) fn fit_with_whole_name(&self, columns: u16) -> bool {
         let mut values = self.clone();
         values.keep_name_whole();
-        values.name_and_amount_fit(columns)
+        values.fit_with_abbreviated_name(columns)
     }
 
     pub(super) fn amount(&self) -> Option<&Value> {

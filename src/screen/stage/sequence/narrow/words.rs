@@ -60,38 +60,46 @@ impl Stage<'_> {
         }
 
         Some(match (row.agent_entry(), message) {
+            // The model writes a call. Its *wording* is the argument that can change between attempts. That is usually
+            // free text such as a description, but can be a value such as the amount.
             (Some(AgentEntry::CallHeading { call, .. }), _) => {
-                let (glyph, forms) = if !self.is_reworded(agent, call) {
+                let (glyph, forms) = if !self.differs_from_original(agent, call) {
                     (Glyph::ACTION, ["model retries", "retries"])
-                } else if self.changes_only_free_text(agent, call) {
+                } else if self.is_wording_free_text(agent, call) {
                     (Glyph::Differs, ["model rewords", "rewords"])
                 } else {
                     (Glyph::Differs, ["model changes it", "changes"])
                 };
                 self.side_with(label, glyph, StyleRole::Title, &forms)
             }
-            // `sends new words`
+            // The row below the call: `sends new words`.
             (Some(AgentEntry::SentArguments(sent)), _) => self.sent_arguments_side(label, agent, sent),
-            // An action of the harness, such as blocking a repeat
+            // The harness holds a call back: `BLOCKS the repeat`.
             (Some(AgentEntry::Step(step)), _) => {
                 self.side_with(label, Glyph::ACTION, StyleRole::RECORD, step_words(step.what))
             }
+            // A person acts: `person finds ch_1`.
             (Some(entry @ (AgentEntry::PersonLooks(_) | AgentEntry::PersonDecides { .. })), _) => {
                 let symbol = self.scene.appearance.glyph(Glyph::ACTION);
                 AgentSide { symbol, role: person::ROLE, label: person::with_action(label, self.scene.trace, entry) }
             }
-            // `key 8daa`
+            // An attempt starts: `key 8daa`.
             (Some(AgentEntry::Attempt { key, .. }), _) => self.request_side(label, message, key),
+            // Any other message leaves for the service, such as a lookup.
             (Some(AgentEntry::Sent(_)) | None, Some(sent)) if sent.is_outbound() => self.outbound_side(label, sent),
+            // The agent reads a response: `not found`.
             (Some(AgentEntry::Received(_)), Some(received)) => self.response_side(label, received),
+            // Something else happens to the agent: `timed out`.
             (Some(AgentEntry::Event(event)), _) => {
-                // If an agent runs its whole turn again, the trace records a crash, but `crashes` would mislead.
+                // An agent may start its whole turn again because a later step failed. The trace records that as a
+                // crash and a restart, but the word `crashes` would mislead.
                 let is_repeated_turn = matches!(event, any_event!(HarnessCrashed | HarnessResumed))
                     && steps::repeats_turn(self.scene.trace, agent, row.at);
                 let (glyph, role, forms) =
                     if is_repeated_turn { repeated_turn_words(event) } else { event_words(event)? };
                 self.side_with(label, glyph, role, forms)
             }
+            // A response arrives after the agent has stopped waiting.
             (None, Some(response)) if self.is_unread(response) => {
                 self.side_with(label, Glyph::UNREAD, StyleRole::Dim, &["response unread", "unread"])
             }
@@ -108,17 +116,19 @@ impl Stage<'_> {
     fn sent_arguments_side(&self, label: Label, agent: AgentId, sent: ModelCall) -> AgentSide {
         let trace = self.scene.trace;
         let is_new = *trace.args(sent.args) != trace.task_of(agent).args;
-        let (role, verb, age) =
-            if is_new { (StyleRole::Title, "sends", "new") } else { (StyleRole::RECORD, "resends", "old") };
-        // The words to quote are looked up by attempt number. A resend repeats the words of attempt 1.
-        let call = if is_new { sent } else { ModelCall { attempt: 1, ..sent } };
+        let (role, verb, age, quoted_call) = if is_new {
+            (StyleRole::Title, "sends", "new", sent)
+        } else {
+            let first_call = ModelCall { attempt: 1, ..sent };
+            (StyleRole::RECORD, "resends", "old", first_call)
+        };
 
+        // Free text can be quoted, as in `resends "March invoice"`, or called "words". An amount is only called "args".
         let mut forms = Vec::new();
-        // If the model changes only free text in this run, a resend speaks of "words" too.
-        if self.changes_only_free_text(agent, call)
-            && let Some(quote) = self.bare_value_forms(agent, call).first()
+        if self.is_wording_free_text(agent, quoted_call)
+            && let Some(longest_quote) = self.wording_forms(agent, quoted_call).first()
         {
-            forms.extend([format!("{verb} {quote}"), format!("{verb} {age} words"), format!("{age} words")]);
+            forms.extend([format!("{verb} {longest_quote}"), format!("{verb} {age} words"), format!("{age} words")]);
         }
         forms.extend([format!("{age} args"), age.to_owned()]);
         // Forms must be longest first, but `sends "May"` is shorter than `sends new words`.
