@@ -265,7 +265,7 @@ impl<M: Clone> Coordinator<M> {
     /// failed "write file" normally gets a warning, but needs none after "create folder" has succeeded in the same
     /// working directory.
     pub(super) fn note_relayed_success(&mut self, store: &mut impl Store, sent_at: Timestamp) {
-        let update = Update::after_successful_write(Some(self.settings.client.directory), sent_at);
+        let update = Update::end_warning_periods_after_write(Some(self.settings.client.directory), sent_at);
         self.commit_unless_backlogged(store, update);
     }
 

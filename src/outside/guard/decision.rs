@@ -48,6 +48,10 @@ impl Relation {
     pub(super) const fn is_repeat(self) -> bool {
         matches!(self, Self::SameOperation | Self::SameOperationInOtherDirectory)
     }
+
+    const fn is_repeat_in_same_directory(self) -> bool {
+        matches!(self, Self::SameOperation)
+    }
 }
 
 /// Whether a repeat may receive the earlier call's result as its own.
@@ -73,8 +77,9 @@ pub(super) enum Decision {
     Forward {
         /// An earlier call of the same operation that had no effect. The new call inherits its key.
         call_without_effect: Option<CallId>,
-        /// An earlier call of the same operation that returned a result such as "Still running", so the model is
-        /// polling. If the model has been warned at an earlier poll, it is not warned again.
+        /// An earlier call of the same operation that returned "Still running". A model polls such a tool by repeating
+        /// its call, and the first repeat gets a warning. The new call inherits the note that this warning was given,
+        /// so that the model is not warned again at every poll.
         previous_poll: Option<CallId>,
     },
     /// Send the earlier call's arguments again, under its key.
@@ -107,19 +112,19 @@ pub(super) struct Case<'a> {
 impl Case<'_> {
     /// `earlier_calls` must be sorted from the oldest to the latest.
     pub(super) fn decide(&self, earlier_calls: &[EarlierCall]) -> Decision {
-        // First, a call of the same operation may have a result to share, or may forbid a repeat. The latest is tried
-        // first. Calls from other environments go last, because their results cannot be shared.
+        // A call of the same operation may have a result to share, or may forbid a repeat. Start with the latest.
         let mut same_operation: Vec<_> = earlier_calls
             .iter()
             .rev()
             .filter(|earlier| self.relation(earlier) == Some(Relation::SameOperation))
             .collect();
+        // Move calls from other environments to the end, because their results cannot be shared.
         same_operation.sort_by_key(|earlier| self.is_from_other_environment(&earlier.record));
         if let Some(decision) = same_operation.iter().find_map(|earlier| self.decide_repeat(earlier)) {
             return decision;
         }
 
-        // Otherwise, any call that this one may be a retry of is a reason to wait or to warn.
+        // Otherwise, the new call may still be a retry, perhaps in other words. It must then wait, or get a warning.
         let mut reasons = Vec::new();
         for earlier in earlier_calls {
             let Some(reason) = self.reason_to_withhold(earlier) else { continue };
@@ -162,23 +167,17 @@ impl Case<'_> {
         if is_same_directory && !has_other_identity { Some(Relation::OtherArguments) } else { None }
     }
 
-    /// Whether a request other than this one waits for `earlier`. This request may itself have joined `earlier`, and
-    /// must not wait for its own reply.
-    fn has_other_waiter(&self, earlier: &EarlierCall) -> bool {
-        earlier.is_awaited && self.awaited_call != Some(earlier.record.id)
-    }
-
     fn is_from_other_environment(&self, record: &Record) -> bool {
         !record.has_environment(&self.client.environment)
     }
 
-    fn saw_result_before_new_call(&self, record: &Record) -> bool {
-        record.seen_at.is_some_and(|at| at <= self.call.arrived_at)
+    fn saw_result_before_new_call(&self, earlier: &Record) -> bool {
+        earlier.seen_at.is_some_and(|at| at <= self.call.arrived_at)
     }
 
-    /// Whether the call recently got a reply that invites a retry, such as an error.
-    fn is_in_warning_period(&self, record: &Record) -> bool {
-        record.warn_until.is_some_and(|until| self.call.arrived_at < until)
+    /// Whether `earlier` recently got a reply that invites a retry, such as an error.
+    fn is_in_warning_period(&self, earlier: &Record) -> bool {
+        earlier.warn_until.is_some_and(|until| self.call.arrived_at < until)
     }
 }
 

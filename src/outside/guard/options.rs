@@ -1,17 +1,13 @@
 //! The command-line options of `retryscope guard`, a proxy that keeps an MCP client from repeating a tool call by
-//! accident. The doc comments in [`Options`] are the text of `--help`, and rely on these rules:
+//! accident. The doc comments in [`Options`] are the text of `--help`.
 //!
-//! - If the client has *seen* a call's result, an identical call is a new write. Otherwise it may be a retry.
-//! - Once a call has taken longer than `--client-timeout`, the guard expects a retry. If the result then arrives after
-//!   all, the guard assumes that the client sees it, unless the user has passed that option or `--strict`.
-//! - The guard *withholds* a call that may be a reworded retry: it replies with a warning, and sends the call only if
-//!   the client tries again. With `--strict`, a person must first check whether the earlier call took effect.
-//! - A call's outcome is *unknown* if nothing shows whether it took effect. Identical calls are then refused until a
-//!   person has checked.
-//! - A call is *stopped* if a person cancels it in the client.
+//! Suppose that a call creates an issue. Without any option, the guard treats the next call like this:
 //!
-//! With `--identity create_issue=repo,title`, calls to `create_issue` with the same repository and title are one
-//! operation, which may run only once.
+//! - If the client has seen the result "created", an identical call is a new write, and is sent.
+//! - If the client has timed out, or a person has *stopped* the call, even a call with other arguments may be a retry.
+//!   The guard *withholds* such a call: it replies with a warning, and sends the call only if the client tries again.
+//! - If nothing shows whether the issue was created, as after a crash, the outcome is *unknown*. Identical calls are
+//!   refused until a person has checked.
 
 use std::ffi::OsString;
 
@@ -71,6 +67,8 @@ pub struct Options {
     pub(super) command: Vec<OsString>,
 }
 
+/// With `--identity create_issue=repo,title`, calls to `create_issue` with the same repository and title are one
+/// operation, which may run only once.
 #[derive(Clone, Debug)]
 struct Identity {
     tool: String,
@@ -98,13 +96,14 @@ impl Options {
             Some(timeout) => timeout.as_ms().cast_signed() * MILLISECOND,
             None => DEFAULT_CLIENT_TIMEOUT,
         };
+        let is_timeout_guessed = self.client_timeout.is_none();
         Settings {
             client,
             safety: SafetyOptions { trust_keys: self.trust_keys, is_strict: self.strict },
             client_timeout,
-            // The default timeout is only a guess, so the client may well read a reply that comes later. The guard
-            // relies on that unless the user has stated the real timeout, or has passed `--strict`.
-            trusts_late_replies: self.client_timeout.is_none() && !self.strict,
+            // Does the client see a reply that comes after the timeout? If the timeout is only our guess, the client
+            // may well still be waiting, so the guard assumes that it does. `--strict` takes no such risk.
+            trusts_late_replies: is_timeout_guessed && !self.strict,
         }
     }
 }

@@ -102,15 +102,10 @@ pub(super) fn task_lifetime(task: &Value) -> Option<i64> {
     Some((milliseconds * 1_000.0) as i64)
 }
 
-/// Whether an error response may mean "not found". The caller must decide whether the missing thing is the task that
-/// the client has polled.
-pub(super) fn may_mean_not_found(response: &Message) -> bool {
-    let error = &response.json["error"];
-    // MCP prescribes the code `INVALID_PARAMS`. But if the server's task store throws an exception, the SDK sends its
-    // default code, so the message, such as "Task not found", has to be read too.
-    let rule = reader::read(Input::ClientError(error["message"].as_str().unwrap_or_default()), Call::default()).rule;
-    error["code"] == reader::INVALID_PARAMS
-        || matches!(rule, Rule::ApparentRefusal | Rule::RelayedRefusalStatus(404 | 410))
+/// Whether the message of an error may mean "not found". The caller must decide what it is that was not found.
+pub(super) fn may_mean_not_found(message: &str) -> bool {
+    let rule = reader::read(Input::ClientError(message), Call::default()).rule;
+    matches!(rule, Rule::ApparentRefusal | Rule::RelayedRefusalStatus(404 | 410))
 }
 
 /// Classifies the `reason` member of a `notifications/cancelled` message.

@@ -149,7 +149,7 @@ impl Record {
             State::Running | State::BackgroundTask if !is_alive(self.sending_process) => State::Unknown,
             // The response is overdue, and no request is left to receive it.
             State::Running | State::BackgroundTask if now >= self.overdue_at && !can_still_reply() => State::Unknown,
-            State::Stopped if self.needs_person_after_failure_or_stop() => State::Unknown,
+            State::Stopped if self.needs_person_instead_of_warning() => State::Unknown,
             state => state,
         }
     }
@@ -161,7 +161,7 @@ impl Record {
     /// - With `--strict`, the user has asked for a person to check.
     /// - With `--identity`, the operation must never run twice.
     /// - After a resend, the failure says nothing about the first send, whose outcome is still unknown.
-    const fn needs_person_after_failure_or_stop(&self) -> bool {
+    const fn needs_person_instead_of_warning(&self) -> bool {
         self.is_strict || self.identity.is_some() || self.is_resent
     }
 
@@ -199,6 +199,12 @@ impl Record {
 
     pub(super) fn matches_directory_and_environment(&self, client: &Client) -> bool {
         self.is_from_directory(client.directory) && self.has_environment(&client.environment)
+    }
+
+    /// Keeps this call's result from answering any retry. A result is replayed only to a client whose environment
+    /// matches the record's, and a record without an environment matches no client.
+    pub(super) const fn forbid_replay(&mut self) {
+        self.environment = None;
     }
 
     /// Whether the call started a background task that was cancelled, is unknown to the server or has expired.

@@ -69,7 +69,7 @@ impl Update {
 
     /// Tells earlier calls that a write from this working directory has succeeded, and may have fixed the cause of
     /// their errors. After "create folder", the repeat of a failed "write file" there needs no warning.
-    pub(super) const fn after_successful_write(directory: Option<DirectoryId>, sent_at: Timestamp) -> Self {
+    pub(super) const fn end_warning_periods_after_write(directory: Option<DirectoryId>, sent_at: Timestamp) -> Self {
         Self::new(Target::AllWithWarningPeriod, Change::LaterWriteSucceeded { directory, sent_at })
     }
 }

@@ -1,21 +1,13 @@
 //! Decides whether an earlier call is a reason to *withhold* a new one: to answer with a warning instead of sending it.
 //!
-//! For example, call 7 emails "Hello" to Ada, and its client times out. A new call that emails "Hi" may be a reworded
-//! retry. It gets a warning that describes call 7, and is sent if the model then tries again.
+//! For example, call 7 emails "Hello" to Ada, and its client times out. The client does not know whether the email went
+//! out, so the outcome is *in doubt*. Its next call may be a retry: either a *repeat*, with the same arguments, or a
+//! rewording, such as "Hi". Unless the guard can answer that call with call 7's result, it gives a warning that
+//! describes call 7. If the model then tries again, the call is normally sent.
 //!
-//! A *repeat* has the same arguments as the earlier call, so it is more suspect. By default:
+//! All guards of a user share one journal, so call 7 may also come from a client in another working directory.
 //!
-//! | The earlier call's client | A repeat | Other arguments |
-//! |---|---|---|
-//! | was left without the outcome, which is then *in doubt* | Withheld | Withheld |
-//! | is still waiting, and has not timed out | Withheld | Sent |
-//! | has just seen an error, such as "disk full" | Withheld | Sent |
-//! | has seen a success in time | Sent | Sent |
-//!
-//! A repeat gets here only if the guard could not answer it with the earlier call's result.
-//!
-//! Guards in several working directories share their calls. A repeat from another directory follows the last column. A
-//! [`Case`] is the new call with its client and options.
+//! A [`Case`] is the new call with its client and options.
 
 use super::{Case, EarlierCall, Relation};
 use crate::guard::record::{CallId, Record, State};
@@ -33,8 +25,7 @@ pub(in crate::guard) struct WithholdReason {
 pub(in crate::guard) enum WithheldUntil {
     /// The client has had one warning.
     Warned,
-    /// The client has had two warnings. This file never chooses this variant. The code that builds the reply uses it in
-    /// place of `Warned` if the client has presumably timed out, and so may never read the first warning.
+    /// The client has had a second warning, because the first came after its timeout and may never have been read.
     WarnedAgain,
     /// The earlier call has ended.
     CallEnds,
@@ -72,12 +63,17 @@ impl Case<'_> {
             return Some(WithheldUntil::Resolved);
         }
 
-        let is_repeat_in_same_directory = relation == Relation::SameOperation;
-        if is_repeat_in_same_directory && earlier.is_server_still_working(self.call.arrived_at) {
+        // "Hello" is requested again, while the server is still sending the first "Hello".
+        if relation.is_repeat_in_same_directory() && earlier.is_server_still_working(self.call.arrived_at) {
             return Some(WithheldUntil::CallEnds);
         }
 
-        let needs_warning = is_in_doubt || (is_repeat_in_same_directory && self.repeat_needs_warning(record));
+        let needs_warning = if relation.is_repeat_in_same_directory() {
+            is_in_doubt || self.may_repeat_be_retry(record)
+        } else {
+            // A call with other arguments, or from another directory, is less likely to be a retry.
+            is_in_doubt
+        };
         if needs_warning && !record.has_warned(self.client, relation.is_repeat(), self.call.arrived_at) {
             return Some(WithheldUntil::Warned);
         }
@@ -94,32 +90,28 @@ impl Case<'_> {
 
         // A vague reply, such as "Error executing tool send", may hide a timeout.
         if earlier.state.may_hide_timeout() {
-            // A repeat may be a retry, however late it comes.
-            if relation.is_repeat() {
+            // When such a reply reaches the client, a *warning period* of 10 minutes starts, and `warn_until` is set.
+            let has_reply_reached_client = record.warn_until.is_some();
+            if !has_reply_reached_client {
                 return true;
             }
-            // Other arguments count as a possible rewording only until the end of the *warning period*: the 10 minutes
-            // after the reply has reached the client.
-            let has_period_started = record.warn_until.is_some();
-            return !has_period_started || self.is_in_warning_period(record);
+            // "Hello" may be a retry however late it comes. "Hi" is suspected only during those 10 minutes.
+            return relation.is_repeat() || self.is_in_warning_period(record);
         }
 
         if let Some(seen_at) = record.seen_at {
             // The client has the result now. But it may have given up, and made the new call, before the result came.
             return record.client_may_have_given_up && self.call.arrived_at < seen_at;
         }
-        if record.client_may_have_given_up {
-            return true;
-        }
-        // There is no sign of a timeout. The outcome is in doubt only if nobody is left to receive the result, as after
-        // a guard's crash. The new call itself does not count as a receiver.
-        !self.has_other_waiter(earlier)
+        // The client has no result. That is normal while it still waits, but not after a timeout or a guard's crash.
+        record.client_may_have_given_up || !self.is_awaited_by_other_request(earlier)
     }
 
-    /// Whether a repeat needs a warning, even if the earlier call's outcome is not in doubt.
-    fn repeat_needs_warning(&self, earlier: &Record) -> bool {
+    /// Whether a repeat may be a retry, although the earlier call's outcome is not in doubt.
+    fn may_repeat_be_retry(&self, earlier: &Record) -> bool {
         if self.saw_result_before_new_call(earlier) {
-            // Only a reply that invites a retry, such as an error, starts a warning period.
+            // A client that has read "sent" wants a second email. But "disk full" invites a retry, although the email
+            // may have gone out. Every reply that invites a retry starts a warning period.
             return self.is_in_warning_period(earlier);
         }
         // The repeat came before the client had the first result, so it may be an early retry. But if the two calls

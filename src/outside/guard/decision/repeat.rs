@@ -68,11 +68,18 @@ impl Case<'_> {
         if !earlier.state.has_result() || means_new_write {
             return None;
         }
-        if self.has_other_waiter(earlier) {
+        if self.is_awaited_by_other_request(earlier) {
             // The result is being delivered, so the journal does not yet show whether the client had seen it. Decide
             // again once the delivery is recorded.
             return Some(Decision::Wait);
         }
         Some(Decision::Replay(record.id))
+    }
+
+    /// The journal tracks only one waiting request for each call. If the new call has already joined or resent
+    /// `earlier`, the waiting request is taken to be the new call itself.
+    pub(super) fn is_awaited_by_other_request(&self, earlier: &EarlierCall) -> bool {
+        let is_awaited_by_new_call = self.awaited_call == Some(earlier.record.id);
+        earlier.is_awaited && !is_awaited_by_new_call
     }
 }

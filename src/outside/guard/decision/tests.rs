@@ -108,8 +108,8 @@ fn too_old(state: State) -> EarlierCall {
     with(unseen(state), |record| record.replay_until = Some(NOW))
 }
 
-/// An unseen call whose result is *outdated*, because the later write may have undone it.
-fn followed_by_write(state: State) -> EarlierCall {
+/// An unseen call whose result is *outdated*, because a later write may have undone it.
+fn outdated(state: State) -> EarlierCall {
     with(unseen(state), |record| record.replay_until = None)
 }
 
@@ -173,8 +173,8 @@ fn a_seen_result_or_a_rejection_withholds_nothing() {
     expected.assert_after(&seen(State::Succeeded));
     expected.assert_after(&unseen(State::Rejected));
     expected.assert_after(&after_warning_period(State::Failed));
-    // A later successful write ends an error's warning period early, because it may have fixed the cause.
-    let error_with_fixed_cause = seen(State::Failed);
+    // The guard clears `warn_until` when a later write succeeds, because that write may have fixed the error's cause.
+    let error_with_fixed_cause = with(in_warning_period(State::Failed), |it| it.warn_until = None);
     expected.assert_after(&error_with_fixed_cause);
 }
 
@@ -216,14 +216,14 @@ fn a_repeat_joins_or_resends_a_running_call_whose_client_gave_up() {
 }
 
 #[test]
-fn a_repeat_waits_for_an_outdated_call_but_is_denied_its_result() {
+fn a_repeat_joins_an_outdated_call_but_is_denied_its_result() {
     let expected = Expected {
         repeat: Join(7, Denied),
         repeat_with_trusted_keys: Resend(7, Denied),
         other_call: Wait,
         repeat_elsewhere: warn_elsewhere(),
     };
-    expected.assert_after(&followed_by_write(State::Running));
+    expected.assert_after(&outdated(State::Running));
 }
 
 #[test]
@@ -238,7 +238,17 @@ fn an_unseen_result_is_replayed() {
     expected.assert_after(&unseen(State::Failed));
     // The server has started a background job, which MCP calls a task. The result to replay is the job's id.
     expected.assert_after(&unseen(State::BackgroundTask));
-    // In call 7, the user answered "yes" to a question from the server. A retry need not repeat that answer.
+}
+
+/// The server has asked the user "Confirm?", and call 7 carried the answer "yes". SDKs send a retry without the answer.
+#[test]
+fn a_retry_gets_a_replay_without_repeating_the_users_confirmation() {
+    let expected = Expected {
+        repeat: Replay(7),
+        repeat_with_trusted_keys: Replay(7),
+        other_call: warn_other(),
+        repeat_elsewhere: warn_elsewhere(),
+    };
     expected.assert_after(&with(unseen(State::Succeeded), |it| it.answer_digests = Some("yes".into())));
 }
 
@@ -250,17 +260,12 @@ fn a_result_that_cannot_be_replayed_causes_a_warning() {
         other_call: warn_other(),
         repeat_elsewhere: warn_elsewhere(),
     };
-    expected.assert_after(&followed_by_write(State::Succeeded));
+    expected.assert_after(&outdated(State::Succeeded));
     expected.assert_after(&too_old(State::Succeeded));
-    expected.assert_after(&followed_by_write(State::Failed));
-    expected.assert_after(&followed_by_write(State::Applied));
+    expected.assert_after(&outdated(State::Failed));
+    expected.assert_after(&outdated(State::Applied));
 
-    let expired_job = with(unseen(State::BackgroundTask), |it| it.task_expires_at = Some(NOW));
-    expected.assert_after(&expired_job);
-    // A job that nobody polls counts as running for `REPLAY_PERIOD` after its start. This job is past that limit.
-    let old_abandoned_job = with(too_old(State::BackgroundTask), |it| it.started_at = NOW - REPLAY_PERIOD);
-    expected.assert_after(&old_abandoned_job);
-    // A result that a warning has quoted is never replayed. But this repeat has not had a warning of its own yet.
+    // A call with other arguments has got a warning that quoted call 7's result. A quoted result is never replayed.
     let already_shown = with(unseen(State::Succeeded), |it| it.was_shown_in_warning = true);
     expected.assert_after(&already_shown);
 }
@@ -273,7 +278,24 @@ fn a_repeat_of_an_outdated_background_job_is_withheld_until_the_job_ends() {
         other_call: warn_other(),
         repeat_elsewhere: warn_elsewhere(),
     };
-    expected.assert_after(&followed_by_write(State::BackgroundTask));
+    expected.assert_after(&outdated(State::BackgroundTask));
+}
+
+#[test]
+fn a_background_job_that_has_presumably_ended_causes_only_a_warning() {
+    let expected = Expected {
+        repeat: warn_repeat(),
+        repeat_with_trusted_keys: warn_repeat(),
+        other_call: warn_other(),
+        repeat_elsewhere: warn_elsewhere(),
+    };
+    let expired_job = with(unseen(State::BackgroundTask), |it| it.task_expires_at = Some(NOW));
+    expected.assert_after(&expired_job);
+
+    // If no client asks about a job, the guard never sees it end. It presumes the end after 10 minutes.
+    let ten_minutes_ago = NOW - REPLAY_PERIOD;
+    let abandoned_job = with(too_old(State::BackgroundTask), |it| it.started_at = ten_minutes_ago);
+    expected.assert_after(&abandoned_job);
 }
 
 #[test]
@@ -285,7 +307,7 @@ fn a_possible_timeout_or_a_stop_by_a_person_causes_a_warning() {
         repeat_elsewhere: warn_elsewhere(),
     };
     expected.assert_after(&delivered_vague_error(NOW + 1));
-    // These two replies have not reached the client, so their warning periods are still to come.
+    // The same holds if the unclear reply has not reached the client.
     expected.assert_after(&unseen(State::ErrorWithoutCause));
     expected.assert_after(&unseen(State::ReadsLikeTimeout));
 
@@ -313,7 +335,7 @@ fn a_repeat_of_an_unknown_call_is_refused_or_resent() {
     };
     expected.assert_after(&unseen(State::Unknown));
     // Here both calls have the key "2". A client that reuses its key is asking for the first result, even if outdated.
-    expected.assert_after(&with(followed_by_write(State::Unknown), |it| it.key = Some("2".into())));
+    expected.assert_after(&with(outdated(State::Unknown), |it| it.key = Some("2".into())));
 }
 
 #[test]
@@ -324,7 +346,7 @@ fn the_resend_of_an_outdated_or_old_call_is_denied_its_result() {
         other_call: warn_other(),
         repeat_elsewhere: warn_elsewhere(),
     };
-    expected.assert_after(&followed_by_write(State::Unknown));
+    expected.assert_after(&outdated(State::Unknown));
     expected.assert_after(&too_old(State::Unknown));
 }
 

@@ -6,7 +6,7 @@
 
 use serde_json::{Value, json};
 
-use super::validator::PORTABLE_PATTERN_FORMAT;
+use super::validator::{PORTABLE_PATTERN_FORMAT, undecidable_unless};
 
 /// Every day of the year but 29 February.
 const MONTH_AND_DAY: &str = "(0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31";
@@ -25,8 +25,14 @@ const PATH_CHARACTER: &str = "([A-Za-z0-9._~!$&'()*+,;=:@/-]|%[0-9A-Fa-f]{2})";
 const TEMPLATE_CHARACTER: &str = "[A-Za-z0-9._~!$&()*+,;=:@/?#-]";
 const POINTER: &str = "(/([^~]|~[01])*)?";
 
+/// A schema that accepts the usual values of a format. Any other value is *undecidable*: the guard cannot tell whether
+/// the SDK accepts it. `None` if the SDK ignores the format.
+pub(super) fn to_schema(format: &str) -> Option<Value> {
+    Some(undecidable_unless(&accepted_values(format)?))
+}
+
 /// A schema for the values that certainly have a format. `None` if the SDK ignores that format.
-pub(super) fn accepted_values(format: &str) -> Option<Value> {
+fn accepted_values(format: &str) -> Option<Value> {
     let date = format!("([0-9]{{4}}-({MONTH_AND_DAY})|({LEAP_YEAR})-02-29)");
     let query_and_fragment = format!(r"(\?({PATH_CHARACTER}|\?)*)?(#({PATH_CHARACTER}|\?)*)?");
 

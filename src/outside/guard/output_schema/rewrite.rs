@@ -125,7 +125,13 @@ impl<'a> Rewriter<'a> {
         let mut copy = SchemaCopy::default();
         for (keyword, value) in source {
             let is_hidden_by_reference = only_reference_counts && keyword != "$ref";
-            if self.dialect.applies_keyword(keyword) && !is_hidden_by_reference {
+            if is_hidden_by_reference || !self.dialect.applies_keyword(keyword) {
+                continue;
+            }
+            self.has_negation |= can_pass_because_part_fails(keyword);
+            if self.dialect == Dialect::Shape {
+                self.copy_shape_keyword(schema, keyword, value, depth, &mut copy)?;
+            } else {
                 self.copy_keyword(schema, keyword, value, depth, &mut copy)?;
             }
         }
@@ -138,7 +144,7 @@ impl<'a> Rewriter<'a> {
         Some(copy.assemble())
     }
 
-    /// Copies the value of a keyword, with any schemas in it, for `copy_keyword` in [`keywords`].
+    /// Copies the value of a keyword, with any schemas in it.
     fn copy_keyword_value(&mut self, kind: KeywordKind, value: &'a Value, depth: usize) -> Option<Value> {
         match (kind, value) {
             (KeywordKind::SameValueSchemas | KeywordKind::ChildSchemas, Value::Array(schemas)) => {
@@ -183,6 +189,11 @@ impl<'a> Rewriter<'a> {
         self.text_bytes_left = self.text_bytes_left.checked_sub(text.len())?;
         Some(())
     }
+}
+
+/// Whether the keyword can act as a negation. For example, `oneOf` passes only because all alternatives but one fail.
+fn can_pass_because_part_fails(keyword: &str) -> bool {
+    matches!(keyword, "not" | "oneOf" | "if" | "maxContains")
 }
 
 fn reference(definition: &str) -> Value {

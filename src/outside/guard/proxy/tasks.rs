@@ -9,13 +9,6 @@
 //!
 //! A response does not say which method it answers. So [`Proxy::note_task_request`] keeps a [`TaskRequest`], until the
 //! server responds ([`Proxy::on_task_response`]) or the client cancels ([`Proxy::cancel_task_request`]).
-//!
-//! If the server has forgotten a task, the call's outcome is unknown. These errors show that:
-//!
-//! | In response to | Error |
-//! |---|---|
-//! | `tasks/get` or `tasks/cancel` | The standard code `INVALID_PARAMS`, or any "not found" |
-//! | `tasks/result` | The same code, or a "not found" that mentions the task |
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -94,18 +87,15 @@ impl Proxy<'_> {
     pub(super) fn on_task_response(&mut self, request: TaskRequest, response: Message) {
         if request.method == Method::Result {
             let mut end = self.read_tool_response(&request.task, &response);
-            // For a forgotten task, some servers use a generic code and only say "Task t1 not found". The message
-            // must mention the task, because "file not found" would be the tool's own error.
-            if error_mentions_task(&response, &request.task) && may_mean_not_found(&response) {
+            if server_forgot_task(&request, &response) {
                 end.outcome = Outcome::Unknown;
             }
             return self.deliver_task_end(request, end, response);
         }
 
         let Some(report) = member(&response.text, "result") else {
-            // `tasks/get` or `tasks/cancel` has failed. Such an error never comes from the tool, so here any "not
-            // found" means that the server has forgotten the task. Other errors say nothing about the task.
-            if may_mean_not_found(&response) {
+            // `tasks/get` or `tasks/cancel` has failed.
+            if server_forgot_task(&request, &response) {
                 self.coordinator.note_server_forgot_task(&mut self.journal, request.task, response.text.clone());
             }
             self.send_to_client(response.text);
@@ -174,17 +164,17 @@ impl Proxy<'_> {
         Some(end)
     }
 
-    /// Reads the outcome from the response to `tasks/result`, or from one that was built from a status report.
+    /// Reads the call's outcome from the final result or error of its task.
     fn read_tool_response(&self, task: &str, response: &Message) -> TaskEnd {
-        let error = &response.json["error"];
-        let call_without_details = Call::default();
-        let outcome = classify(response, call_without_details, self.options.strict);
+        // The tool's name and arguments are not at hand here, so the response is judged on its own.
+        let outcome = classify(response, Call::default(), self.options.strict);
 
-        // A rejection normally proves that the tool did not run. Here, the server may only be rejecting the client's
-        // poll. For example, `INVALID_PARAMS` is the standard error code for a task that the server has forgotten. The
-        // tool may then have run, so the outcome is unknown.
-        let may_be_about_poll = error["code"] == INVALID_PARAMS || (outcome == Outcome::Rejected && !error.is_null());
-        let outcome = if may_be_about_poll {
+        let error = &response.json["error"];
+        let is_protocol_error = !error.is_null();
+        let reads_like_rejection = outcome == Outcome::Rejected || error["code"] == INVALID_PARAMS;
+        let outcome = if is_protocol_error && reads_like_rejection {
+            // Such an error normally proves that the server refused a call without running it. But the server has
+            // already accepted this call and started its task, so the call may have taken effect.
             Outcome::Unknown
         } else {
             // A result that breaks the tool's output schema makes the client's SDK throw.
@@ -194,8 +184,24 @@ impl Proxy<'_> {
     }
 }
 
-fn error_mentions_task(response: &Message, task: &str) -> bool {
-    let message = response.json["error"]["message"].as_str().unwrap_or_default();
+/// Whether the response says that the server no longer knows the task. The call's result is then lost.
+fn server_forgot_task(request: &TaskRequest, response: &Message) -> bool {
+    let error = &response.json["error"];
+    // MCP prescribes this code for an unknown task.
+    if error["code"] == INVALID_PARAMS {
+        return true;
+    }
+
+    // If the server's task store throws, its SDK sends a generic code, with a message such as "Task t1 not found".
+    let message = error["message"].as_str().unwrap_or_default();
+    match request.method {
+        Method::Get | Method::Cancel => may_mean_not_found(message),
+        // `tasks/result` also passes on the tool's own errors, and "file not found" must not count.
+        Method::Result => mentions_task(message, &request.task) && may_mean_not_found(message),
+    }
+}
+
+fn mentions_task(message: &str, task: &str) -> bool {
     let names_id = message.split([' ', '"', '\'', ':']).any(|word| word == task);
     names_id || message.to_lowercase().contains("task not found")
 }

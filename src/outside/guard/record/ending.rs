@@ -44,7 +44,7 @@ impl Record {
             // One warning is normally enough after a failure. A person is needed if the call was resent, if the user
             // wants every failure checked (`--strict`), or if the operation must never run twice (`--identity`).
             Outcome::Failed | Outcome::ReadsLikeTimeout | Outcome::ErrorWithoutCause => {
-                self.needs_person_after_failure_or_stop()
+                self.needs_person_instead_of_warning()
             }
             // If send 2 is rejected, asks for input or is stopped, send 1 may still have taken effect.
             Outcome::Rejected | Outcome::NeedsInput | Outcome::Stopped => self.is_resent,

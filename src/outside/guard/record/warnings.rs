@@ -56,8 +56,13 @@ impl Record {
     /// 4. Call 8 also gets "Still running". Its record already has a warning, so the next poll is sent at once.
     pub(in crate::guard) fn inherit_repeat_warnings(&mut self, previous_poll: &Self, client: Client) {
         let repeat_warnings = previous_poll.warnings_to(client).filter(|warning| warning.is_repeat);
-        // Call 8 comes from the warned client itself, so the two cannot differ in their environment.
+        // The warned client has made call 8, so call 8 has that client's environment.
         self.warnings = repeat_warnings.map(|warning| Warning { has_other_environment: false, ..warning }).collect();
+    }
+
+    /// Only an inherited warning can be older than the call itself.
+    const fn is_inherited(&self, warning: &Warning) -> bool {
+        warning.at < self.started_at
     }
 
     /// Whether `client` had been warned about this call when its new request, which may be a repeat, arrived.
@@ -68,10 +73,8 @@ impl Record {
             // warning counted, a second email to Ada would go out unquestioned. So a repeat needs its own warning.
             warnings.any(|warning| warning.is_repeat)
         } else {
-            // A warning that is older than its record was inherited from a previous poll. Such a warning is meant only
-            // to let further polls through, and a poll is always a repeat.
-            let is_inherited = |warning: Warning| warning.at < self.started_at;
-            warnings.any(|warning| !is_inherited(warning))
+            // An inherited warning lets only polls through, and a request with other arguments is not a poll.
+            warnings.any(|warning| !self.is_inherited(&warning))
         }
     }
 
@@ -85,30 +88,28 @@ impl Record {
         self.warnings.iter().copied().filter(move |warning| self.was_given_to(warning, client))
     }
 
-    /// Guesses whether `warning` went to `client`, which is now making a request.
-    ///
-    /// Clients have no ID. So the guard first sees what `client` still has in common with the call. Whatever has stayed
-    /// the same since the call should have been the same at the warning too:
-    ///
-    /// | Since the call, the client has | The warning must match its |
-    /// |---|---|
-    /// | kept its guard process | Process |
-    /// | started a new guard, with the same environment variables | Directory and environment |
-    /// | started a new guard, with other variables | Directory |
+    /// Guesses whether `warning` went to `client`, which is now making a request. Clients have no ID, but each client
+    /// starts its own guard process, in its own working directory and with its own environment variables.
     fn was_given_to(&self, warning: &Warning, client: Client) -> bool {
-        let client_kept_process = client.process == self.latest_attempt_process;
-        if client_kept_process {
+        // The client made the call through guard A, and still uses guard A. A warning from guard B was someone else's.
+        let guard_of_call = self.latest_attempt_process;
+        if client.process == guard_of_call {
             return warning.process == client.process;
         }
 
-        let was_given_in_same_directory = warning.directory.is_none_or(|directory| directory == client.directory);
-        let client_kept_environment = self.has_environment(&client.environment);
-        if client_kept_environment {
-            return was_given_in_same_directory && !warning.has_other_environment;
+        // The client may have restarted its guard, so the process proves nothing. But if the client works in `/shop`, a
+        // warning in `/blog` was someone else's.
+        if warning.directory.is_some_and(|directory| directory != client.directory) {
+            return false;
         }
 
-        // This client may change a variable at each start: it calls with `SESSION=x`, is warned with `y`, and tries
-        // again with `z`. If its variables had to match, it would never get through.
-        was_given_in_same_directory
+        // The call had `DB=staging`, and so has the client. A warning under `DB=production` was someone else's.
+        if self.has_environment(&client.environment) {
+            return !warning.has_other_environment;
+        }
+
+        // The client may change a variable at each start: it calls with `SESSION=x`, is warned with `y`, and tries
+        // again with `z`. That warning must count, or the client would never get through.
+        true
     }
 }

@@ -6,8 +6,8 @@
 //! 1. Call 7 may have undone an earlier "delete folder". So the stored results of other calls become *outdated*, and
 //!    are no longer replayed to retries.
 //! 2. Call 7's record gets its new state, and its response is stored for a retry.
-//! 3. Call 7 may have fixed the cause of a failed "write file". The guard would have answered a repeat of that call
-//!    with a warning, and now sends it at once.
+//! 3. Call 7 may have fixed the cause of a failed "write file". A failure starts a *warning period*, in which a repeat
+//!    of the failed call gets a warning instead of being sent. That period now ends.
 //!
 //! A call can also start a *background task*, an MCP job whose result the client fetches later. An update about such a
 //! task has only the task's id, so the call must be found first. That takes a guess: several guards share the journal,
@@ -22,7 +22,7 @@ pub(super) fn apply(journal: &mut (impl Table + ?Sized), update: &Update) -> Res
         records = choose_task_call(journal, records, client).into_iter().collect();
     }
 
-    // Step 1, when a call ends. The call may have undone others even if its own record has expired.
+    // A call that ends may have undone other calls. That holds even if its own record has expired.
     let ends_call = matches!(update.change, Change::SendEnded { .. } | Change::ServerForgotTask);
     if ends_call {
         // Such an update is about a single call, so there is at most one record.
@@ -35,15 +35,13 @@ pub(super) fn apply(journal: &mut (impl Table + ?Sized), update: &Update) -> Res
 
 fn apply_to_record(journal: &mut (impl Table + ?Sized), mut record: Record, update: &Update) -> Result<()> {
     // Suppose that task "1" was started in `/a`, and a client in `/b` fetches its result. That result may belong to
-    // another task "1", so it must not be replayed to a retry from `/a`. A replay needs matching environment variables,
-    // so the record is saved without its environment.
+    // another task "1", so it must not be replayed to a retry from `/a`.
     if let Target::BackgroundTask { client, .. } = &update.target
         && !record.matches_directory_and_environment(client)
     {
-        record.environment = None;
+        record.forbid_replay();
     }
 
-    // Step 2.
     let had_confirmed_effect = record.state.has_confirmed_effect();
     let is_change_accepted = record.apply(&update.change);
     if !is_change_accepted {
@@ -54,8 +52,8 @@ fn apply_to_record(journal: &mut (impl Table + ?Sized), mut record: Record, upda
     match &update.change {
         Change::SendEnded { outcome, .. } if outcome.state().is_success() => {
             journal.set_response(record.id, update.response.as_deref())?;
-            // Step 3.
-            journal.update(&Update::after_successful_write(record.directory, record.started_at))
+            // This write may have fixed the cause of earlier failures, whose repeats then need no warning.
+            journal.update(&Update::end_warning_periods_after_write(record.directory, record.started_at))
         }
         Change::SendEnded { .. } | Change::ServerForgotTask => {
             journal.set_response(record.id, update.response.as_deref())

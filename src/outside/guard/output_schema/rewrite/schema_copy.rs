@@ -1,13 +1,20 @@
 //! To predict whether a client's SDK accepts a tool's result, the guard validates the result against a copy of the
-//! tool's JSON schema. This file assembles that copy, with two markers by which our validator learns that it cannot
-//! decide:
+//! tool's JSON schema. This file assembles that copy.
 //!
-//! - [`undecidable`] is a schema that no value fits. It is applied if an SDK's verdict on a value cannot be predicted.
-//! - [`TIME_CHECK`] stops a slow validation. It is a custom format that fits every value until the validator's
-//!   deadline, and none afterwards.
+//! A schema can only accept or reject a value, but the guard needs a third answer: "cannot tell". The validation may
+//! take too long. Or the value may be *undecidable*, like a number so large that a JavaScript SDK would round it. So
+//! the copy of `{"multipleOf": 5}` says, with JSON Schema's `if`, `then` and `else`:
 //!
-//! The validator notices if either marker rejects a value. If that may have changed the verdict, the validator reports
-//! `Undecided`.
+//! ```text
+//! if there is time left:                   TIME_CHECK
+//!     if the number is small enough:       decidable_if
+//!         it must be a multiple of 5       keywords
+//!     else:
+//!         it is undecidable                undecidable()
+//! ```
+//!
+//! [`TIME_CHECK`] and [`undecidable`] use custom values of the keyword `format`, which call back into the guard's code.
+//! That is how the guard learns that the time ran out, or that a value was undecidable.
 
 use serde_json::{Map, Value, json};
 
@@ -18,10 +25,9 @@ use crate::guard::output_schema::validator::{TIME_CHECK, undecidable};
 pub(super) struct SchemaCopy {
     pub(super) keywords: Map<String, Value>,
     /// Schemas that a value must fit too, such as the target of a `$ref`.
-    pub(super) all_of: Vec<Value>,
-    /// A value that fails one of these schemas is *undecidable*: the SDK's verdict on it cannot be predicted. An
-    /// example is a number so large that JavaScript rounds it.
-    pub(super) decidable_if: Vec<Value>,
+    all_of: Vec<Value>,
+    /// A value is decidable if it fits all of these schemas.
+    decidable_if: Vec<Value>,
 }
 
 impl SchemaCopy {
@@ -29,25 +35,31 @@ impl SchemaCopy {
         self.keywords.insert(keyword.to_owned(), value);
     }
 
+    pub(super) fn also_require(&mut self, schema: Value) {
+        self.all_of.push(schema);
+    }
+
+    pub(super) fn mark_undecidable_unless(&mut self, condition: Value) {
+        self.decidable_if.push(condition);
+    }
+
     pub(super) fn assemble(self) -> Value {
         let Self { mut keywords, mut all_of, decidable_if } = self;
         if !all_of.is_empty() {
-            // A schema has room for only one `allOf`, so the source's is nested in ours.
-            if let Some(source_parts) = keywords.remove("allOf") {
-                all_of.push(json!({ "allOf": source_parts }));
+            // A schema can have only one `allOf`. If the tool's schema already has one, nest it in the new one.
+            if let Some(original_all_of) = keywords.remove("allOf") {
+                all_of.push(json!({ "allOf": original_all_of }));
             }
             keywords.insert("allOf".to_owned(), all_of.into());
         }
 
-        // A schema that only checks a type needs no deadline.
+        // A schema that only checks a type needs no time limit.
         let takes_constant_time = keywords.keys().all(|keyword| keyword == "type");
         let schema = if decidable_if.is_empty() {
             Value::Object(keywords)
         } else {
             json!({ "if": { "allOf": decidable_if }, "then": keywords, "else": undecidable() })
         };
-        // After the deadline, the `if` fails and the work is skipped. The value then passes, but the validator discards
-        // that verdict.
         if takes_constant_time { schema } else { json!({ "if": { "format": TIME_CHECK }, "then": schema }) }
     }
 }
