@@ -89,7 +89,7 @@ pub(crate) struct Judgement {
 
     // How the client ended.
     /// Whether the client has received a success for every task.
-    pub is_fully_acknowledged: bool,
+    pub has_success_for_every_task: bool,
     /// Whether the client's last request was answered with an error.
     pub last_response_was_error: bool,
     /// Whether the client gave up on its last request before the scenario's latency allowed any response.

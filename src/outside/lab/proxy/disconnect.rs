@@ -15,22 +15,22 @@ use crate::http::client::Stream;
 
 /// Held by a request handler. hyper drops the handler when the client disconnects, which signals [`Disconnect`].
 #[derive(Debug, Default)]
-pub(crate) struct ClientConnection {
+pub(crate) struct DisconnectOnDrop {
     /// Becomes true when the request ends normally. If it is dropped while still false, the client has disconnected.
     completion: watch::Sender<bool>,
 }
 
-impl ClientConnection {
+impl DisconnectOnDrop {
     /// Returns a function that makes one [`Disconnect`] for each forwarding of the request.
     ///
     /// A fault can make the lab forward a request twice, or after its client has left. Such a request comes from the
     /// simulated network, so the client's disconnect must not affect it. Therefore only the first signal can fire, and
     /// only if the client was still connected when that signal was made.
-    pub(crate) fn disconnect_signal_factory(&self) -> impl Fn() -> Disconnect + Send + use<> {
+    pub(crate) fn signal_factory(&self) -> impl Fn() -> Disconnect + Send + use<> {
         let receiver = self.completion.subscribe();
         let is_first = AtomicBool::new(true);
         move || {
-            // `has_changed` fails once the `ClientConnection` has been dropped.
+            // `has_changed` fails once the `DisconnectOnDrop` has been dropped.
             let is_connected = receiver.has_changed().is_ok();
             let was_first = is_first.swap(false, Ordering::Relaxed);
             if was_first && is_connected {
@@ -41,8 +41,8 @@ impl ClientConnection {
         }
     }
 
-    /// Ends the request normally.
-    pub(crate) fn complete(self) {
+    /// Ends the request normally, without signalling a disconnect.
+    pub(crate) fn disarm(self) {
         self.completion.send_replace(true);
     }
 }

@@ -15,7 +15,7 @@ use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::time::timeout;
 
 use super::body;
-use super::disconnect::{ClientConnection, Disconnect};
+use super::disconnect::{Disconnect, DisconnectOnDrop};
 use super::forward::{Forwarder, HeldRequest, failure_evidence, failure_reply};
 use super::meter::Meter;
 use crate::evidence;
@@ -55,13 +55,13 @@ impl HttpProxy {
         call.identity = call.identity.with_declared_write(is_declared_write);
 
         let (replies, mut upstream_replies) = unbounded_channel();
-        // If the client disconnects, this future is cancelled, and never reaches `complete` below. Dropping an
-        // incomplete `connection` makes the proxy disconnect from the service too.
-        let connection = ClientConnection::default();
-        let deliver = self.delivery_hook(request, &connection, replies);
+        // If the client disconnects, this future is cancelled, and never reaches `disarm` below. The guard then
+        // makes the proxy disconnect from the service too.
+        let disconnect_guard = DisconnectOnDrop::default();
+        let deliver = self.delivery_hook(request, &disconnect_guard, replies);
         let hooks = CallHooks::for_proxy(deliver);
         let result = engine.submit(call, hooks).await;
-        connection.complete();
+        disconnect_guard.disarm();
 
         // A real reply is queued before `submit` returns, so `try_recv` cannot be too early.
         let error = match result {
@@ -81,11 +81,11 @@ impl HttpProxy {
     fn delivery_hook(
         self: &Arc<Self>,
         request: HeldRequest,
-        connection: &ClientConnection,
+        disconnect_guard: &DisconnectOnDrop,
         replies: UnboundedSender<io::Result<Reply>>,
     ) -> Box<dyn Fn(Dispatch) + Send> {
         let request = Arc::new(request);
-        let new_disconnect_signal = connection.disconnect_signal_factory();
+        let new_disconnect_signal = disconnect_guard.signal_factory();
         let proxy = Arc::clone(self);
         // The engine may call the hook from a thread outside the runtime.
         let runtime = Handle::current();

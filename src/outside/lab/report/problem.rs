@@ -42,7 +42,7 @@ pub(super) enum Problem {
     KeylessApi,
     /// The network copied a request, and the mock's contract ignores its key.
     CopiedToKeylessApi,
-    /// The client resent under its key, which the mock ignored only because of `--at-most-once`.
+    /// The client resent under its key, but `--at-most-once` makes the mock of `--any-path` ignore keys by default.
     KeysTurnedOff,
     /// The requests have no idempotency key, and the same *task name*: the `--key` field, such as an order number.
     SameTaskName,
@@ -129,10 +129,13 @@ pub(super) enum Problem {
 }
 
 impl Problem {
-    /// `None` if the run has no problem, even under `--strict`. `live` has the run's write requests (*calls*) and
-    /// effects (*charges*), `judgement` has the lab's conclusions, and `summary` has the result that the user sees.
+    /// `None` if the run has no problem.
+    ///
+    /// `live` has the run's write requests (*calls*) and effects (*charges*), `judgement` has the lab's conclusions,
+    /// and `summary` has the result that the user sees.
     pub(super) fn of(summary: &RunSummary, judgement: &Judgement, live: &Live, options: &Options) -> Option<Self> {
-        // First rule out that the lab itself made the client fail, by counting slowly or by replacing the Host header.
+        // First rule out that the lab's proxy made the client fail. The proxy holds up each write while it counts the
+        // effects, which can cause a timeout. It also replaces the Host header, which can break a signature.
         if judgement.harmful_count_delay.is_some() {
             return Some(Self::Unknown(Some(Doubt::SlowCount)));
         }
@@ -157,26 +160,23 @@ impl Problem {
     /// The time limit, refusal or page size, if any, that kept the write from completing or from being counted.
     fn of_limit_or_refusal(summary: &RunSummary, judgement: &Judgement, options: &Options) -> Option<Self> {
         let result = &summary.result;
-        let has_client_failed_by_itself = has_client_failed_by_itself(judgement);
 
         // The time ran out.
         if result.cut_off {
-            let has_response = judgement.is_fully_acknowledged || judgement.last_response_was_error;
+            let has_response = judgement.has_success_for_every_task || judgement.last_response_was_error;
             return Some(if has_response { Self::StillRunning } else { Self::CutOff });
         }
         if judgement.gave_up_before_response_was_due {
             return Some(Self::TimeoutBelowLatency);
         }
 
-        // The lab or the mock's contract refused the write.
-        let refusal_leaves_verdict_open = result.verdict.is_none() && summary.doubts.contains(&Doubt::Refused);
-        let was_stopped_by_refusal =
-            result.refused.requests > 0 && (result.attempts == 0 || has_client_failed_by_itself);
-        if refusal_leaves_verdict_open || was_stopped_by_refusal {
+        if is_caused_by_lab_refusal(summary, judgement) {
             return Some(Self::RefusedByLab);
         }
-        let has_gone_wrong =
-            lacks_required_effect(summary, options) || has_client_failed_by_itself || is_misreported(summary);
+        // A client can recover after the mock refuses its key, so blame that refusal only if something went wrong.
+        let has_gone_wrong = lacks_required_effect(summary, options)
+            || has_failed_regardless_of_fault(judgement)
+            || is_misreported(summary);
         if let Some(refusal) = judgement.key_refusal
             && has_gone_wrong
         {
@@ -196,10 +196,12 @@ impl Problem {
 
     /// The reason, if any, why the client did not send its write, or the fault did not hit it.
     fn of_unsent_or_missed_write(result: &LabResult, judgement: &Judgement, options: &Options) -> Option<Self> {
+        // A write that the lab refused also looks skipped, although the client did send it.
         if judgement.has_skipped_write && result.refused.requests == 0 {
             return Some(Self::WriteSkipped);
         }
-        if options.any_path.is_some() && has_client_failed_by_itself(judgement) {
+        // The mock of `--any-path` does not know the real API, so its response may lack a field that the client needs.
+        if options.any_path.is_some() && has_failed_regardless_of_fault(judgement) {
             return Some(Self::UnusableMockResponse);
         }
         if result.attempts == 0 {
@@ -209,7 +211,8 @@ impl Problem {
                 Some(_) => Self::NoRequest,
             });
         }
-        if has_client_failed_by_itself(judgement) || has_fault_missed_write(judgement) {
+        // These two kinds of shortfall make the verdict meaningless, so they take precedence over it.
+        if has_failed_regardless_of_fault(judgement) || has_fault_missed_write(judgement) {
             return judgement.shortfall.map(Self::Shortfall);
         }
         None
@@ -221,9 +224,10 @@ impl Problem {
             return Some(Self::Unknown(summary.doubts.first().copied()));
         }
 
-        let has_only_successes = judgement.is_fully_acknowledged && !judgement.last_response_was_error;
+        // A client can receive a success, repeat the request anyway, and end with an error.
+        let has_ended_with_success = judgement.has_success_for_every_task && !judgement.last_response_was_error;
         match summary.at_most_once_violation {
-            Some(Violation::FailedWithEffect) if has_only_successes => return Some(Self::SuccessIgnored),
+            Some(Violation::FailedWithEffect) if has_ended_with_success => return Some(Self::SuccessIgnored),
             Some(violation) => return Some(Self::Violation(violation)),
             None => {}
         }
@@ -238,7 +242,7 @@ impl Problem {
         }
 
         match summary.result.outcome? {
-            OutcomeKind::FalseFailure if has_only_successes => Some(Self::SuccessIgnored),
+            OutcomeKind::FalseFailure if has_ended_with_success => Some(Self::SuccessIgnored),
             OutcomeKind::FalseFailure if has_stored_error(live) => Some(Self::StoredError),
             OutcomeKind::FalseFailure => Some(Self::SuccessUnseen),
             _ => None,
@@ -253,7 +257,7 @@ impl Problem {
             Self::RefusedByLab
         } else if judgement.has_reused_completed_key {
             Self::StuckKey
-        } else if judgement.is_fully_acknowledged {
+        } else if judgement.has_success_for_every_task {
             if has_request_without_effect(live) { Self::SuccessWithoutEffect } else { Self::TooFewWrites }
         } else if result.outcome == Some(OutcomeKind::FalseSuccess) {
             Self::ErrorIgnored
@@ -280,15 +284,30 @@ fn is_caused_by_path_change(summary: &RunSummary, judgement: &Judgement) -> bool
     // `Doubt::Refused` may come from the path change, because the mock payment API refuses an unknown path. Any other
     // doubt has its own advice.
     let has_other_doubt = summary.doubts.iter().any(|doubt| *doubt != Doubt::Refused);
-    let has_other_cause = has_other_doubt || summary.result.cut_off || has_client_failed_by_itself(judgement);
+    let has_other_cause = has_other_doubt || summary.result.cut_off || has_failed_regardless_of_fault(judgement);
     let has_wrong_result = summary.result.verdict != Some(Verdict::ExactlyOnce)
         || is_misreported(summary)
         || has_fault_missed_write(judgement);
     judgement.has_path_change && has_wrong_result && !has_other_cause
 }
 
-/// Whether the client failed for another reason than the fault.
-const fn has_client_failed_by_itself(judgement: &Judgement) -> bool {
+/// Whether the run failed because the lab refused a request, such as one with an unreadable body.
+fn is_caused_by_lab_refusal(summary: &RunSummary, judgement: &Judgement) -> bool {
+    let result = &summary.result;
+    // The refusal is a reason why the verdict is unknown.
+    if result.verdict.is_none() && summary.doubts.contains(&Doubt::Refused) {
+        return true;
+    }
+    if result.refused.requests == 0 {
+        return false;
+    }
+    // A refused request does not count as an attempt.
+    let was_every_write_refused = result.attempts == 0;
+    was_every_write_refused || has_failed_regardless_of_fault(judgement)
+}
+
+/// Whether the client failed even without a fault, or after the mock had accepted all of its requests.
+const fn has_failed_regardless_of_fault(judgement: &Judgement) -> bool {
     matches!(judgement.shortfall, Some(Shortfall::FailsWithoutFault | Shortfall::FailsAfterSuccess))
 }
 

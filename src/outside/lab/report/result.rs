@@ -1,8 +1,9 @@
 //! The result of one run of the lab: its counts, its verdict and its warnings.
 //!
 //! It is read from `Live`, which has the run's write requests (*calls*) and effects (*charges*), and from the
-//! `Judgement`, whose `assessment` groups the requests into tasks and has the verdict. If there is no judgement, the
-//! effects alone decide.
+//! `Judgement`, whose `assessment` groups the requests into tasks and has the verdict.
+//!
+//! Every run has a judgement, unless a library user has called the deprecated `Engine::work_elsewhere`.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -31,7 +32,7 @@ pub struct LabResult {
     pub contract: String,
     /// The number of effects; a lower bound if the verdict is unknown.
     pub charges: usize,
-    /// The number of tasks that the client is known to have had.
+    /// The number of tasks that the lab could tell apart.
     pub tasks: usize,
     /// `None` if the verdict is unknown; `notes` says why.
     pub verdict: Option<Verdict>,
@@ -207,22 +208,19 @@ impl LabResult {
     }
 }
 
-/// The number of tasks that the client is known to have had.
-///
-/// The result is above 1 only if the assessment shows several tasks. Otherwise it is 1, or 0 for a run without a task.
 fn task_count(live: &Live, judgement: Option<&Judgement>) -> usize {
-    // This list has one entry per task. It can be too long, because a reworded retry looks like a second task.
-    let apparent_tasks = live.charged_each().len();
-    let Some(Judgement { assessment, .. }) = judgement else { return apparent_tasks };
+    let effects_per_task = live.charged_each();
+    let Some(Judgement { assessment, .. }) = judgement else { return effects_per_task.len() };
 
-    let tasks_with_known_result = assessment.effective + assessment.missing;
-    if tasks_with_known_result > 1 {
-        return tasks_with_known_result;
+    // `live` may take a reworded retry for a second task. So report several tasks only if the assessment knows what
+    // became of each.
+    let tasks_with_effect = assessment.effective;
+    let tasks_without_effect = assessment.missing;
+    match tasks_with_effect + tasks_without_effect {
+        several @ 2.. => several,
+        // Report one task, or zero if `live` lists none because nothing took effect.
+        _ => effects_per_task.len().min(1),
     }
-
-    // A single task counts whether or not its result is known.
-    let has_any_task = apparent_tasks > 0;
-    usize::from(has_any_task)
 }
 
 fn verdict(live: &Live, judgement: Option<&Judgement>) -> Option<Verdict> {
@@ -246,22 +244,28 @@ fn notes(live: &Live, judgement: Option<&Judgement>, options: &Options) -> Vec<T
         }
     }
 
-    // Only `--expect`, or a fault-free run that passed, establishes how many tasks the client has.
-    let is_task_count_known = matches!(judgement.expectation, Some(Expectation::Stated(_) | Expectation::FaultFree(_)));
-    if !is_task_count_known && task_count(live, Some(judgement)) > 1 {
-        // The lab knows the contracts of its two mocks (payments and `--any-path`), but not that of a real service.
-        let is_payment_mock = live.trace().knows_contract() && options.any_path.is_none();
-        // The payment mock tells tasks apart by their customer, unless the user has chosen another field to identify a
-        // task, as with `--key order_id`.
-        let has_custom_task_field = options.key.is_some();
-        let were_tasks_grouped_by_guess = judgement.assessment.identity == Source::Inferred;
-        if is_payment_mock && !has_custom_task_field {
-            notes.push(Text::new(TASKS_BY_CUSTOMER));
-        } else if were_tasks_grouped_by_guess {
-            notes.push(Text::new(TASKS_BY_PAYLOAD));
-        }
-    }
+    notes.extend(task_grouping_note(live, judgement, options).map(Text::new));
     notes
+}
+
+/// Two charges can pass as "exactly once" if they belong to two tasks. This note says how the lab told the tasks apart.
+fn task_grouping_note(live: &Live, judgement: &Judgement, options: &Options) -> Option<&'static str> {
+    if task_count(live, Some(judgement)) <= 1 {
+        return None;
+    }
+    // No note is needed if `--expect`, or a run without a fault, has shown how many effects the client intends.
+    if matches!(judgement.expectation, Some(Expectation::Stated(_) | Expectation::FaultFree(_))) {
+        return None;
+    }
+
+    // The lab knows the contracts of its two mocks (payments and `--any-path`), but not that of a real service.
+    let is_payment_mock = live.trace().knows_contract() && options.any_path.is_none();
+    // The payment mock goes by the customer, unless the user has chosen another field, as with `--key order_id`.
+    if is_payment_mock && options.task_field().is_none() {
+        return Some(TASKS_BY_CUSTOMER);
+    }
+    let were_tasks_grouped_by_guess = judgement.assessment.identity == Source::Inferred;
+    were_tasks_grouped_by_guess.then_some(TASKS_BY_PAYLOAD)
 }
 
 /// The words that follow the client's report in brackets, as in `completed (quiet duplicate)`.

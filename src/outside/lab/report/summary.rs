@@ -111,6 +111,11 @@ enum ExpectationSource {
 }
 
 impl RunSummary {
+    /// Why the run fails in the table of `--faults`, which ignores the outcome that a scenario file expects.
+    pub(super) fn failure_as_table_row(&self) -> Option<String> {
+        self.failure(None)
+    }
+
     /// Whether the write may be untested, as when the fault only hit a login, or the client fails even without a fault.
     fn fault_may_have_missed_write(&self) -> bool {
         self.shortfall.is_some_and(Shortfall::may_have_missed_write)

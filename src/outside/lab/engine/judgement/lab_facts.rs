@@ -77,7 +77,7 @@ impl State {
             has_resent_task: ledger.has_resent_task,
             may_have_retry: ledger.may_have_retry,
             has_reused_completed_key: ledger.has_reused_completed_key,
-            is_fully_acknowledged: ledger.is_fully_acknowledged,
+            has_success_for_every_task: ledger.is_fully_acknowledged,
 
             // Recorded by the lab during the run, and passed on for the report's advice.
             baseline_for_later_runs: self.baseline_for_later_runs(),

@@ -93,32 +93,43 @@ fn parse_post(server: &McpServer, request: &BufferedRequest) -> Result<(Arc<Sess
     }
 
     let message = rpc::parse(request.body()).map_err(Rejection::bad_request)?;
-    let is_handshake = message.method == "initialize" && !headers.contains_key(SESSION_HEADER);
-    let is_stateless = if stateless::applies_to(&message) {
-        // The body itself is written in the stateless revision.
-        true
-    } else if is_handshake {
-        // `initialize` negotiates the revision in its body, so the version header does not decide.
-        false
-    } else {
-        has_stateless_version_header(headers)
-    };
-    if is_stateless {
-        stateless::validate_http(headers, &message).map_err(Rejection::bad_request)?;
-        let single_use_session = Arc::default();
-        return Ok((single_use_session, message));
+    let session = session_for(server, &message, headers)?;
+    Ok((session, message))
+}
+
+fn session_for(server: &McpServer, message: &ValidatedMessage, headers: &HeaderMap) -> Result<Arc<Session>, Rejection> {
+    if stateless::is_declared_in_body(message) {
+        return single_use_session(message, headers);
     }
 
-    // Refuse a version that the mock does not know. Only `initialize` gets here with the stateless version, which is
-    // allowed: a client may try 2026-07-28 first, then fall back to `initialize`, and leave the header set.
-    if let Some(version) = headers.get(VERSION_HEADER).map(|version| String::from_utf8_lossy(version.as_bytes()))
-        && version != stateless::VERSION
-        && !HANDSHAKE_VERSIONS.contains(&&*version)
-    {
-        return Err(Rejection::bad_request(stateless::unsupported_version(&message, &version)));
+    refuse_unknown_version(message, headers)?;
+    // Look for a handshake first. A client may try the stateless revision, fall back to `initialize`, and leave
+    // 2026-07-28 in its version header.
+    let is_handshake = message.method == "initialize" && !headers.contains_key(SESSION_HEADER);
+    if is_handshake {
+        return Ok(Session::with_random_id());
     }
-    let session = if is_handshake { Session::with_random_id() } else { find_session(server, headers)? };
-    Ok((session, message))
+    // A stateless notification needs no version in its body, so only the header identifies it. If the message is a
+    // request instead, its body is incomplete, and fails validation.
+    if has_stateless_version_header(headers) {
+        return single_use_session(message, headers);
+    }
+    find_session(server, headers)
+}
+
+/// Validates a stateless message. The server handles every message in a [`Session`], so this returns a temporary one.
+fn single_use_session(message: &ValidatedMessage, headers: &HeaderMap) -> Result<Arc<Session>, Rejection> {
+    stateless::validate_http(headers, message).map_err(Rejection::bad_request)?;
+    Ok(Arc::default())
+}
+
+fn refuse_unknown_version(message: &ValidatedMessage, headers: &HeaderMap) -> Result<(), Rejection> {
+    let Some(version) = headers.get(VERSION_HEADER) else { return Ok(()) };
+    let version = String::from_utf8_lossy(version.as_bytes());
+    if version == stateless::VERSION || HANDSHAKE_VERSIONS.contains(&&*version) {
+        return Ok(());
+    }
+    Err(Rejection::bad_request(stateless::unsupported_version(message, &version)))
 }
 
 async fn respond(
@@ -135,7 +146,10 @@ async fn respond(
             }
             respond_with_json(server, &session, call, headers).await?
         }
-        NextStep::Respond(body) if stateless::applies_to(message) => http::json(stateless::http_status(&body), &body),
+        // The stateless revision gives a JSON-RPC error an HTTP error status. The older revisions send it with 200.
+        NextStep::Respond(body) if stateless::is_declared_in_body(message) => {
+            http::json(stateless::http_status(&body), &body)
+        }
         NextStep::Respond(body) => http::json(StatusCode::OK, &body),
         NextStep::Ignore => empty(StatusCode::ACCEPTED),
     };
@@ -162,8 +176,8 @@ fn choose_format(engine: &Engine, headers: &HeaderMap) -> ResponseFormat {
     if engine.options().mcp.http_errors {
         return ResponseFormat::Json;
     }
-    // A stream is the usual format, and the engine records that one was used. But the engine may decline, for example
-    // because the fault `broken-response` is meant to cut a JSON body short.
+    // A stream is the usual format. The engine declines it if the run is meant to test JSON, as when the fault
+    // `broken-response` is about to cut a JSON body short.
     if engine.try_begin_stream() {
         return ResponseFormat::EventStream;
     }
@@ -179,7 +193,7 @@ async fn respond_with_json(
 ) -> io::Result<BufferedResponse> {
     let id = call.id.clone();
     let ignore_progress = |_notification| {};
-    // Only a resumable stream needs this callback. Without it, a broken connection ends the call as `Lost`.
+    // A client cannot reconnect to fetch a JSON body, so a lost response just ends the call as `Lost`.
     let on_lost_response = None;
     match server.execute(call, headers, ignore_progress, on_lost_response).await {
         CallOutcome::Response { message, reported_error } => {

@@ -75,7 +75,7 @@ impl McpServer {
             }
             return NextStep::Ignore;
         };
-        if !stateless::applies_to(message) {
+        if !stateless::is_declared_in_body(message) {
             return self.dispatch_in_session(session, id, message);
         }
         match self.dispatch_stateless(session, id, message) {
@@ -134,7 +134,7 @@ impl McpServer {
         }
         Ok(ToolCall {
             id: id.clone(),
-            is_stateless: stateless::applies_to(message),
+            is_stateless: stateless::is_declared_in_body(message),
             in_flight,
             request,
             progress_token,

@@ -19,7 +19,7 @@ pub(super) fn supported_versions() -> Vec<&'static str> {
     [VERSION].into_iter().chain(HANDSHAKE_VERSIONS).collect()
 }
 
-pub(super) fn applies_to(message: &ValidatedMessage) -> bool {
+pub(super) fn is_declared_in_body(message: &ValidatedMessage) -> bool {
     message.meta(META_VERSION).is_some() || message.method == "server/discover"
 }
 

@@ -12,12 +12,6 @@
 //!
 //! A hint must work: any option that it names is allowed in this set-up, and comes with the options that it needs. A
 //! hint never blames an option that the user did not pass.
-//!
-//! `--match` selects the requests that count as writes. There are three cases:
-//!
-//! - `has_explicit_match`: the user passed it.
-//! - `has_default_match`: the user left it out.
-//! - Neither: the lab runs as a library, without a command line.
 
 use retryscope_core::model::SimDuration;
 
@@ -90,6 +84,9 @@ impl Context<'_> {
 }
 
 /// Aiming and timing the fault.
+///
+/// `--match` selects the requests that count as writes. The user either passed it (`has_explicit_match`) or left it out
+/// (`has_default_match`). Both flags are false if the lab runs as a library, without a command line.
 impl Context<'_> {
     /// For a run in which no request counted as a write.
     pub(super) const fn no_write_matched_hint(&self) -> &'static str {
@@ -152,8 +149,9 @@ impl Context<'_> {
         let limit = SimDuration::ms(if half_ms >= 1_000 { half_ms - half_ms % 1_000 } else { half_ms.max(1) }).human();
         let shorten = format!("make the client give up within {limit} in the test, for example with a shorter timeout");
 
-        // Suggest `--time-scale 1` only under `--at-most-once`, which allows a client to give up. That scale gives
-        // every fault its full length, including an outage, and most clients give up during a long outage.
+        // `--time-scale` multiplies the length of every fault. Scale 1 would fix this run, but could fail the run that
+        // tests an outage, because most clients give up during a full-length outage. `--at-most-once` allows a client
+        // to give up, so scale 1 is safe with that option. Otherwise, the scale should rise only as far as needed.
         if self.options.at_most_once && self.time_scale < 1.0 {
             format!("Use --time-scale 1, so that the delay has its full length. Or {shorten}.")
         } else {
@@ -161,8 +159,10 @@ impl Context<'_> {
         }
     }
 
+    /// For a client that was still running at the time limit, which `--for` sets.
     pub(super) const fn timeout_hint(&self) -> &'static str {
         match self.loss_mode {
+            // After a lost message, the lab holds the connection open. A reset would end the client's wait.
             LossMode::Hold => "Give its requests a timeout, raise --for, or pass --lost reset.",
             LossMode::Reset | LossMode::Session | LossMode::Resume => "Give its requests a timeout, or raise --for.",
         }
@@ -171,8 +171,14 @@ impl Context<'_> {
 
 /// Keys and task names.
 ///
-/// `--key` has two uses. It names the field that identifies a task, such as `order_id`. It can also tell the lab which
+/// `--key` has two uses. It selects the field with the *task name*, such as `order_id`. It can also tell the lab which
 /// header or field holds the idempotency key.
+///
+/// `--contract` says how a mock treats keys:
+///
+/// - By default, a mock honours idempotency keys. The exception is the `AnyPath` mock under `--at-most-once`.
+/// - With `--contract keyed`, the `AnyPath` mock always honours keys, and also deduplicates by the task name.
+/// - A *vendor's contract*, such as `--contract square`, reads the key from the same place as that vendor's API.
 impl Context<'_> {
     pub(super) const fn name_tasks_hint(&self) -> &'static str {
         if self.options.key.is_some() {
@@ -191,7 +197,7 @@ impl Context<'_> {
         }
     }
 
-    /// For an API that deduplicates by the name of a task, such as an order number.
+    /// For a duplicate that the real API might have prevented, by recognising the task name.
     pub(super) const fn deduplicate_by_name_hint(&self) -> &'static str {
         if matches!(self.service, Service::AnyPath) && self.options.has_default_contract {
             "If the real API does deduplicate by that field, pass --contract keyed."
@@ -218,15 +224,22 @@ impl Context<'_> {
     }
 
     /// For a retry that has no key, but repeats an ID such as `$insert_id`. That ID may be a key under a name that the
-    /// lab does not know. With a vendor's contract, the lab does know the name, so there is no hint.
+    /// lab does not know, so the hint suggests passing that name to `--key`.
     pub(super) fn repeated_id_hint(&self, problem: Problem) -> Option<String> {
         let place = self.repeated_ids.first()?;
-        // The two problems with task names arise only if the requests have no idempotency key.
-        let lacks_key = matches!(problem, Problem::NoKey | Problem::SameTaskName | Problem::NewTaskName)
-            || (problem == Problem::KeylessApi && self.options.has_default_contract);
-        let is_already_key_option =
-            self.options.key.as_ref().is_some_and(|name| name.eq_ignore_ascii_case(place.name()));
-        if !lacks_key || is_already_key_option || self.has_vendor_contract {
+        let could_id_be_key = match problem {
+            // In all three, the lab saw a request without an idempotency key.
+            Problem::NoKey | Problem::SameTaskName | Problem::NewTaskName => true,
+            // The mock played an API without keys. If that was only the lab's default, the real API may have keys.
+            Problem::KeylessApi => self.options.has_default_contract,
+            _ => false,
+        };
+        if !could_id_be_key {
+            return None;
+        }
+        // There is nothing to suggest if the user has already passed this name, or the contract names the key.
+        let is_name_passed = self.options.key.as_ref().is_some_and(|name| name.eq_ignore_ascii_case(place.name()));
+        if is_name_passed || self.has_vendor_contract {
             return None;
         }
 
@@ -245,7 +258,7 @@ impl Context<'_> {
     }
 }
 
-/// Clients that give up and report unknown.
+/// Clients that give up and report unknown, which `--at-most-once` allows.
 impl Context<'_> {
     pub(super) fn keyless_api_hint(&self) -> String {
         let test =

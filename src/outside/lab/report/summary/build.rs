@@ -3,10 +3,10 @@
 //! For example, the run's result says "2 charges", and the engine's [`Judgement`] has the evidence: the retry had a new
 //! key. This file combines the two in a [`RunSummary`], and adds the advice to pin the key.
 //!
-//! The finished summary is judged in one of two ways, and must be ready for both:
+//! The summary does not know which of two uses it will have:
 //!
-//! - As a *single run*, it must have any outcome that its scenario file expects. Even a duplicate can then pass.
-//! - As a *table row*, it is one of the runs that `--faults` makes, one per fault. The expected outcome is ignored.
+//! - A *table row*: `--faults` makes one run per fault, and prints a table. There, a duplicate always fails.
+//! - A *single run*: its scenario file may expect an outcome, even a duplicate. Only that outcome then passes.
 
 use retryscope_core::model::Text;
 use retryscope_core::trace::Report;
@@ -23,17 +23,16 @@ use crate::lab::report::suite::SuiteResult;
 impl RunSummary {
     /// Adds the evidence of the engine's current run to its result.
     pub fn new(engine: &Engine, result: LabResult) -> Self {
-        // The client may have reported a status, such as "completed". `result` has that status only as text, so fetch
-        // the typed value from the engine. Ignore a status that reached the engine only after `result` was made.
-        let latest_status = engine.inspect(|live, _| live.report_so_far()).map(|(_, status)| status);
-        let has_reported_in_time = result.report.is_some();
-        let client_status = if has_reported_in_time { latest_status } else { None };
+        // `result` has the client's report, such as "completed", only as text. The engine has the typed value.
+        let latest_report = engine.inspect(|live, _| live.report_so_far()).map(|(_, report)| report);
+        // Ignore a report that reached the engine after `result` was made.
+        let report = if result.report.is_some() { latest_report } else { None };
 
-        let mut summary = Self { is_strict: engine.options().strict, ..Self::without_evidence(result, client_status) };
+        let mut summary = Self { is_strict: engine.options().strict, ..Self::without_evidence(result, report) };
         if let Some(judgement) = engine.judgement() {
             summary.copy_evidence(&judgement);
             if engine.options().at_most_once {
-                summary.passes_at_most_once = Some(summary.compute_passes_at_most_once());
+                summary.judge_at_most_once();
             }
 
             let context = Context::of(engine, &judgement);
@@ -89,10 +88,11 @@ impl RunSummary {
 
     fn add_advice(&mut self, engine: &Engine, judgement: &Judgement, context: &Context<'_>) {
         // An error in the lab or the real service has its own message, and needs no advice.
-        let has_lab_error = self.result.trouble.is_some();
-        // Even a duplicate that the scenario expects fails as a table row, and then needs advice.
-        let fails_as_table_row = self.failure_ignoring_expected_outcome().is_some();
-        if fails_as_table_row && !has_lab_error {
+        if self.result.trouble.is_some() {
+            return;
+        }
+        // The summary may end up in a table, so prepare advice whenever it would fail there.
+        if self.failure_as_table_row().is_some() {
             let problem = engine.inspect(|live, _| Problem::of(self, judgement, live, engine.options()));
             self.advice = problem.map(|problem| problem.advice(context));
         }
@@ -103,11 +103,10 @@ impl RunSummary {
     /// For example, `--at-most-once` lets a client give up after a lost request, and report "unknown". A client that
     /// never works would pass too. The note stays until a run without a fault has tested the client.
     fn note_unchecked_completion(&mut self, engine: &Engine, context: &Context<'_>) {
-        // A run that fails either way needs no note.
+        // The note is needed only if the run passes as a table row, or passes as a single run.
         let setup = engine.setup();
-        let fails_as_table_row = self.failure_ignoring_expected_outcome().is_some();
-        let fails_as_single_run = || self.failure(setup.scenario.expect.as_ref()).is_some();
-        if fails_as_table_row && fails_as_single_run() {
+        let may_pass = self.failure_as_table_row().is_none() || self.failure(setup.scenario.expect.as_ref()).is_none();
+        if !may_pass {
             return;
         }
         // If a test suite drives the lab, the suite's result replaces the result of this run.

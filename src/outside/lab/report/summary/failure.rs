@@ -11,6 +11,11 @@
 //!
 //! For example, a request is lost, and the client reports "unknown" without resending. That fails by default, and
 //! passes with `--at-most-once`.
+//!
+//! A *shortfall* is a reason why the run as a whole tested too little. There are two kinds:
+//!
+//! - The fault may have missed the write, for example by hitting only a login. This always fails the run.
+//! - A delay was too short to provoke a retry. This fails the run only under `--strict` or `--at-most-once`.
 
 use retryscope_core::model::number::counted;
 use retryscope_core::model::scenario::Expect;
@@ -20,6 +25,23 @@ use super::RunSummary;
 use crate::lab::report::result::LabResult;
 
 impl RunSummary {
+    /// Records whether the run passes `--at-most-once`. If the user gave that option, this is called while the summary
+    /// is built.
+    pub(super) fn judge_at_most_once(&mut self) {
+        let LabResult { verdict, attempts, refused, cut_off: was_client_stopped, .. } = &self.result;
+        let has_allowed_verdict = match verdict {
+            Some(Verdict::ExactlyOnce) => true,
+            // An empty ledger proves nothing if the client sent no request, or the lab refused one as unreadable.
+            Some(Verdict::Missing) => *attempts > 0 && refused.requests == 0,
+            Some(Verdict::Duplicate) | None => false,
+        };
+        let has_other_problem = *was_client_stopped
+            || self.request_facts.retry_defect().is_some()
+            || self.shortfall.is_some()
+            || self.at_most_once_violation.is_some();
+        self.passes_at_most_once = Some(has_allowed_verdict && !has_other_problem);
+    }
+
     /// Why the run fails, if it does. If a test suite drives the lab, the suite's result counts instead.
     pub fn failure(&self, scenario_expect: Option<&Expect>) -> Option<String> {
         if let Some(suite) = &self.suite {
@@ -28,36 +50,31 @@ impl RunSummary {
         self.failure_ignoring_suite(scenario_expect)
     }
 
-    /// Like [`Self::failure`], as if the scenario had no `expect`.
-    pub(in crate::lab::report) fn failure_ignoring_expected_outcome(&self) -> Option<String> {
-        self.failure(None)
-    }
-
     pub(in crate::lab::report) fn failure_ignoring_suite(&self, scenario_expect: Option<&Expect>) -> Option<String> {
-        // A defective retry always fails the run. But an unexpected duplicate is more serious, so a run with both
-        // problems continues to the check of its result below. The warnings still mention the defect.
-        let fails_as_duplicate = self.is_duplicate() && scenario_expect.is_none();
-        if let Some(defect) = self.request_facts.retry_defect()
-            && !fails_as_duplicate
-        {
-            return Some(defect.reason());
+        let is_unexpected_duplicate = self.is_duplicate() && scenario_expect.is_none();
+        match self.request_facts.retry_defect() {
+            // Only one reason is returned, and the duplicate is more serious. It fails the run below.
+            Some(_) if is_unexpected_duplicate => {}
+            Some(defect) => return Some(defect.reason()),
+            None => {}
         }
         // For example, the client reported "failed" although its task took effect.
         if let Some(violation) = self.at_most_once_violation {
             return Some(format!("--at-most-once: {}", violation.reason()));
         }
 
-        // `passes_at_most_once` is `None` if the user did not give that option.
-        let is_excused_by_at_most_once = self.passes_at_most_once.unwrap_or(false);
-        // `result.failure` demands the scenario's `expect`, or else exactly one effect per task. `--at-most-once` can
-        // excuse a missing effect, but not a mismatch with `expect`.
-        let must_check_result = scenario_expect.is_some() || !is_excused_by_at_most_once;
-        if must_check_result && let Some(failure) = self.result.failure(scenario_expect) {
-            return Some(failure);
+        let result_failure = match scenario_expect {
+            // The outcome must match, even under `--at-most-once`.
+            Some(expect) => self.result.failure(Some(expect)),
+            // `--at-most-once` has already accepted the number of effects, which may be zero.
+            None if self.passes_at_most_once == Some(true) => None,
+            // Each task must have exactly one effect.
+            None => self.result.failure(None),
+        };
+        if result_failure.is_some() {
+            return result_failure;
         }
 
-        // A *shortfall* is a way in which the fault failed to test the client. If the fault missed the write, and only
-        // hit a login, even the right verdict proves nothing.
         if let Some(shortfall) = self.shortfall
             && shortfall.may_have_missed_write()
         {
@@ -68,24 +85,6 @@ impl RunSummary {
 
     pub(super) fn is_duplicate(&self) -> bool {
         self.result.verdict == Some(Verdict::Duplicate)
-    }
-
-    /// `--at-most-once` excuses a missing effect only if the fault fully tested the client, and nothing else went
-    /// wrong.
-    pub(super) fn compute_passes_at_most_once(&self) -> bool {
-        let LabResult { verdict, attempts, refused, cut_off: was_client_stopped, .. } = &self.result;
-        let has_allowed_verdict = match verdict {
-            Some(Verdict::ExactlyOnce) => true,
-            // An empty ledger proves nothing if the client sent no request, or the lab refused one as unreadable.
-            Some(Verdict::Missing) => *attempts > 0 && refused.requests == 0,
-            Some(Verdict::Duplicate) | None => false,
-        };
-        let has_no_defect = self.request_facts.retry_defect().is_none();
-        has_allowed_verdict
-            && has_no_defect
-            && !was_client_stopped
-            && self.shortfall.is_none()
-            && self.at_most_once_violation.is_none()
     }
 
     /// Why `--strict` fails the run, if it is set and does.

@@ -18,14 +18,14 @@ use hyper::{Response, StatusCode};
 use serde_json::Value;
 use tokio::sync::watch;
 
-use super::response::{EarlyEvents, FinalResponse, read_body, read_stream};
+use super::response::{EarlyEvents, FinalResponse, StreamTail, read_body, read_stream};
 use super::{McpProxy, request_id_scope};
 use crate::http::client::ClientError;
 use crate::http::sse::{self, EventSender};
-use crate::http::{self, ApiError, Reply, broken, into_reply, remove_body_headers, reset};
+use crate::http::{self, ApiError, Reply, into_reply, remove_body_headers, reset};
 use crate::lab::engine::LossMode;
 use crate::lab::error_format::mcp::as_http_error;
-use crate::lab::proxy::disconnect::{ClientConnection, Disconnect};
+use crate::lab::proxy::disconnect::{Disconnect, DisconnectOnDrop};
 use crate::lab::proxy::forward::{HeldRequest, failure_evidence, failure_reply};
 use crate::lab::proxy::mcp::{Exchange, Interception, Interceptor};
 use crate::mcp::http::is_readable_event_stream;
@@ -53,23 +53,22 @@ impl HeldCall {
 
         // Wait until the call ends, or the first early event arrives.
         let result_if_ended = tokio::select! {
-            result = &mut running => {
-                let had_early_event = stream_headers.borrow().is_some();
-                if !had_early_event {
-                    return self.reply_at_once(result);
-                }
-                // The call has ended, but an early event is already queued on the stream.
-                Some(result)
-            }
+            result = &mut running => Some(result),
             _ = stream_headers.changed() => None,
         };
-        let headers = stream_headers.borrow().clone().ok_or_else(reset)?;
+        let headers_if_streaming = stream_headers.borrow().clone();
+        let Some(headers) = headers_if_streaming else {
+            // No early event arrived, so the call has ended.
+            return self.whole_reply(result_if_ended.ok_or_else(reset)?);
+        };
 
-        // There was an early event. Start the client's stream now, and end it in the background.
+        // An early event arrived. Start the client's stream now, and end it in the background.
         tokio::spawn(async move {
             if let Some(result) = result_if_ended {
+                // The result came right behind the early event.
                 return self.end_stream(result, &events).await;
             }
+            // The call is still running. Wait for its result, unless the client leaves first.
             tokio::select! {
                 result = running => self.end_stream(result, &events).await,
                 () = events.closed() => {}
@@ -80,19 +79,19 @@ impl HeldCall {
         Ok(reply)
     }
 
-    /// Runs the call through the fault plan. Dropping the future relays the client's disconnect to the server, which is
-    /// how MCP revision 2026-07-28 cancels a call.
+    /// Runs the call through the fault plan.
     async fn run(self: Arc<Self>, early: EarlyEvents) -> Interception<FinalResponse> {
-        let connection = ClientConnection::default();
-        // A fault may deliver the call several times, and each delivery gets its own signal.
-        let new_disconnect_signal = connection.disconnect_signal_factory();
+        // In MCP revision 2026-07-28, a client cancels a call by disconnecting, which drops this future.
+        // `disconnect_guard` then signals the delivery to disconnect from the server too.
+        let disconnect_guard = DisconnectOnDrop::default();
+        let new_disconnect_signal = disconnect_guard.signal_factory();
         let call = Arc::clone(&self);
         let deliver_once = move |id| Arc::clone(&call).exchange(id, new_disconnect_signal(), early.clone());
         let head = &self.request.head;
         let result =
             self.proxy.interceptor.intercept(request_id_scope(head), &self.message, &head.headers, deliver_once).await;
         // The client has stayed until the end, so there is no disconnect to relay.
-        connection.complete();
+        disconnect_guard.disarm();
 
         // With `--lost session`, a lost response also ends the client's MCP session.
         let Interceptor { engine, resumption, .. } = &self.proxy.interceptor;
@@ -105,10 +104,12 @@ impl HeldCall {
         result
     }
 
-    fn reply_at_once(&self, result: Interception<FinalResponse>) -> io::Result<Reply> {
+    fn whole_reply(&self, result: Interception<FinalResponse>) -> io::Result<Reply> {
         match result {
             Interception::Response(response) => response.whole_reply,
             Interception::Error(error) => {
+                // An MCP error normally travels in the body, under status 200. With `--errors http`, a server error or
+                // a rate limit gets its own HTTP status instead.
                 let http_error = as_http_error(&self.proxy.forwarder.engine, self.message.id(), &error);
                 Ok(into_reply(http_error.unwrap_or_else(|| http::json(StatusCode::OK, &self.error_response(&error)))))
             }
@@ -121,18 +122,17 @@ impl HeldCall {
         }
     }
 
-    /// Ends a stream that the client is already reading.
+    /// Ends a stream that the client is already reading. Sending an `Err` resets the connection.
     async fn end_stream(&self, result: Interception<FinalResponse>, events: &EventSender) {
         let last = match result {
-            // Only `stream_tail` is sent. `whole_reply` is needed to see whether the connection to the server failed.
-            Interception::Response(FinalResponse { whole_reply, stream_tail }) => match whole_reply {
-                // The server's own stream broke off, so the client gets the same part of it, and then a reset.
-                Ok(reply) if broken::is_reproduced_break(&reply) => {
-                    _ = events.send(Ok(stream_tail)).await;
+            Interception::Response(response) => match response.stream_tail {
+                StreamTail::CloseAfter(tail) => Ok(tail),
+                // The server's own stream broke off, so the client's stream breaks at the same point.
+                StreamTail::ResetAfter(tail) => {
+                    _ = events.send(Ok(tail)).await;
                     Err(reset())
                 }
-                Ok(_) => Ok(stream_tail),
-                Err(error) => Err(error),
+                StreamTail::ResetAtOnce => Err(reset()),
             },
             Interception::Error(error) => Ok(sse::encode("message", &self.error_response(&error).to_string())),
             Interception::Lost => Err(reset()),
@@ -178,12 +178,15 @@ impl HeldCall {
             Ok(response) => read_body(response, client_id).await,
             Err(error) => Err(error),
         };
-        result.unwrap_or_else(|error| Exchange {
-            evidence: failure_evidence(&error),
-            response: Some(FinalResponse {
-                whole_reply: failure_reply(&self.request.head, &error),
-                stream_tail: Bytes::new(),
-            }),
+        result.unwrap_or_else(|error| {
+            let whole_reply = failure_reply(&self.request.head, &error);
+            let stream_tail = match whole_reply {
+                // The server dropped the connection, and the lab does the same to the client.
+                Err(_) => StreamTail::ResetAtOnce,
+                // Any other failure becomes a 502. A stream has already sent its status, so it ends without a result.
+                Ok(_) => StreamTail::CloseAfter(Bytes::new()),
+            };
+            Exchange { evidence: failure_evidence(&error), response: Some(FinalResponse { whole_reply, stream_tail }) }
         })
     }
 }

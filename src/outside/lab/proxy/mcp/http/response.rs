@@ -33,7 +33,14 @@ pub(super) struct FinalResponse {
     /// For a client that has received nothing yet.
     pub(super) whole_reply: io::Result<Reply>,
     /// For a client whose stream has started.
-    pub(super) stream_tail: Bytes,
+    pub(super) stream_tail: StreamTail,
+}
+
+/// The events that the client does not have yet, and how its stream ends.
+pub(super) enum StreamTail {
+    CloseAfter(Bytes),
+    ResetAfter(Bytes),
+    ResetAtOnce,
 }
 
 /// Carries the events that precede a result to the client at once, because the server may be waiting for input.
@@ -78,18 +85,19 @@ fn parse_body(mut response: Response<Bytes>, client_id: &Value) -> Exchange<Fina
     let message = find_response(response.headers(), response.body());
     let evidence = classify_http_response(response.status(), response.headers(), message.as_ref());
 
-    let mut stream_tail = Bytes::new();
+    let mut result_event = Bytes::new();
     if let Some(message) = message {
         let text = message.with_id(client_id);
-        stream_tail = sse::encode("message", &text);
+        result_event = sse::encode("message", &text);
         let has_fresh_id = message.id() != client_id && !message.id().is_null();
         if has_fresh_id {
             remove_body_headers(response.headers_mut());
             *response.body_mut() =
-                if sse::is_event_stream(response.headers()) { stream_tail.clone() } else { text.into() };
+                if sse::is_event_stream(response.headers()) { result_event.clone() } else { text.into() };
         }
     }
     let whole_reply = Ok(into_reply(response.map(Full::new)));
+    let stream_tail = StreamTail::CloseAfter(result_event);
     Exchange { evidence, response: Some(FinalResponse { whole_reply, stream_tail }) }
 }
 
@@ -143,8 +151,9 @@ pub(super) async fn read_stream(
     };
 
     let evidence = classify_http_response(head.status, &head.headers, result.as_ref());
-    let stream_tail = Bytes::from(unsent);
-    let whole_reply = Ok(into_reply(Response::from_parts(head, Full::new(stream_tail.clone()))));
+    let unsent = Bytes::from(unsent);
+    let whole_reply = Ok(into_reply(Response::from_parts(head, Full::new(unsent.clone()))));
+    let stream_tail = StreamTail::CloseAfter(unsent);
     Ok(Exchange { evidence, response: Some(FinalResponse { whole_reply, stream_tail }) })
 }
 
@@ -153,6 +162,6 @@ fn broken_off(head: response::Parts, unsent: Bytes, error: BoxError) -> Exchange
     let whole_reply = Ok(broken::reproduce_break(head, unsent.clone(), error));
     Exchange {
         evidence: evidence::Response::broken(),
-        response: Some(FinalResponse { whole_reply, stream_tail: unsent }),
+        response: Some(FinalResponse { whole_reply, stream_tail: StreamTail::ResetAfter(unsent) }),
     }
 }
