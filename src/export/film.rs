@@ -154,7 +154,7 @@ pub(super) struct Step {
     #[serde(skip_serializing_if = "Not::not")]
     pub(super) is_stop: bool,
     /// Whether the frame is part of a wait, which plays faster.
-    #[serde(skip_serializing_if = "Not::not")]
+    #[serde(skip_serializing_if = "Not::not", rename = "isHurried")]
     is_fast_forwarding: bool,
     /// Whether the clock shows the same time as in the previous frame. Stepping by one tick (a simulated second)
     /// skips such a frame.

@@ -404,3 +404,17 @@ fn a_cell_without_a_charge_has_the_plural_noun() {
     let page = Page::of_beats(&json!([{ "run": run, "at": "end", "screen": "summary", "say": ["All runs."] }]));
     assert_eq!(between(&page.html, "0 </b><span>", " </span>"), "charges");
 }
+
+#[test]
+fn the_script_declares_every_field_of_a_step() {
+    let script = include_str!("../../../../assets/export/stage.js");
+    let step_type = format!(" pictures:{}", between(script, "{{pictures:", "}} Step")).replace('?', "");
+
+    for clip in LESSON.film["clips"].as_array().expect("clips") {
+        for step in clip.as_array().expect("steps") {
+            for field in step.as_object().expect("a step").keys() {
+                assert!(step_type.contains(&format!(" {field}:")), "stage.js does not know {field}");
+            }
+        }
+    }
+}
