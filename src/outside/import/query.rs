@@ -74,14 +74,20 @@ fn is_clearly_query(text: &str) -> bool {
     let lowercase = text.to_lowercase();
     let Some((_, after_select)) = lowercase.split_once("select ") else { return false };
     let Some((_, after_from)) = after_select.split_once("from") else { return false };
-    let selects_star = after_select.split_whitespace().next() == Some("*") || after_select.contains("(*)");
-    selects_star
-        || is_table_with_comparison(after_from)
+    selects_star(after_select)
+        || is_table_with_equality(after_from)
         || (starts_like_sql(after_select) && starts_like_sql(after_from))
 }
 
-/// True for `orders where id = 1`, but not for "the list where seats = 2" or "Ann if total = 5".
-fn is_table_with_comparison(text: &str) -> bool {
+/// True for the columns `*`, `distinct *`, `orders.*, id` and `count(*)`, but not for "a *plan*".
+fn selects_star(columns: &str) -> bool {
+    let first = columns.split_whitespace().find(|term| *term != "distinct").unwrap_or_default().trim_end_matches(',');
+    first == "*" || first.ends_with(".*") || columns.contains("(*)")
+}
+
+/// True for `orders where id = 1`, but not for "the list where seats = 2" or "Ann if total = 5". The signs `<` and `>`
+/// prove nothing, because chat messages use them for mentions and links.
+fn is_table_with_equality(text: &str) -> bool {
     const DETERMINERS: &str = "a an the this that these those my your our their any some each one";
 
     let mut terms = text.split_whitespace();
@@ -91,7 +97,7 @@ fn is_table_with_comparison(text: &str) -> bool {
     }
 
     let mut condition = terms.skip_while(|term| !matches!(*term, "where" | "on"));
-    condition.any(|term| term.contains(['=', '<', '>']))
+    condition.any(|term| term.contains('='))
 }
 
 /// Whether a word starts Markdown emphasis, as `*plan*` does. The star in `select *from orders` is SQL instead.

@@ -212,6 +212,10 @@ fn prints_no_text(command: &Command) -> bool {
 
 fn hides_output(command: &Command, file_printed_last: Option<&str>) -> bool {
     // curl can also redirect by itself, with `-w '%output{file}%{http_code}'`.
-    command.final_output_file.as_deref().is_some_and(|file| Some(file) != file_printed_last)
-        || command.words.iter().any(|word| word.contains("%output{"))
+    if command.words.iter().any(|word| word.contains("%output{")) {
+        return true;
+    }
+    let Some(output_file) = &command.final_output_file else { return false };
+    let Some(printed_file) = file_printed_last else { return true };
+    output_file.trim_start_matches("./") != printed_file.trim_start_matches("./")
 }
