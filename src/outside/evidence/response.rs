@@ -88,6 +88,7 @@ struct BodyFingerprints {
     wording: Fingerprint,
     /// Every id that could be that of the returned object.
     candidate_ids: Fingerprint,
+    candidate_id_count: usize,
     /// The names of its fields.
     shape: Option<Fingerprint>,
 }
@@ -161,13 +162,19 @@ impl Response {
         Some(self.location? == other.location?)
     }
 
-    /// Like `same_object`, but false if another id raises a doubt. `{"authorId": 7, "commentId": 1}` and `{"authorId":
-    /// 7, "commentId": 2}` share their first id, yet may be two objects.
+    /// Like `same_object`, but false if a further id has changed.
     pub(crate) fn is_surely_same_object(&self, other: &Self) -> bool {
-        let candidate_ids = |response: &Self| response.body.map(|body| body.candidate_ids);
-        let both_have_ids = self.id.is_some() && other.id.is_some();
-        let has_doubt = both_have_ids && candidate_ids(self) != candidate_ids(other);
-        self.same_object(other) == Some(true) && !has_doubt
+        self.same_object(other) == Some(true) && !self.differs_only_in_further_id(other)
+    }
+
+    /// True for `{"authorId": 7, "commentId": 1}` and `{"authorId": 7, "commentId": 2}`, which share their first id,
+    /// yet may be two objects. An added id raises no such doubt: an order may gain a `paymentId` once it is paid.
+    pub(super) fn differs_only_in_further_id(&self, other: &Self) -> bool {
+        let (Some(body), Some(other_body)) = (self.body, other.body) else { return false };
+        let has_same_first_id = self.id.is_some() && self.id == other.id;
+        has_same_first_id
+            && body.candidate_id_count == other_body.candidate_id_count
+            && body.candidate_ids != other_body.candidate_ids
     }
 
     /// Whether both responses have an id, or both have a `Location`.
@@ -234,10 +241,12 @@ fn parse_body(body: &[u8], is_json: bool) -> Option<Value> {
 
 impl BodyFingerprints {
     fn of(value: &Value) -> Self {
+        let ids = candidate_ids(value);
         let mut body = Self {
             numbers: Fingerprint::of(()),
             wording: Fingerprint::of(()),
-            candidate_ids: Fingerprint::of(candidate_ids(value)),
+            candidate_ids: Fingerprint::of(&ids),
+            candidate_id_count: ids.len(),
             shape: None,
         };
         body.add(value);
@@ -375,7 +384,6 @@ mod tests {
         for (first, second, is_surely_same) in [
             // The id that changes could be that of the returned object.
             (r#"{"authorId":7,"commentId":1}"#, r#"{"authorId":7,"commentId":2}"#, false),
-            (r#"{"projectId":7,"task":{"id":3}}"#, r#"{"projectId":7}"#, false),
             (r#"{"cartId":7,"request":{"id":"a1"}}"#, r#"{"cartId":7,"request":{"id":"a2"}}"#, false),
             (r#"{"cartId":7,"meta":{"reqId":1}}"#, r#"{"cartId":7,"meta":{"reqId":2}}"#, false),
             (
@@ -383,6 +391,9 @@ mod tests {
                 r#"{"cartId":7,"ResponseMetadata":{"HostId":2}}"#,
                 false,
             ),
+            // An id is only left out or added.
+            (r#"{"projectId":7,"task":{"id":3}}"#, r#"{"projectId":7}"#, true),
+            (r#"{"orderId":7}"#, r#"{"orderId":7,"paymentId":3}"#, true),
             // A `requestId` never identifies the object.
             (r#"{"cartId":7,"requestId":1}"#, r#"{"cartId":7,"requestId":2}"#, true),
             // A plain `id` identifies the object, so other ids do not matter.

@@ -73,6 +73,10 @@ impl Ledger {
             return ReturnedObject::New;
         }
 
+        // Two comments may share an `authorId` and differ in their `commentId`. The lab cannot tell which id matters.
+        if response.differs_only_in_further_id(first_response) {
+            return ReturnedObject::Unknown;
+        }
         // The response shows no new object. If there are ids to compare, the object is therefore an earlier one.
         if response.has_comparable_id(first_response) {
             return ReturnedObject::SameAsEarlier;

@@ -133,6 +133,24 @@ fn a_repeat_after_a_success_is_doubted_if_only_the_clock_changed() {
 }
 
 #[test]
+fn two_uncounted_comments_by_one_author_are_no_replay() {
+    for (comment_ids, verdict) in [([1, 1], PASS), ([1, 2], None)] {
+        let comment_ids = Mutex::new(comment_ids.into_iter());
+        let service = Counted::open("none", Options::default(), move |request, rows| {
+            if rows.is_empty() {
+                return append(request, rows);
+            }
+            (201, json!({ "authorId": 7, "commentId": comment_ids.lock().expect("no panic").next() }))
+        });
+        service.post("/orders", "", &json!({ "sku": "lamp" }));
+        for _ in 0..2 {
+            service.post("/comments", "idempotency-key: a\r\n", &json!({ "text": "Thanks" }));
+        }
+        assert_eq!(finish(&service.lab).result.verdict, verdict);
+    }
+}
+
+#[test]
 fn a_swallowed_write_is_no_read() {
     let service = Counted::open("none", Options::default(), |request, rows| {
         if rows.is_empty() { append(request, rows) } else { (200, json!({ "known": true })) }
