@@ -62,7 +62,7 @@ pub(super) use self::baseline::Baseline;
 use self::call::Call;
 pub use self::deprecated::aliases::*;
 pub use self::invalid::InvalidRequests;
-pub(super) use self::judgement::{Judgement, NEVER_RETRIED, TRY_RESET};
+pub(super) use self::judgement::{Judgement, NEVER_RETRIED, TRY_RESET, is_mock};
 pub(super) use self::puts::UrlWrite;
 pub(super) use self::repeats::RepeatedEffect;
 pub(super) use self::retry::{DefectKind, RetryDefect, RetryDifference};

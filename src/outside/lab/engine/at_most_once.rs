@@ -48,6 +48,7 @@ impl Violation {
     }
 }
 
+/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl State {
     /// `shortfall` is any reason that the lab has already found why the run tested too little. `self.live` is the
     /// simulator that injects the faults, and it logs each write request as a *call*.

@@ -101,7 +101,7 @@ impl Attempts {
         let Some(defect) = first.request.unfinished_body_defect(bytes) else { return };
         self.last_id += 1;
         self.suspicions.add(Suspicion {
-            first_id: first.id,
+            failed_id: first.id,
             retry_id: self.last_id,
             retry_call: None,
             defect,

@@ -7,7 +7,8 @@
 //! - What the user sees in the run's trace: the key `k1`, and `{"tool": "POST /orders", "body": {"order_id": 42}}`.
 //!
 //! The user can also name a *task field*, as with `--key order_id`. Its value, 42, is the *task name*, which all
-//! attempts at the task share. If a request has no idempotency key, the trace shows the task name in place of the key.
+//! attempts at the task share. If a request to a real service has no idempotency key, the trace shows the task name in
+//! place of the key.
 
 mod body;
 

@@ -11,6 +11,7 @@ use super::call_index;
 use super::state::State;
 use crate::evidence::Ledger;
 
+/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl State {
     /// If the client outlasted every fault without resending, returns its longest wait. Otherwise returns `None`.
     ///

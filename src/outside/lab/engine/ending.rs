@@ -10,10 +10,10 @@
 //!
 //! With a mock service, there is no upstream, and the lab always skips ahead.
 //!
-//! These methods block, so they must not be called on the server's thread.
+//! The [`Engine`] keeps the current run in a [`State`], behind a lock. The engine's methods in this file block, so they
+//! must not be called on the server's thread.
 
 use std::sync::mpsc::{TryRecvError, channel};
-use std::task::Poll;
 use std::time::{Duration, Instant};
 
 use retryscope_core::model::number::counted;
@@ -33,9 +33,10 @@ impl Engine {
     /// handled the requests in flight.
     pub fn finish(&self, run: u32) {
         self.update_run(run, |state| state.current.is_closed = true);
-        let Some(end_time) = self.drain(run) else { return };
+        let Some(simulate_until) = self.complete_requests_in_flight(run) else { return };
         self.update_run(run, |state| {
-            state.conclude(end_time, self.options());
+            // Simulate the remaining events, and judge the run.
+            state.conclude(simulate_until, self.options());
             // No request can be delivered any more, so free the callbacks that hold them for forwarding.
             state.current.forwarders.clear();
         });
@@ -45,7 +46,7 @@ impl Engine {
     /// time when the wait began.
     pub(in crate::lab) fn wait_for_requests_in_flight(&self) -> Duration {
         let elapsed = Duration::from_millis(self.lock().now().as_ms());
-        self.drain(self.run_number());
+        self.complete_requests_in_flight(self.run_number());
         elapsed
     }
 
@@ -98,9 +99,9 @@ impl Engine {
 
     /// Delivers the delayed requests, waits for the responses, and counts the effects.
     ///
-    /// Returns the time up to which the simulator may still process events, such as a delayed response. Returns `None`
-    /// if another run has started in the meantime.
-    fn drain(&self, run: u32) -> Option<Time> {
+    /// The simulator may still hold other events, such as a delayed response. Returns the time up to which `finish`
+    /// should simulate those events, or `None` if another run has started in the meantime.
+    fn complete_requests_in_flight(&self, run: u32) -> Option<Time> {
         // The scenario's `horizon` limits the wait. A request that is due any later is never delivered.
         let deadline = self.update_run(run, |state| state.live.now() + state.setup.scenario.horizon)?;
         let is_real_time = self.options().real_time && self.lock().upstream.is_some();
@@ -116,7 +117,7 @@ impl Engine {
                 break;
             }
             // Some faults send a request again if the service is slow to respond. Such a copy needs another round.
-            let needs_another_round = self.update_run(run, |state| state.poll_countdown(deadline))?.is_pending();
+            let needs_another_round = self.update_run(run, |state| state.check_for_delayed_request(deadline))?;
             if !needs_another_round {
                 break;
             }
@@ -127,7 +128,7 @@ impl Engine {
             state.record_connection_and_count_errors();
             if is_real_time {
                 state.mark_unknown_if_undelivered(deadline);
-                // Any later time would make the simulator's clock skip ahead.
+                // A run in real time never skips ahead, so the simulation stops at the present.
                 state.live.now()
             } else {
                 deadline.max(state.live.now())
@@ -137,7 +138,7 @@ impl Engine {
 
     /// Sleeps while the simulator delivers the delayed requests. Returns `None` if another run has started.
     fn await_delayed_requests(&self, run: u32, deadline: Time) -> Option<()> {
-        while self.update_run(run, |state| state.poll_countdown(deadline))?.is_pending() {
+        while self.update_run(run, |state| state.check_for_delayed_request(deadline))? {
             std::thread::sleep(POLL_INTERVAL);
         }
         Some(())
@@ -157,7 +158,8 @@ impl Engine {
         has_responded
     }
 
-    /// Returns whether the condition became true in time.
+    /// Returns whether the condition became true in time. `limit` is a closure because the timeout of the final count
+    /// can grow during the wait.
     fn wait_until(&self, limit: impl Fn() -> Duration, condition: impl Fn() -> bool) -> bool {
         let started = Instant::now();
         while !condition() {
@@ -173,22 +175,15 @@ impl Engine {
 }
 
 impl State {
-    /// Updates the countdown to the last delayed request. It is `Pending` as long as the lab should wait.
-    fn poll_countdown(&mut self, deadline: Time) -> Poll<()> {
-        if self.should_keep_waiting(deadline) {
-            self.current.countdown_target = self.live.last_request_due();
-            Poll::Pending
-        } else {
-            self.current.countdown_target = None;
-            Poll::Ready(())
-        }
-    }
-
-    fn should_keep_waiting(&self, deadline: Time) -> bool {
-        let has_undelivered_request = self.live.last_request_due().is_some();
+    /// Returns whether the lab still has to wait for a delayed request. Also starts or stops the countdown.
+    fn check_for_delayed_request(&mut self, deadline: Time) -> bool {
+        let last_request_due = self.live.last_request_due();
         // Even if the last request is due after the deadline, an earlier request may still arrive in time.
         let is_anything_due_in_time = self.live.next_wake().is_some_and(|next_event| next_event <= deadline);
-        has_undelivered_request && is_anything_due_in_time && !self.is_interrupted
+        let must_wait = last_request_due.is_some() && is_anything_due_in_time && !self.is_interrupted;
+
+        self.current.countdown_target = if must_wait { last_request_due } else { None };
+        must_wait
     }
 
     /// A delayed request that never reached the upstream might have caused a duplicate.
@@ -216,6 +211,7 @@ impl State {
             };
             self.live.warn(&warning);
         }
+        // Deliver every message that is due by the deadline.
         self.live.land(deadline);
     }
 }

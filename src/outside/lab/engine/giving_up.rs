@@ -8,6 +8,7 @@ use retryscope_core::model::fault::MessageDelivery;
 use super::LossMode;
 use super::state::State;
 
+/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl State {
     /// Whether a fault made a request fail, and the client sent nothing after it.
     pub(super) fn gave_up_without_retry(&self) -> bool {

@@ -48,8 +48,8 @@ pub(crate) struct Judgement {
     pub shortfall: Option<Shortfall>,
     /// If this run had no fault, what it shows about the client, such as which requests write.
     pub baseline_for_later_runs: Baseline,
-    /// Whether to run the client again without a fault, to see if it can complete at all.
-    pub needs_fault_free_run: bool,
+    /// Whether the client failed, and no run without a fault has checked that it can complete at all.
+    pub is_completion_unchecked: bool,
     /// Whether any request passed through because it did not match `--match`.
     pub has_unmatched_request: bool,
     /// Whether requests of several kinds, such as `POST /login` and `POST /orders`, were all taken for writes.
@@ -110,6 +110,6 @@ impl Engine {
 }
 
 /// Only a mock has a contract that the lab knows.
-fn is_mock(live: &Live) -> bool {
+pub(in crate::lab) fn is_mock(live: &Live) -> bool {
     live.trace().knows_contract()
 }

@@ -46,6 +46,7 @@ impl UrlWrite {
     }
 }
 
+/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl State {
     /// Says what the verdict rests on, if an overwrite was not counted.
     pub(super) fn overwrite_warning(&self) -> Option<String> {

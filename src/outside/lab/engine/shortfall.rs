@@ -74,6 +74,7 @@ enum FailureCause {
     Unknown,
 }
 
+/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl State {
     /// `None` if the run tested what it was meant to.
     pub(super) fn shortfall(&self, assessment: &Assessment, options: &Options) -> Option<Shortfall> {

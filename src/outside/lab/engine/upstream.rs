@@ -176,8 +176,8 @@ impl State {
             if effect.may_be_bulk_item {
                 self.live.commit_upstream_item(request, call);
             } else {
-                // `is_earlier` means that the effect happened unseen before, and a replay has now revealed it.
-                self.live.commit_upstream(request, call, effect.is_earlier);
+                let was_revealed_by_replay = effect.is_earlier;
+                self.live.commit_upstream(request, call, was_revealed_by_replay);
             }
         }
     }

@@ -1,12 +1,11 @@
 //! Prepares a charge request of the mock payment API for the lab's engine, which injects faults and records effects.
 //!
-//! Two charges for one task are a duplicate. So each request gets an [`Identity`], by which the lab assigns the request
-//! to a task. The first rule that applies decides:
+//! Two charges for one task are a duplicate, so the [`Engine`] must know which requests belong to the same task. This
+//! file only collects the clues, in an [`Identity`]. The strongest clue comes first:
 //!
-//! 1. The user can name a *task field*, as with `--key order_id`. The value of that field identifies the task.
-//! 2. Two charges to one customer belong to one task, even if their amounts differ. This rule is skipped if the user
-//!    expects several effects, as with `--expect 2`, because one customer may have placed both orders.
-//! 3. The lab compares the idempotency keys and the other arguments.
+//! 1. The value of the *task field*, if the user has named one, as with `--key order_id`.
+//! 2. The customer.
+//! 3. The idempotency key and the other arguments.
 
 use hyper::header::HeaderMap;
 use retryscope_core::model::task::Args;
@@ -19,10 +18,6 @@ use crate::lab::engine::{CallEnd, CallError, CallHooks, CallResult, ChargeRespon
 
 /// The arguments in which a request can name its card.
 const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_method_data"];
-
-/// The field that [`Identity`] treats as an ID which a retry may replace, as it would a single-use card token. If two
-/// requests differ only in this field, the second may be either a retry or a new task.
-const REPLACEABLE_ID_FIELD: &str = "card_token";
 
 /// Who pays for a charge.
 ///
@@ -77,22 +72,26 @@ pub(super) fn charge_call(
 }
 
 /// The arguments, in the form in which a retry is compared with its first attempt.
+///
+/// Suppose that a charge to `cus_1` is followed by an equal charge to `cus_2`. That may be a second person, or a
+/// retried checkout, so the arguments alone must leave the question open.
+///
+/// [`Identity`] normally takes a changed argument for a new task. But it leaves the question open if only `card_token`
+/// has changed, because a card token can be used only once. So the payer's ID is moved into that field.
 fn comparable_payload(args: &Args, payer: &Payer) -> Value {
-    // A retried checkout may have a new payment intent, customer ID and card token. Take all three out, so that they do
-    // not rule out a retry.
+    // A retried checkout may have a new value in any of these arguments.
     let mut payload = args.map().clone();
     payload.remove("payment_intent");
     let customer_id = payload.remove("customer").unwrap_or_default();
     let card_values: Value = CARD_FIELDS.iter().filter_map(|field| payload.remove(*field)).collect();
 
-    // Now two people who pay the same amount would look identical. So add one value that says who pays.
-    let who_pays = match payer {
-        // `{"customer": "cus_2", "source": "tok_2"}` gives `"cus_2"`. The card does not matter.
+    let payer_id = match payer {
+        // For example, `"cus_2"`. A `stable_name` is a separate clue, which `charge_call` adds.
         Payer::Customer { .. } | Payer::CustomerWithoutEmail => customer_id,
-        // `{"source": "tok_2"}` gives `["tok_2"]`.
+        // Without a customer, only the card says who pays. For example, `["tok_2"]`.
         Payer::NoCustomer => card_values,
     };
-    payload.insert(REPLACEABLE_ID_FIELD.to_owned(), who_pays);
+    payload.insert("card_token".to_owned(), payer_id);
     payload.into()
 }
 

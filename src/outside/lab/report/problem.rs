@@ -26,7 +26,7 @@ use super::result::{KeyUse, LabResult};
 use super::summary::RunSummary;
 use crate::evidence::{Doubt, Remark};
 use crate::lab::config::options::Options;
-use crate::lab::engine::{DefectKind, Judgement, Shortfall, Violation};
+use crate::lab::engine::{DefectKind, Judgement, Shortfall, Violation, is_mock};
 
 /// What the evidence of a failed run points to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -271,11 +271,6 @@ impl Problem {
             Self::GaveUp
         }
     }
-}
-
-/// The lab knows the contract of its own mocks, but not that of a real service.
-fn is_mock(live: &Live) -> bool {
-    live.trace().knows_contract()
 }
 
 /// A *path change* is a retry that goes to another path: `POST /v1/charges` fails, and its retry goes to `/charges`.

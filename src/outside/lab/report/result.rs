@@ -14,10 +14,10 @@ use retryscope_core::sim::live::Live;
 use retryscope_core::trace::{OutcomeKind, Verdict};
 use serde::Serialize;
 
-use crate::evidence::{Expectation, Source};
+use crate::evidence::{Assessment, Expectation, Source};
 use crate::lab::config::options::Options;
 pub use crate::lab::deprecated::result::*;
-use crate::lab::engine::{Engine, InvalidRequests, Judgement};
+use crate::lab::engine::{Engine, InvalidRequests, Judgement, is_mock};
 
 pub(super) const NOT_KNOWN: &str = "not known";
 pub(super) const QUIET_DUPLICATE: &str = "A quiet duplicate is one that the client reported as completed.";
@@ -46,7 +46,7 @@ pub struct LabResult {
     pub key_use: KeyUse,
     /// The number of requests that the service deduplicated.
     pub replays: u32,
-    /// Unreadable requests, which no other field counts.
+    /// The requests that the lab refused as invalid. No other field counts them.
     pub refused: InvalidRequests,
     /// The time from the first request to the end of the run. If the client was cut off, the time is measured from the
     /// client's start.
@@ -209,18 +209,16 @@ impl LabResult {
 }
 
 fn task_count(live: &Live, judgement: Option<&Judgement>) -> usize {
-    let effects_per_task = live.charged_each();
-    let Some(Judgement { assessment, .. }) = judgement else { return effects_per_task.len() };
+    let apparent_tasks = live.charged_each().len();
+    let Some(Judgement { assessment, .. }) = judgement else { return apparent_tasks };
 
-    // `live` may take a reworded retry for a second task. So report several tasks only if the assessment knows what
-    // became of each.
-    let tasks_with_effect = assessment.effective;
-    let tasks_without_effect = assessment.missing;
-    match tasks_with_effect + tasks_without_effect {
-        several @ 2.. => several,
-        // Report one task, or zero if `live` lists none because nothing took effect.
-        _ => effects_per_task.len().min(1),
+    let Assessment { effective: tasks_with_effect, missing: tasks_without_effect, .. } = assessment;
+    let known_tasks = tasks_with_effect + tasks_without_effect;
+    if known_tasks >= 2 {
+        return known_tasks;
     }
+    // The assessment knows of no second task. If `live` shows one, it may only be a reworded retry.
+    apparent_tasks.min(1)
 }
 
 fn verdict(live: &Live, judgement: Option<&Judgement>) -> Option<Verdict> {
@@ -258,8 +256,8 @@ fn task_grouping_note(live: &Live, judgement: &Judgement, options: &Options) -> 
         return None;
     }
 
-    // The lab knows the contracts of its two mocks (payments and `--any-path`), but not that of a real service.
-    let is_payment_mock = live.trace().knows_contract() && options.any_path.is_none();
+    // The lab has two mocks: a payment API, and the mock of `--any-path`.
+    let is_payment_mock = is_mock(live) && options.any_path.is_none();
     // The payment mock goes by the customer, unless the user has chosen another field, as with `--key order_id`.
     if is_payment_mock && options.task_field().is_none() {
         return Some(TASKS_BY_CUSTOMER);

@@ -6,7 +6,8 @@
 //! Several writes may have failed, say the orders A and B. A complete retry of A lacks the fields of B, but must not be
 //! suspected of being B's defective retry.
 //!
-//! Requests are passed as indices into `entries`: `first` is a failed write, and `later` its possible retry.
+//! [`Attempts`] lists a run's recent requests in `entries`. They are passed as indices into that list:
+//! `first` is a failed write, and `later` its possible retry.
 
 use super::Attempts;
 use super::entry::{Ending, Entry, KEPT_REQUESTS_MAX};
@@ -54,7 +55,7 @@ impl Attempts {
     }
 
     fn add_complete_retry(&mut self, first: usize, later: usize, difference: RetryDifference, hints: &TaskHints<'_>) {
-        // The report describes the retry that differed most from its first attempt.
+        // The report describes a retry that changed a value, if there is one. `Changed` is greater than `Same`.
         if self.greatest_difference.as_ref().is_none_or(|greatest| difference > *greatest) {
             self.greatest_difference = Some(difference);
         }
@@ -92,7 +93,7 @@ impl Attempts {
         }
 
         self.suspicions.add(Suspicion {
-            first_id: first.id,
+            failed_id: first.id,
             retry_id: retry.id,
             retry_call: retry.call,
             defect,

@@ -19,9 +19,7 @@ use crate::lab::engine::retry::{Certainty, DefectKind, RetryDefect};
 const SUSPICIONS_MAX: usize = 256;
 
 pub(super) struct Suspicion {
-    /// The request that failed.
-    pub first_id: u64,
-    /// The suspected retry.
+    pub failed_id: u64,
     pub retry_id: u64,
     /// The index of the suspected retry among the run's *calls*, which are the writes that the engine has accepted.
     pub retry_call: Option<usize>,
@@ -48,24 +46,26 @@ impl Suspicion {
         matches!(self.certainty, Certainty::AlmostCertain | Certainty::Certain)
     }
 
-    /// A strong suspicion always fails the run. A weak one does so only if it would explain the run's effects.
+    /// A strong suspicion always fails the run. A weak one also needs a sign that the defect did harm.
     fn fails_run(&self, effects: RunEffects<'_>) -> bool {
         if self.is_strong() {
             return true;
         }
         match effects.verdict {
-            // No effect is missing. If the failed order `{item, address}` had no effect of its own, then the
-            // request with only `{item}` has probably taken the order's place.
+            // The count is right, but the wrong order may be stored. If `{item, address}` had no effect, then the
+            // order that was counted has no address.
             Some(Verdict::ExactlyOnce) => self.failed_request_probably_had_no_effect(effects),
-            // Of all defects, only a lost idempotency key explains a duplicate.
+            // A lost idempotency key can cause a duplicate. A lost address cannot.
             Some(Verdict::Duplicate) => self.defect.kind() == DefectKind::Key,
+            // The report already has a problem to name: a missing effect, or an unknown verdict.
             Some(Verdict::Missing) | None => false,
         }
     }
 
-    /// This is a guess from the run as a whole, based on what may have made the request fail.
+    /// A request is failed either by a fault that the lab injects, or by the service itself. A request that the
+    /// service failed is assumed to have no effect.
     fn failed_request_probably_had_no_effect(&self, effects: RunEffects<'_>) -> bool {
-        // The lab injected no fault, so the service itself failed the request. Assume that the service wrote nothing.
+        // The lab injected no fault, so the service must have failed the request.
         if effects.live.faulted_calls().next().is_none() {
             return true;
         }
@@ -76,8 +76,8 @@ impl Suspicion {
             return true;
         }
 
-        // Every call with an injected fault took effect, but the service may have failed another request. An abandoned
-        // task hints at that. The task may also be unrelated, so the hint is not enough for a merely `Possible` retry.
+        // No injected fault prevented an effect, so the request lacks an effect only if the service failed it. An
+        // abandoned task is a sign of such a failure, but too faint a sign to blame a merely `Possible` retry.
         effects.has_abandoned_task && self.certainty > Certainty::Possible
     }
 }
@@ -95,6 +95,15 @@ impl Suspicions {
         }
     }
 
+    /// Call this when the failed request `failed_id` has been resent in full. That was the real retry, so the
+    /// suspected requests were probably for other tasks.
+    pub(super) fn clear_unless_certain(&mut self, failed_id: u64) {
+        self.0.retain(|suspicion| {
+            let is_cleared = suspicion.failed_id == failed_id && suspicion.certainty < Certainty::Certain;
+            !is_cleared
+        });
+    }
+
     /// Revises the suspicions about a request by the response that it got.
     pub(super) fn revise_after_response(&mut self, retry_id: u64, ending: Ending) {
         // Some clients first send each request without credentials, and often without its body, only to fetch the
@@ -108,22 +117,14 @@ impl Suspicions {
         for suspicion in self.0.iter_mut().filter(|suspicion| suspicion.retry_id == retry_id) {
             let failed_without_credentials = suspicion.lacks_credentials && ending != Ending::Succeeded;
             suspicion.certainty = match suspicion.certainty {
-                // Less certain: the real retry may still follow, with its credentials.
+                // The real retry may still follow, with its credentials. Lower the level, so that
+                // `clear_unless_certain` can then clear this suspicion.
                 Certainty::Certain if got_challenge || failed_without_credentials => Certainty::AlmostCertain,
-                // More certain: a correct request for another task would probably have been accepted.
+                // A correct request for another task would probably have been accepted, so raise the level.
                 Certainty::Likely if ending == Ending::Refused => Certainty::AlmostCertain,
                 unchanged => unchanged,
             };
         }
-    }
-
-    /// Call this when the failed request `first_id` has been resent in full. That was the real retry, so the
-    /// suspected requests were probably for other tasks.
-    pub(super) fn clear_unless_certain(&mut self, first_id: u64) {
-        self.0.retain(|suspicion| {
-            let is_cleared = suspicion.first_id == first_id && suspicion.certainty < Certainty::Certain;
-            !is_cleared
-        });
     }
 
     pub(super) fn assign_call(&mut self, retry_id: u64, call: usize) {

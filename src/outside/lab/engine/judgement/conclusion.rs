@@ -18,9 +18,10 @@ use crate::lab::engine::RetryDifference;
 use crate::lab::engine::attempts::Attempts;
 use crate::lab::engine::state::State;
 
+/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl State {
-    /// Processes the remaining events up to `end_time`, and ends the run.
-    pub(in crate::lab::engine) fn conclude(&mut self, end_time: Time, options: &Options) {
+    /// Processes the remaining events up to `simulate_until`, and ends the run.
+    pub(in crate::lab::engine) fn conclude(&mut self, simulate_until: Time, options: &Options) {
         if self.live.trace().has_ended() {
             return;
         }
@@ -31,9 +32,9 @@ impl State {
         }
 
         // `evidence` holds the ledger. Only the deprecated `Engine::work_elsewhere` runs without it.
-        let Some(evidence) = &mut self.evidence else { return self.live.finish(end_time) };
+        let Some(evidence) = &mut self.evidence else { return self.live.finish(simulate_until) };
         // The closure runs after the last delayed request has landed, and just before the trace ends.
-        self.live.finish_with(end_time, |live| {
+        self.live.finish_with(simulate_until, |live| {
             let facts = evidence.facts(live, &self.current.attempts, &self.setup, options);
             facts.write_to_trace(&self.current.attempts, live);
             evidence.final_facts = Some(facts);

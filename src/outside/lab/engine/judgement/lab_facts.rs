@@ -14,6 +14,7 @@ use crate::lab::engine::key::Protocol;
 use crate::lab::engine::state::State;
 use crate::lab::engine::{RetryDifference, Shortfall};
 
+/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl State {
     pub(super) fn judge(&self, ledger: LedgerFacts, options: &Options) -> Judgement {
         let run = &self.current;
@@ -51,14 +52,14 @@ impl State {
         }
 
         // If the client failed, a run without a fault (a *baseline*) can show whether the client works at all.
-        let needs_fault_free_run = self.has_client_failed() && run.earlier_baseline.is_none();
+        let is_completion_unchecked = self.has_client_failed() && run.earlier_baseline.is_none();
 
         let is_last_call = |number: u32| number as usize == self.live.calls();
         let mut judgement = Judgement {
             // Decided above.
             assessment,
             violation,
-            needs_fault_free_run,
+            is_completion_unchecked,
             shortfall,
             protocol,
             retry_difference,

@@ -32,6 +32,7 @@ pub(in crate::lab) const TRY_RESET: &str = "The client did not resend after a ti
 pub(in crate::lab) const NEVER_RETRIED: &str = "The client never retried. The lab's URL starts with http://, so retries \
     that are configured only for https:// do not apply here. Check that the client has none.";
 
+/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl State {
     /// Removes a warning of the ledger that the lab knows to be wrong, and appends the lab's own warnings.
     pub(super) fn update_warnings(&self, judgement: &mut Judgement, options: &Options) {

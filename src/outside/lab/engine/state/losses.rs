@@ -17,6 +17,7 @@ use crate::lab::engine::{CallError, CallHooks, LossMode};
 const UPSTREAM_BROKE_OFF_WARNING: &str =
     "The service sent a broken response: its connection ended within the body. The lab passed on the part that it got.";
 
+/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl State {
     /// Call this when a fault has lost the response to `call`.
     pub(super) fn show_loss_to_client(&mut self, call: u32) {

@@ -23,6 +23,7 @@ use crate::lab::engine::aim::{self, WriteDetection};
 use crate::lab::engine::call::Call;
 use crate::lab::engine::{CallHooks, Ticket, UrlWrite, call_index};
 
+/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl State {
     /// Accepts a call, whose result is later sent through `responder`. `hooks` are callbacks for events on its way.
     ///

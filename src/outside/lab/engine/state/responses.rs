@@ -16,6 +16,7 @@ use super::waiter::OnBreak;
 use crate::lab::engine::delays::is_delayed;
 use crate::lab::engine::{CallHooks, Dispatch, LossMode, call_index};
 
+/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl State {
     /// Acts on everything that the simulator has emitted. `Engine::update` calls this after each change.
     pub(in crate::lab::engine) fn deliver_outgoing(&mut self) {

@@ -47,6 +47,7 @@ impl Waiter {
     }
 }
 
+/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl State {
     /// Records how a call ended for its client. Only the first ending counts.
     pub(super) fn end_call(&mut self, call: u32, succeeded: bool) {

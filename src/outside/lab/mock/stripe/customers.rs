@@ -17,6 +17,7 @@ pub(super) fn billing_details(given: &Value) -> Value {
     BILLING_DETAILS.into_iter().map(|name| (name, given[name].clone())).collect()
 }
 
+/// An [`Account`] holds the Stripe objects that the client has created in the current run.
 impl Account {
     pub(super) fn create_customer(&mut self, params: &Params) -> Value {
         let mut customer: Value = PROFILE_FIELDS.into_iter().map(|name| (name, params.get(name).clone())).collect();

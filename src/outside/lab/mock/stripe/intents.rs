@@ -27,6 +27,7 @@ pub(super) struct Intent {
     pub(super) is_canceled: bool,
 }
 
+/// An [`Account`] holds the Stripe objects that the client has created in the current run.
 impl Account {
     pub(super) fn create_intent(&mut self, params: &Params) -> Result<Value, StripeError> {
         params.validate_intent()?;

@@ -82,6 +82,7 @@ fn with_payment_fields(mut object: Value, params: &Params) -> Value {
     object
 }
 
+/// An [`Account`] holds the Stripe objects that the client has created in the current run.
 impl Account {
     fn created_unix_s(&self, charge: &Charge) -> u64 {
         self.engine.began_unix_s() + charge.at.as_ms() / 1_000

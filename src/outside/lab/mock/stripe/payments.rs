@@ -38,6 +38,7 @@ pub(super) struct Payment {
     intent_id: Option<String>,
 }
 
+/// An [`Account`] holds the Stripe objects that the client has created in the current run.
 impl Account {
     /// `POST /v1/charges`.
     pub(super) fn prepare_charge(&self, params: &Params) -> Result<Payment, StripeError> {

@@ -42,6 +42,7 @@ impl Settlement {
     }
 }
 
+/// An [`Account`] holds the Stripe objects that the client has created in the current run.
 impl Account {
     pub(super) fn settlement(&self, charge: &Charge) -> Settlement {
         self.settlements.get(&charge.id).copied().unwrap_or_else(|| Settlement::initial(charge))

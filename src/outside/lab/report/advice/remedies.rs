@@ -1,4 +1,5 @@
-//! The sentences of a fix that depend on the lab's options.
+//! A run of the lab has failed, and the report suggests a fix. This file has the sentences that depend on the run's
+//! [`Context`]: the user's options, and a few facts about the run.
 //!
 //! Each `*_hint` method returns the sentence that fits the run. If the user has already passed an option, the hint says
 //! what to change instead: `settle_hint` is "Pass --settle TIME." without that option, and "Raise --settle." with it. A
@@ -22,6 +23,7 @@ use crate::lab::report::problem::Problem;
 
 /// Connecting the client to the service.
 impl Context<'_> {
+    /// For a client that fails for a reason other than the injected fault.
     pub(super) const fn check_client_hint(&self) -> &'static str {
         match self.service {
             Service::Upstream if self.options.keep_host => "Check that the client works without the lab.",
@@ -35,6 +37,7 @@ impl Context<'_> {
         }
     }
 
+    /// For a client whose write never reached the service.
     pub(super) const fn reach_service_hint(&self) -> &'static str {
         match self.service {
             Service::PaymentMock => "For a vendor's SDK, pass --any-path. For your own service, pass --upstream.",
@@ -108,7 +111,8 @@ impl Context<'_> {
         }
     }
 
-    /// How to show the lab which request writes.
+    /// How to show the lab which request writes. The lab can learn that from a run without a fault, which the user gets
+    /// by including `none` in `--faults`.
     pub(super) const fn identify_write_hint(&self) -> &'static str {
         if self.has_fault_free_run {
             self.narrow_match_hint()
@@ -149,10 +153,11 @@ impl Context<'_> {
         let limit = SimDuration::ms(if half_ms >= 1_000 { half_ms - half_ms % 1_000 } else { half_ms.max(1) }).human();
         let shorten = format!("make the client give up within {limit} in the test, for example with a shorter timeout");
 
-        // `--time-scale` multiplies the length of every fault. Scale 1 would fix this run, but could fail the run that
-        // tests an outage, because most clients give up during a full-length outage. `--at-most-once` allows a client
-        // to give up, so scale 1 is safe with that option. Otherwise, the scale should rise only as far as needed.
-        if self.options.at_most_once && self.time_scale < 1.0 {
+        // A scale below 1 shortens every fault in `--faults`: this delay, but also an outage. Most clients give up
+        // during an outage of full length. So suggest the full length only if the client is allowed to give up.
+        let are_faults_shortened = self.time_scale < 1.0;
+        let may_client_give_up = self.options.at_most_once;
+        if are_faults_shortened && may_client_give_up {
             format!("Use --time-scale 1, so that the delay has its full length. Or {shorten}.")
         } else {
             format!("Raise --time-scale until the delay is longer than the client waits. Or {shorten}.")
@@ -176,10 +181,11 @@ impl Context<'_> {
 ///
 /// `--contract` says how a mock treats keys:
 ///
-/// - By default, a mock honours idempotency keys. The exception is the `AnyPath` mock under `--at-most-once`.
+/// - By default, a mock honours idempotency keys. Under `--at-most-once`, the `AnyPath` mock ignores them instead.
 /// - With `--contract keyed`, the `AnyPath` mock always honours keys, and also deduplicates by the task name.
 /// - A *vendor's contract*, such as `--contract square`, reads the key from the same place as that vendor's API.
 impl Context<'_> {
+    /// For a run in which the lab could not tell a retry from a second task.
     pub(super) const fn name_tasks_hint(&self) -> &'static str {
         if self.options.key.is_some() {
             "Change --key to a field that every request has, and that differs between tasks."
@@ -206,6 +212,7 @@ impl Context<'_> {
         }
     }
 
+    /// For an idempotency key in the wrong header or field. Says where the key was, and where it belongs.
     pub(super) fn move_key_hint(&self) -> &str {
         self.misplaced_key_advice.as_deref().unwrap_or_default()
     }
@@ -228,7 +235,7 @@ impl Context<'_> {
     pub(super) fn repeated_id_hint(&self, problem: Problem) -> Option<String> {
         let place = self.repeated_ids.first()?;
         let could_id_be_key = match problem {
-            // In all three, the lab saw a request without an idempotency key.
+            // The lab saw no idempotency key. At most it saw a task name, which the retry either kept or changed.
             Problem::NoKey | Problem::SameTaskName | Problem::NewTaskName => true,
             // The mock played an API without keys. If that was only the lab's default, the real API may have keys.
             Problem::KeylessApi => self.options.has_default_contract,
@@ -260,12 +267,14 @@ impl Context<'_> {
 
 /// Clients that give up and report unknown, which `--at-most-once` allows.
 impl Context<'_> {
+    /// Follows advice about idempotency keys, in case the API does not support them.
     pub(super) fn keyless_api_hint(&self) -> String {
         let test =
             self.missing_at_most_once_options().map(|options| format!(", and test with {options}")).unwrap_or_default();
         format!("If the API has no keys, do not resend: report unknown{test}.")
     }
 
+    /// Follows the advice to turn off retries and report unknown.
     pub(super) fn at_most_once_hint(&self) -> String {
         self.missing_at_most_once_options().map(|options| format!("Test that with {options}.")).unwrap_or_default()
     }
@@ -304,6 +313,7 @@ impl Context<'_> {
         }
     }
 
+    /// For a run with more or fewer effects than expected.
     pub(super) const fn wrong_expectation_hint(&self) -> &'static str {
         if self.options.expect.is_some() {
             "If the client intends that many effects, change --expect."
@@ -312,6 +322,7 @@ impl Context<'_> {
         }
     }
 
+    /// For a run whose effects were only inferred from responses.
     pub(super) const fn missing_count_option_hint(&self) -> &'static str {
         if self.options.expect.is_some() {
             "Pass --count, --count-command or --count-tool."
@@ -320,15 +331,17 @@ impl Context<'_> {
         }
     }
 
+    /// For a run with too few effects.
     pub(super) fn check_count_hint(&self) -> &'static str {
         if self.service == Service::Upstream && self.is_counted { "Check that the count covers every row." } else { "" }
     }
 
+    /// For a service that writes in the background. `--settle` sets how long the lab waits for late effects.
     pub(super) const fn settle_hint(&self) -> &'static str {
         if self.options.settle.is_some() { "Raise --settle." } else { "Pass --settle TIME." }
     }
 
-    /// `--settle` waits for late effects. The option applies only to a real service whose effects are counted.
+    /// For an effect that may only be late. `--settle` applies only to a real service whose effects are counted.
     pub(super) const fn background_writes_hint(&self) -> &'static str {
         match (self.service, self.is_counted, self.options.settle) {
             (Service::Upstream, true, None) => "If the service writes in the background, pass --settle.",
@@ -347,6 +360,7 @@ impl Context<'_> {
         }
     }
 
+    /// For a count that seems stuck at the page size of a list. `--pointer` selects the JSON value to count.
     pub(super) const fn pagination_hint(&self) -> &'static str {
         if self.options.pointer.is_empty() {
             "If the list is paginated, select its total with --pointer, or count every row with a larger page size or a \

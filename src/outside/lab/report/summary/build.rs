@@ -3,16 +3,18 @@
 //! For example, the run's result says "2 charges", and the engine's [`Judgement`] has the evidence: the retry had a new
 //! key. This file combines the two in a [`RunSummary`], and adds the advice to pin the key.
 //!
-//! The summary does not know which of two uses it will have:
+//! The summary does not know in advance how it will be judged:
 //!
-//! - A *table row*: `--faults` makes one run per fault, and prints a table. There, a duplicate always fails.
-//! - A *single run*: its scenario file may expect an outcome, even a duplicate. Only that outcome then passes.
+//! - As a *table row*: `--faults` makes one run per fault, and prints a table. There, a duplicate always fails.
+//! - As a *single run*: its scenario file may expect an outcome, even a duplicate. Only that outcome then passes.
+//!
+//! If the client is a *test suite*, neither applies. The result of the whole suite then replaces that of the run.
 
 use retryscope_core::model::Text;
 use retryscope_core::trace::Report;
 
 use super::{COMPLETION_UNCHECKED, ExpectationSource, ExpectedEffects, RunSummary, Sources, UncheckedCompletion};
-use crate::evidence::Expectation;
+use crate::evidence::{Assessment, Expectation};
 use crate::lab::engine::{Baseline, Engine, Judgement, Shortfall};
 use crate::lab::report::advice::Context;
 use crate::lab::report::problem::Problem;
@@ -37,7 +39,7 @@ impl RunSummary {
 
             let context = Context::of(engine, &judgement);
             summary.add_advice(engine, &judgement, &context);
-            if judgement.needs_fault_free_run {
+            if judgement.is_completion_unchecked {
                 summary.note_unchecked_completion(engine, &context);
             }
             summary.baseline = judgement.baseline_for_later_runs;
@@ -71,9 +73,9 @@ impl RunSummary {
 
     fn copy_evidence(&mut self, judgement: &Judgement) {
         let Judgement { assessment, shortfall, .. } = judgement;
-        // Record whether two things were observed or only inferred: the identity of each request's task, and the
-        // number of effects.
-        self.evidence = Some(Sources { tasks: assessment.identity, effects: assessment.effects });
+        // A source says whether something was observed, or only inferred.
+        let Assessment { identity: tasks_source, effects: effects_source, .. } = *assessment;
+        self.evidence = Some(Sources { tasks: tasks_source, effects: effects_source });
         self.doubts = assessment.doubts.iter().copied().collect();
         self.untested_tasks.clone_from(&judgement.untested_tasks);
         self.uncounted_tasks.clone_from(&judgement.uncounted_tasks);
@@ -98,24 +100,24 @@ impl RunSummary {
         }
     }
 
-    /// Adds a note to a run that passes although its client did not report "completed".
+    /// Keeps a client that never works from passing unnoticed.
     ///
-    /// For example, `--at-most-once` lets a client give up after a lost request, and report "unknown". A client that
-    /// never works would pass too. The note stays until a run without a fault has tested the client.
+    /// Suppose that a request is lost, and the client gives up. `--at-most-once` allows that, but nothing shows that
+    /// this client can complete at all. So the run passes only for now, with a note. The `lab` command can then run the
+    /// client again without a fault. If the client does not complete then either, this run fails after all.
     fn note_unchecked_completion(&mut self, engine: &Engine, context: &Context<'_>) {
-        // The note is needed only if the run passes as a table row, or passes as a single run.
         let setup = engine.setup();
-        let may_pass = self.failure_as_table_row().is_none() || self.failure(setup.scenario.expect.as_ref()).is_none();
-        if !may_pass {
+        let fails_as_table_row = self.failure_as_table_row().is_some();
+        let fails_as_single_run = || self.failure(setup.scenario.expect.as_ref()).is_some();
+        if fails_as_table_row && fails_as_single_run() {
             return;
         }
-        // If a test suite drives the lab, the suite's result replaces the result of this run.
         if engine.suite().is_active() {
             return;
         }
 
         self.result.notes.push(Text::new(COMPLETION_UNCHECKED));
-        // This advice is shown if the run without a fault fails, and has no advice of its own.
+        // Prepare advice now, in case this run fails after all.
         let fallback_advice = Problem::Shortfall(Shortfall::FailsWithoutFault).advice(context);
         self.unchecked_completion = Some(UncheckedCompletion { fallback_advice });
     }

@@ -1,4 +1,4 @@
-//! Decides whether a run of the lab passes.
+//! Decides whether a run of the lab passes, from the result and the evidence in its [`RunSummary`].
 //!
 //! By default, a run passes if each task took effect exactly once, the fault hit a write, and no retry had a *defect*,
 //! such as a lost field. Three settings change that:
@@ -6,16 +6,11 @@
 //! | Setting | Change |
 //! |---|---|
 //! | A scenario's `expect` | The outcome must match, even if it is a duplicate. |
-//! | `--at-most-once` | A task may have no effect, but the client's report must be true. |
+//! | `--at-most-once` | A task may have no effect, but the client's report must be true, and a delay must be long enough to test the client. |
 //! | `--strict` | A task that no fault touched, a delay that provoked no retry, or a false report of failure also fails the run. |
 //!
 //! For example, a request is lost, and the client reports "unknown" without resending. That fails by default, and
 //! passes with `--at-most-once`.
-//!
-//! A *shortfall* is a reason why the run as a whole tested too little. There are two kinds:
-//!
-//! - The fault may have missed the write, for example by hitting only a login. This always fails the run.
-//! - A delay was too short to provoke a retry. This fails the run only under `--strict` or `--at-most-once`.
 
 use retryscope_core::model::number::counted;
 use retryscope_core::model::scenario::Expect;
@@ -25,23 +20,6 @@ use super::RunSummary;
 use crate::lab::report::result::LabResult;
 
 impl RunSummary {
-    /// Records whether the run passes `--at-most-once`. If the user gave that option, this is called while the summary
-    /// is built.
-    pub(super) fn judge_at_most_once(&mut self) {
-        let LabResult { verdict, attempts, refused, cut_off: was_client_stopped, .. } = &self.result;
-        let has_allowed_verdict = match verdict {
-            Some(Verdict::ExactlyOnce) => true,
-            // An empty ledger proves nothing if the client sent no request, or the lab refused one as unreadable.
-            Some(Verdict::Missing) => *attempts > 0 && refused.requests == 0,
-            Some(Verdict::Duplicate) | None => false,
-        };
-        let has_other_problem = *was_client_stopped
-            || self.request_facts.retry_defect().is_some()
-            || self.shortfall.is_some()
-            || self.at_most_once_violation.is_some();
-        self.passes_at_most_once = Some(has_allowed_verdict && !has_other_problem);
-    }
-
     /// Why the run fails, if it does. If a test suite drives the lab, the suite's result counts instead.
     pub fn failure(&self, scenario_expect: Option<&Expect>) -> Option<String> {
         if let Some(suite) = &self.suite {
@@ -51,14 +29,13 @@ impl RunSummary {
     }
 
     pub(in crate::lab::report) fn failure_ignoring_suite(&self, scenario_expect: Option<&Expect>) -> Option<String> {
+        // Only one reason is returned. A duplicate is more serious than a defect, and `result_failure` reports it.
         let is_unexpected_duplicate = self.is_duplicate() && scenario_expect.is_none();
-        match self.request_facts.retry_defect() {
-            // Only one reason is returned, and the duplicate is more serious. It fails the run below.
-            Some(_) if is_unexpected_duplicate => {}
-            Some(defect) => return Some(defect.reason()),
-            None => {}
+        if !is_unexpected_duplicate && let Some(defect) = self.request_facts.retry_defect() {
+            return Some(defect.reason());
         }
-        // For example, the client reported "failed" although its task took effect.
+        // The engine has checked the rules of `--at-most-once`. A false report is a violation, and so is a delay that
+        // was too short.
         if let Some(violation) = self.at_most_once_violation {
             return Some(format!("--at-most-once: {}", violation.reason()));
         }
@@ -75,12 +52,30 @@ impl RunSummary {
             return result_failure;
         }
 
+        // A *shortfall* is a reason why the run tested too little. For example, the fault may have hit only a login.
         if let Some(shortfall) = self.shortfall
             && shortfall.may_have_missed_write()
         {
             return Some(shortfall.reason());
         }
         self.strict_failure(scenario_expect)
+    }
+
+    /// Records whether the run passes `--at-most-once`. If the user gave that option, this is called while the summary
+    /// is built.
+    pub(super) fn judge_at_most_once(&mut self) {
+        let LabResult { verdict, attempts, refused, cut_off: was_client_stopped, .. } = &self.result;
+        let has_allowed_verdict = match verdict {
+            Some(Verdict::ExactlyOnce) => true,
+            // An empty ledger proves nothing if the client sent no request, or the lab refused one as invalid.
+            Some(Verdict::Missing) => *attempts > 0 && refused.requests == 0,
+            Some(Verdict::Duplicate) | None => false,
+        };
+        let has_other_problem = *was_client_stopped
+            || self.request_facts.retry_defect().is_some()
+            || self.shortfall.is_some()
+            || self.at_most_once_violation.is_some();
+        self.passes_at_most_once = Some(has_allowed_verdict && !has_other_problem);
     }
 
     pub(super) fn is_duplicate(&self) -> bool {
